@@ -4,12 +4,12 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { writeJavaMessages } from "./java-messages.ts";
 
-const folder = join(import.meta.dirname, "..", "clients", "java");
-writeJavaMessages(join(folder, "src", "main", "proto"));
+const dir = join(import.meta.dirname, "..", "clients", "java");
+writeJavaMessages(join(dir, "src", "main", "proto"));
 const { status, error } = spawnSync(
   "mvn",
   ["--batch-mode", "--no-transfer-progress", "package", ...process.argv.slice(2)],
-  { cwd: folder, stdio: "inherit" },
+  { cwd: dir, stdio: "inherit" },
 );
 if (error !== undefined) {
   process.stderr.write(

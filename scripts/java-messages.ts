@@ -23,7 +23,7 @@ const FILES: Readonly<Record<string, JavaFile>> = {
 };
 
 /** Statistics and other messages that the drivers never use. They would be a third of the generated code. */
-const LEFT_OUT =
+const OMITTED =
   /^message (?:\w+Statistics|Metric|FileInfo|Flag|Role|VersionInfo|WeightInfo) \{\n[\s\S]*?^\}\n+/gm;
 
 /** The return value of driver methods. It is never sent. */
@@ -43,13 +43,13 @@ const NAMES: readonly (readonly [RegExp, string])[] = [
   [/\bv1\./g, "mesos."],
 ];
 
-export function writeJavaMessages(folder: string): void {
-  mkdirSync(folder, { recursive: true });
-  for (const [name, file] of Object.entries(FILES)) writeFileSync(join(folder, name), textOf(file));
+export function writeJavaMessages(dir: string): void {
+  mkdirSync(dir, { recursive: true });
+  for (const [name, file] of Object.entries(FILES)) writeFileSync(join(dir, name), renderProto(file));
 }
 
-function textOf({ package: name, imports, parts }: JavaFile): string {
-  const head = [
+function renderProto({ package: name, imports, parts }: JavaFile): string {
+  const header = [
     "// Generated from src/contract/proto by `npm run build:java`.",
     'syntax = "proto2";',
     "",
@@ -60,16 +60,16 @@ function textOf({ package: name, imports, parts }: JavaFile): string {
     'option java_outer_classname = "Protos";',
     "",
   ].join("\n");
-  const definitions = parts.map((part) => inJava(definitionsIn(part))).join("");
-  return head + definitions + (name === "mesos" ? STATUS : "");
+  const definitions = parts.map((part) => toV0Names(definitionsIn(part))).join("");
+  return header + definitions + (name === "mesos" ? STATUS : "");
 }
 
 /** Returns the file's definitions without its header. */
 function definitionsIn(part: string): string {
   const text = readFileSync(join(CONTRACT, `${part}.proto`), "utf8");
-  return text.slice(text.indexOf("\n", text.indexOf("\npackage ") + 1) + 1).replaceAll(LEFT_OUT, "");
+  return text.slice(text.indexOf("\n", text.indexOf("\npackage ") + 1) + 1).replaceAll(OMITTED, "");
 }
 
-function inJava(text: string): string {
+function toV0Names(text: string): string {
   return NAMES.reduce((changed, [old, name]) => changed.replaceAll(old, name), text);
 }

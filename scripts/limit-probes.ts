@@ -2,26 +2,26 @@
 import { request } from "node:http";
 import { type TaskInfo, type TaskRequest, taskInfo } from "../src/frameworks/sdk/index.ts";
 import { eventually } from "../test/support/cluster.ts";
-import type { HandScheduler } from "../test/support/hand-scheduler.ts";
+import type { ManualScheduler } from "../test/support/hand-scheduler.ts";
 
 export interface Target {
   /** `host:port` of the leading master. `agent` is the address of an agent with at least one CPU. */
   readonly master: string;
   readonly agent: string;
   /** A subscribed scheduler that receives offers for that agent. */
-  readonly scheduler: HandScheduler;
+  readonly scheduler: ManualScheduler;
 }
 
 export interface Probe {
   /** The directory of the limit's limits.ts, relative to src. */
-  readonly room: string;
+  readonly module: string;
   readonly name: string;
   /** Text that identifies the rejection. Default: the limit's name in parentheses. */
-  readonly sign?: string;
+  readonly rejectionText?: string;
   /** Distance from the limit at which to probe, if the request size cannot be controlled exactly. */
   readonly margin?: number;
   /** Sends a request of the given size and returns the response as text. */
-  ask(target: Target, amount: number): Promise<string>;
+  send(target: Target, amount: number): Promise<string>;
 }
 
 type Command = NonNullable<TaskInfo["command"]>;
@@ -32,117 +32,129 @@ const NO_OFFER = {
   ...{ id: { value: "none" }, agent_id: { value: "none" }, framework_id: { value: "none" } },
   hostname: "none",
 };
-const ENOUGH: TaskRequest = { id: "", cpus: 0.1, mem: 32, command: "true" };
+const SMALL_TASK: TaskRequest = { id: "", cpus: 0.1, mem: 32, command: "true" };
 
 export const probes: readonly Probe[] = [
   {
-    ...{ room: "api", name: "REQUEST_BODY_BYTES_MAX" },
-    ask: ({ master }, bytes) => post(master, "/api/v1", VERSION_CALL.padEnd(bytes)),
+    ...{ module: "api", name: "REQUEST_BODY_BYTES_MAX" },
+    send: ({ master }, bytes) => post(master, "/api/v1", VERSION_CALL.padEnd(bytes)),
   },
   {
-    ...{ room: "contract", name: "REQUEST_HEAD_BYTES_MAX", margin: 1_024 },
-    ask: ({ master }, bytes) => send(master, "/version", { "X-Fill": "x".repeat(bytes) }, null),
+    ...{ module: "contract", name: "REQUEST_HEAD_BYTES_MAX", margin: 1_024 },
+    send: ({ master }, bytes) => send(master, "/version", { "X-Fill": "x".repeat(bytes) }, null),
   },
   {
-    ...{ room: "api", name: "MEMBERS_BODY_BYTES_MAX" },
-    ask: ({ master }, bytes) => post(master, "/tepui/v1/members", "{}".padEnd(bytes)),
+    ...{ module: "api", name: "MEMBERS_BODY_BYTES_MAX" },
+    send: ({ master }, bytes) => post(master, "/tepui/v1/members", "{}".padEnd(bytes)),
   },
   {
-    ...{ room: "api", name: "COMMAND_BYTES_MAX", margin: 4_096 },
-    ask: ({ scheduler }, bytes) => acceptNothing(scheduler, { value: "x".repeat(bytes) }),
+    ...{ module: "api", name: "COMMAND_BYTES_MAX", margin: 4_096 },
+    send: ({ scheduler }, bytes) => acceptUnknownOffer(scheduler, { value: "x".repeat(bytes) }),
   },
   {
-    room: "contract",
+    module: "contract",
     name: "ROLE_CHARACTERS_MAX",
-    ask: (target, count) => weigh(target, ["r".repeat(count)]),
+    send: (target, count) => updateWeights(target, ["r".repeat(count)]),
   },
   {
-    ...{ room: "contract", name: "ROLE_LEVELS_MAX" },
-    ask: (target, count) => weigh(target, [Array(count).fill("r").join("/")]),
+    ...{ module: "contract", name: "ROLE_LEVELS_MAX" },
+    send: (target, count) => updateWeights(target, [Array(count).fill("r").join("/")]),
   },
-  { room: "api", name: "WEIGHTS_PER_CALL_MAX", ask: (target, count) => weigh(target, roles(count)) },
-  { room: "api", name: "QUOTAS_PER_CALL_MAX", ask: (target, count) => limit(target, roles(count), ["cpus"]) },
-  { room: "api", name: "QUOTA_AMOUNTS_MAX", ask: (target, count) => limit(target, ["r0"], roles(count)) },
   {
-    ...{ room: "state", name: "MACHINES_MAX" },
-    ask: ({ master }, count) => {
+    module: "api",
+    name: "WEIGHTS_PER_CALL_MAX",
+    send: (target, count) => updateWeights(target, roles(count)),
+  },
+  {
+    module: "api",
+    name: "QUOTAS_PER_CALL_MAX",
+    send: (target, count) => updateQuotas(target, roles(count), ["cpus"]),
+  },
+  {
+    module: "api",
+    name: "QUOTA_AMOUNTS_MAX",
+    send: (target, count) => updateQuotas(target, ["r0"], roles(count)),
+  },
+  {
+    ...{ module: "state", name: "MACHINES_MAX" },
+    send: ({ master }, count) => {
       const machine_ids = roles(count).map((hostname) => ({ hostname }));
       const windows = [{ machine_ids, unavailability: { start: { nanoseconds: 4e18 } } }];
       return post(master, "/maintenance/schedule", JSON.stringify({ windows }));
     },
   },
   {
-    ...{ room: "state", name: "STORE_VALUE_CHARACTERS_MAX" },
-    ask: (target, characters) => keep(target, { k: "x".repeat(characters) }),
+    ...{ module: "state", name: "STORE_VALUE_CHARACTERS_MAX" },
+    send: (target, characters) => putKeys(target, { k: "x".repeat(characters) }),
   },
   {
-    ...{ room: "state", name: "STORE_CHANGE_CHARACTERS_MAX" },
+    ...{ module: "state", name: "STORE_CHANGE_CHARACTERS_MAX" },
     // Three bytes per character, which must still fit in a log entry.
-    ask: (target, characters) => {
+    send: (target, characters) => {
       const half = "あ".repeat(characters / 2 - 1);
-      return keep(target, { a: half, b: half.padEnd(characters - half.length - 2, "い") });
+      return putKeys(target, { a: half, b: half.padEnd(characters - half.length - 2, "い") });
     },
   },
   {
-    ...{ room: "state", name: "STORE_KEYS_PER_CHANGE_MAX" },
-    ask: (target, count) => keep(target, Object.fromEntries(roles(count).map((key) => [key, ""]))),
+    ...{ module: "state", name: "STORE_KEYS_PER_CHANGE_MAX" },
+    send: (target, count) => putKeys(target, Object.fromEntries(roles(count).map((key) => [key, ""]))),
   },
   {
-    ...{ room: "contract", name: "JSON_DEPTH_MAX" },
-    ask: ({ master }, depth) => post(master, "/api/v1", `${"[".repeat(depth)}${"]".repeat(depth)}`),
+    ...{ module: "contract", name: "JSON_DEPTH_MAX" },
+    send: ({ master }, depth) => post(master, "/api/v1", `${"[".repeat(depth)}${"]".repeat(depth)}`),
   },
   {
-    ...{ room: "api", name: "ID_BYTES_MAX", sign: "ID must not be greater than" },
-    ask: ({ scheduler }, bytes) =>
+    ...{ module: "api", name: "ID_BYTES_MAX", rejectionText: "ID must not be greater than" },
+    send: ({ scheduler }, bytes) =>
       launch(scheduler, `${"é".repeat(bytes / 2)}${"x".repeat(bytes % 2)}`, { command: { value: "true" } }),
   },
   {
-    ...{ room: "agents/runtimes", name: "MAX_ARGUMENT_BYTES" },
-    ask: ({ scheduler }, bytes) => {
+    ...{ module: "agents/runtimes", name: "MAX_ARGUMENT_BYTES" },
+    send: ({ scheduler }, bytes) => {
       const command = { shell: false, value: "/bin/true", arguments: ["true", "x".repeat(bytes)] };
       return launch(scheduler, `argument-${bytes}`, { command });
     },
   },
   {
-    ...{ room: "agents/runtimes", name: "MAX_COMMAND_BYTES", margin: 4_096 },
-    ask: ({ scheduler }, bytes) =>
+    ...{ module: "agents/runtimes", name: "MAX_COMMAND_BYTES", margin: 4_096 },
+    send: ({ scheduler }, bytes) =>
       launch(scheduler, `command-${bytes}`, { command: { value: "true".padEnd(bytes) } }),
   },
   {
-    ...{ room: "allocator", name: "RESOURCES_COUNT_MAX" },
-    ask: ({ scheduler }, count) => {
+    ...{ module: "allocator", name: "RESOURCES_COUNT_MAX" },
+    send: ({ scheduler }, count) => {
       const resources = roles(count).map((name) => ({ name, type: "SCALAR", scalar: { value: 1 } }) as const);
       return launch(scheduler, `resources-${count}`, { resources });
     },
   },
   {
-    ...{ room: "allocator", name: "RANGES_COUNT_MAX" },
-    ask: ({ scheduler }, count) => {
+    ...{ module: "allocator", name: "RANGES_COUNT_MAX" },
+    send: ({ scheduler }, count) => {
       const range = Array.from({ length: count }, (_, i) => ({ begin: 2 * i, end: 2 * i }));
       const resources = [{ name: "ports", type: "RANGES", ranges: { range } }] as const;
       return launch(scheduler, `ranges-${count}`, { resources });
     },
   },
   {
-    ...{ room: "state", name: "OFFERS_PER_CALL_MAX" },
-    ask: async ({ scheduler }, count) => {
+    ...{ module: "state", name: "OFFERS_PER_CALL_MAX" },
+    send: async ({ scheduler }, count) => {
       const offers = roles(count).map((id) => ({ ...NO_OFFER, id: { value: id } }));
-      const task = taskInfo(`offers-${count}`, ENOUGH, NO_OFFER);
+      const task = taskInfo(`offers-${count}`, SMALL_TASK, NO_OFFER);
       await scheduler.framework.accept(offers, [{ type: "LAUNCH", launch: { task_infos: [task] } }], 0);
-      return wordOf(scheduler, task.task_id.value);
+      return firstStatus(scheduler, task.task_id.value);
     },
   },
   {
-    ...{ room: "state", name: "QUOTAS_MAX" },
-    ask: async (target, count) => {
+    ...{ module: "state", name: "QUOTAS_MAX" },
+    send: async (target, count) => {
       const names = roles(count);
-      const first = await limit(target, names.slice(0, 1_000), ["cpus"]);
-      return names.length > 1_000 ? limit(target, names.slice(1_000), ["cpus"]) : first;
+      const first = await updateQuotas(target, names.slice(0, 1_000), ["cpus"]);
+      return names.length > 1_000 ? updateQuotas(target, names.slice(1_000), ["cpus"]) : first;
     },
   },
   {
-    ...{ room: "agents", name: "REQUEST_BYTES_MAX" },
-    ask: ({ agent }, bytes) => post(agent, "/api/v1", VERSION_CALL.padEnd(bytes)),
+    ...{ module: "agents", name: "REQUEST_BYTES_MAX" },
+    send: ({ agent }, bytes) => post(agent, "/api/v1", VERSION_CALL.padEnd(bytes)),
   },
 ];
 
@@ -150,11 +162,11 @@ function roles(count: number): readonly string[] {
   return Array.from({ length: count }, (_, i) => `r${i}`);
 }
 
-function keep({ master }: Target, put: Readonly<Record<string, string>>): Promise<string> {
+function putKeys({ master }: Target, put: Readonly<Record<string, string>>): Promise<string> {
   return post(master, "/tepui/v1/stores/limits", JSON.stringify({ put }));
 }
 
-function weigh({ master }: Target, names: readonly string[]): Promise<string> {
+function updateWeights({ master }: Target, names: readonly string[]): Promise<string> {
   const weight_infos = names.map((role) => ({ role, weight: 1 }));
   return post(
     master,
@@ -163,26 +175,30 @@ function weigh({ master }: Target, names: readonly string[]): Promise<string> {
   );
 }
 
-function limit({ master }: Target, names: readonly string[], amounts: readonly string[]): Promise<string> {
+function updateQuotas(
+  { master }: Target,
+  names: readonly string[],
+  amounts: readonly string[],
+): Promise<string> {
   const limits = Object.fromEntries(amounts.map((name) => [name, { value: 1 }]));
   const quota_configs = names.map((role) => ({ role, limits }));
   return post(master, "/api/v1", JSON.stringify({ type: "UPDATE_QUOTA", update_quota: { quota_configs } }));
 }
 
 /** Launches on a nonexistent offer, to get the master's response to the call itself. */
-async function acceptNothing({ framework }: HandScheduler, command: Command): Promise<string> {
-  const task = { ...taskInfo("none", ENOUGH, NO_OFFER), command };
+async function acceptUnknownOffer({ framework }: ManualScheduler, command: Command): Promise<string> {
+  const task = { ...taskInfo("none", SMALL_TASK, NO_OFFER), command };
   const accepted = framework.accept([NO_OFFER], [{ type: "LAUNCH", launch: { task_infos: [task] } }], 0);
   return accepted.then(() => "accepted", String);
 }
 
 /** Returns the task's first status other than TASK_STARTING. */
-async function launch(scheduler: HandScheduler, id: string, info: Partial<TaskInfo>): Promise<string> {
-  await scheduler.launch({ ...ENOUGH, id }, { info });
-  return wordOf(scheduler, id);
+async function launch(scheduler: ManualScheduler, id: string, info: Partial<TaskInfo>): Promise<string> {
+  await scheduler.launch({ ...SMALL_TASK, id }, { info });
+  return firstStatus(scheduler, id);
 }
 
-function wordOf(scheduler: HandScheduler, id: string): Promise<string> {
+function firstStatus(scheduler: ManualScheduler, id: string): Promise<string> {
   return eventually(`a status of ${id.slice(0, 30)}`, () => {
     const status = scheduler.statuses.get(id)?.find(({ state }) => state !== "TASK_STARTING");
     return status === undefined ? undefined : `${status.state} ${status.message ?? ""}`;

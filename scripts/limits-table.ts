@@ -8,7 +8,7 @@ const PAGE = join(import.meta.dirname, "..", "docs", "reference", "limits.md");
 /** A table row: description, value, constant name. */
 const ROW = /^\| (.+) \| (.*) \| `(\w+)` \|$/gm;
 /** If several modules define a name, the page refers to the master's. */
-const OTHERS = /^(agents|frameworks)\b/;
+const NON_MASTER_MODULES = /^(agents|frameworks)\b/;
 
 const KIB = 1024;
 const BYTES = [
@@ -31,15 +31,15 @@ export function currentPage(): string {
 /** Returns the page with current values. @throws if it names an unknown limit */
 export async function pageWithLimits(page: string): Promise<string> {
   const limits = await allLimits();
-  return page.replaceAll(ROW, (_, what: string, _old: string, name: string) => {
+  return page.replaceAll(ROW, (_, description: string, _old: string, name: string) => {
     const same = limits.filter((limit) => limit.name === name);
-    const limit = same.find(({ room }) => !OTHERS.test(room)) ?? same[0];
+    const limit = same.find(({ module }) => !NON_MASTER_MODULES.test(module)) ?? same[0];
     if (limit === undefined) throw new Error(`docs/reference/limits.md names the unknown limit ${name}`);
-    return `| ${what} | ${shown(limit)} | \`${name}\` |`;
+    return `| ${description} | ${formatLimit(limit)} | \`${name}\` |`;
   });
 }
 
-function shown({ name, value }: Limit): string {
+function formatLimit({ name, value }: Limit): string {
   if (typeof value !== "number") return String(value);
   const units = name.includes("BYTES") ? BYTES : name.includes("_MS") ? TIMES : [];
   const unit = units.find(({ size }) => value % size === 0);
@@ -52,15 +52,15 @@ function grouped(value: number): string {
   return String(value).replaceAll(/\B(?=(\d{3})+$)/g, ",");
 }
 
-async function printAll(words: readonly string[]): Promise<void> {
-  for (const { room, name, value, text } of await allLimits()) {
-    const line = `${room} ${name} = ${value}  ${text}`;
-    if (words.every((word) => line.toLowerCase().includes(word.toLowerCase()))) console.log(line);
+async function printAll(terms: readonly string[]): Promise<void> {
+  for (const { module, name, value, text } of await allLimits()) {
+    const line = `${module} ${name} = ${value}  ${text}`;
+    if (terms.every((word) => line.toLowerCase().includes(word.toLowerCase()))) console.log(line);
   }
 }
 
 if (import.meta.main) {
-  const [option, ...words] = process.argv.slice(2);
-  if (option === "--all") await printAll(words);
+  const [option, ...terms] = process.argv.slice(2);
+  if (option === "--all") await printAll(terms);
   else writeFileSync(PAGE, await pageWithLimits(currentPage()));
 }

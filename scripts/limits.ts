@@ -6,7 +6,7 @@ const ROOT = join(import.meta.dirname, "..");
 
 export interface Limit {
   /** The directory of the limit's limits.ts, relative to src. */
-  readonly room: string;
+  readonly module: string;
   /** A field of a defaults object is qualified: `DEFAULT_TUNING.tickMs`. */
   readonly name: string;
   readonly value: number | string | boolean;
@@ -19,24 +19,26 @@ export async function allLimits(): Promise<readonly Limit[]> {
 }
 
 /** @throws if the limit does not exist or is not a number */
-export async function limitNamed(room: string, name: string): Promise<number> {
-  const limit = (await allLimits()).find((one) => one.room === room && one.name === name);
+export async function findLimit(module: string, name: string): Promise<number> {
+  const limit = (await allLimits()).find(
+    (candidate) => candidate.module === module && candidate.name === name,
+  );
   if (typeof limit?.value === "number") return limit.value;
-  throw new Error(`src/${room}/limits.ts has no numeric limit ${name}`);
+  throw new Error(`src/${module}/limits.ts has no numeric limit ${name}`);
 }
 
 async function limitsOf(file: string): Promise<readonly Limit[]> {
   const source = readFileSync(join(ROOT, file), "utf8");
-  const room = file.replace(/^src\//, "").replace(/\/limits\.ts$/, "");
+  const module = file.replace(/^src\//, "").replace(/\/limits\.ts$/, "");
   const values = Object.entries((await import(join(ROOT, file))) as Readonly<Record<string, unknown>>);
   return values.flatMap(([name, value]) =>
     isValue(value)
-      ? [{ room, name, value, text: commentOn(source, `export const ${name} =`) }]
+      ? [{ module, name, value, text: docComment(source, `export const ${name} =`) }]
       : defaults(value).map((field) => ({
-          room,
+          module,
           name: `${name}.${field.name}`,
           value: field.value,
-          text: commentOn(source, `readonly ${field.name}:`),
+          text: docComment(source, `readonly ${field.name}:`),
         })),
   );
 }
@@ -51,7 +53,7 @@ function isValue(value: unknown): value is Limit["value"] {
 }
 
 /** Returns the preceding doc comment, which may cover several consecutive declarations. */
-function commentOn(source: string, declaration: string): string {
+function docComment(source: string, declaration: string): string {
   const before = source.slice(0, Math.max(0, source.indexOf(declaration)));
   const [, comment = ""] =
     /\/\*\*((?:(?!\*\/)[\s\S])*)\*\/\n(?: *(?:export const|readonly) .*\n)* *$/.exec(before) ?? [];

@@ -18,7 +18,7 @@ const THEME = {
 } as const;
 
 /** Replays a recording on a screen of unlimited height and returns its lines. */
-export function screenOf(recording: string): readonly string[] {
+export function replayRecording(recording: string): readonly string[] {
   const lines: string[][] = [[]];
   let column = 0;
   for (const [token] of recording.matchAll(TOKENS)) {
@@ -41,7 +41,7 @@ export function screenOf(recording: string): readonly string[] {
 const TOKENS = /\u001b\[[0-9;?]*[A-Za-z]|./gsu;
 
 /** @param title shown in the title bar */
-export function pictureOf(lines: readonly string[], title: string): string {
+export function renderSvg(lines: readonly string[], title: string): string {
   const columns = Math.max(...lines.map((line) => [...line].length), title.length);
   const width = Math.ceil(columns * CHARACTER_PX + 2 * MARGIN_PX);
   const height = TITLE_PX + lines.length * LINE_PX + 2 * MARGIN_PX;
@@ -73,7 +73,7 @@ function escaped(text: string): string {
 }
 
 /** Removes the lines that npm and script(1) print around the command's output. */
-export function ownLines(lines: readonly string[]): readonly string[] {
+export function commandOutput(lines: readonly string[]): readonly string[] {
   const first = lines.findIndex((line) => line.startsWith("master "));
   const last = lines.findLastIndex((line) => line.startsWith("Stopped;"));
   return first < 0 || last < first ? lines : lines.slice(first, last + 1);
@@ -85,8 +85,8 @@ if (import.meta.main) {
     console.error("Usage: node scripts/terminal-picture.ts RECORDING PICTURE [TITLE]");
     process.exitCode = 2;
   } else {
-    const lines = ownLines(screenOf(readFileSync(recording, "utf8")));
-    writeFileSync(picture, pictureOf(lines, title));
+    const lines = commandOutput(replayRecording(readFileSync(recording, "utf8")));
+    writeFileSync(picture, renderSvg(lines, title));
     console.log(lines.join("\n"));
   }
 }

@@ -46,7 +46,7 @@ export function benchOptions(ticks: number, { idle, calm }: BenchKind): SimOptio
       paceMs: idle ? { low: 11 * MINUTE_MS, high: 13 * MINUTE_MS } : { low: 10_000, high: 50_000 },
     },
     latencyUs: { low: 100, high: 1_000 },
-    giveUpMs: { low: 5_000, high: 15_000 },
+    sendTimeoutMs: { low: 5_000, high: 15_000 },
     clockDriftPpmMax: 100,
     clockOffsetMsMax: 50,
     disk: {

@@ -16,13 +16,13 @@ export interface Cluster {
 }
 
 /** Returns the reason why the cluster has not converged, or null if it has. */
-export function whyNotAtRest(cluster: Cluster): string | null {
+export function whyNotConverged(cluster: Cluster): string | null {
   const leader = cluster.masters.find(({ master }) => master?.status().ready === true)?.master;
   if (leader == null) return "no leader";
   return (
-    behind(cluster, leader.status().lastIndex) ??
+    laggingMember(cluster, leader.status().lastIndex) ??
     absentAgent(cluster) ??
-    strangeVolumes(cluster) ??
+    volumeMismatch(cluster) ??
     absentFramework(cluster) ??
     openTask(cluster) ??
     openOperation(cluster) ??
@@ -41,7 +41,7 @@ export class CoreWatch {
   }
 
   /** Returns the reason why the core has not converged, or null if it has. */
-  whyNotRight(): string | null {
+  whyNotConverged(): string | null {
     const { masters, agents, frameworks } = this.#core;
     const leader = masters.find(({ master }) => master?.status().ready === true)?.master?.status();
     if (leader === undefined) return "no leader";
@@ -59,11 +59,11 @@ export class CoreWatch {
   }
 }
 
-function behind({ masters, replayed }: Cluster, lastIndex: number): string | null {
+function laggingMember({ masters, replayed }: Cluster, lastIndex: number): string | null {
   for (const { name, master } of masters) {
     const status = master?.status();
-    const isThere = status?.commitIndex === lastIndex && status.appliedIndex === lastIndex;
-    if (!isThere) return `${name} is at ${status?.commitIndex ?? "nothing"}, not ${lastIndex}`;
+    const isCaughtUp = status?.commitIndex === lastIndex && status.appliedIndex === lastIndex;
+    if (!isCaughtUp) return `${name} is at ${status?.commitIndex ?? "nothing"}, not ${lastIndex}`;
     if (master?.state().eventCount !== replayed.state.eventCount)
       return `${name} has a different event count`;
   }
@@ -131,7 +131,7 @@ function openTask(cluster: Cluster): string | null {
     }
   }
   for (const { name, store } of frameworks) {
-    for (const { id, agentId, isOver } of store.tasks.values()) {
+    for (const { id, agentId, isTerminal: isOver } of store.tasks.values()) {
       if (!isOver && !stranded.has(id) && present.has(agentId)) return `${name} waits for ${id}`;
     }
   }
@@ -147,7 +147,7 @@ function busyAgent({ agents }: Cluster): string | null {
   return null;
 }
 
-function strangeVolumes({ agents, replayed }: Cluster): string | null {
+function volumeMismatch({ agents, replayed }: Cluster): string | null {
   for (const machine of agents) {
     const why = whyVolumesDiffer(machine, replayed.state);
     if (why !== null) return why;

@@ -4,20 +4,20 @@ import type { Random } from "../src/kernel/ports.ts";
 import { between, chance, pick } from "../src/kernel/random.ts";
 import type { Master } from "../src/master/types.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../src/simulation/virtual/sim-disk.ts";
 import type { ClusterState } from "../src/state/model.ts";
 import { findStore } from "../src/state/stores.ts";
-import { type Check, checkOf } from "./checkers/check.ts";
+import { type Check, createCheck } from "./checkers/check.ts";
 
-const check: Check = checkOf("stores");
+const check: Check = createCheck("stores");
 const STORE = { owner: "counter", name: "steps" };
 const KEY = "count";
-const LOST_ANSWERS = 0.2;
+const RESPONSE_LOSS_PROBABILITY = 0.2;
 /** Delay between attempts. */
 const ATTEMPT_MS: Range = { low: 50, high: 1_500 };
 
-export interface CounterParts {
+export interface CounterOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly masters: readonly MasterMachine[];
@@ -26,13 +26,13 @@ export interface CounterParts {
 }
 
 export class Counter {
-  readonly #parts: CounterParts;
-  readonly #life: Life = { name: "counter", alive: true };
+  readonly #parts: CounterOptions;
+  readonly #life: Incarnation = { name: "counter", alive: true };
   /** The number of acknowledged increments, and the version returned by the last one. */
   #count = 0;
   #version = 0;
 
-  constructor(parts: CounterParts) {
+  constructor(parts: CounterOptions) {
     this.#parts = parts;
   }
 
@@ -41,8 +41,8 @@ export class Counter {
     loop.schedule(between(random, ATTEMPT_MS.low, ATTEMPT_MS.high) * 1_000, this.#life, () => {
       const leaders = masters.filter(({ master }) => master?.status().ready === true);
       const master = leaders.length === 0 ? null : pick(random, leaders).master;
-      const isHeard = !chance(random, LOST_ANSWERS);
-      if (master !== null) this.#step(master, this.#count + 1, isHeard).catch(failed);
+      const isDelivered = !chance(random, RESPONSE_LOSS_PROBABILITY);
+      if (master !== null) this.#step(master, this.#count + 1, isDelivered).catch(failed);
       this.start();
     });
   }
@@ -54,12 +54,12 @@ export class Counter {
   /** @param state the state after convergence */
   check({ stores }: ClusterState): void {
     const found = Number(findStore(stores, STORE)?.entries.get(KEY)?.value ?? 0);
-    const isRight = found === this.#count || found === this.#count + 1;
-    check(isRight, "a store change was lost or applied twice", () => ({ found, count: this.#count }));
+    const isExpected = found === this.#count || found === this.#count + 1;
+    check(isExpected, "a store change was lost or applied twice", () => ({ found, count: this.#count }));
   }
 
   /** Several attempts of one increment may be in flight, and responses may be late. */
-  async #step(master: Master, count: number, isHeard: boolean): Promise<void> {
+  async #step(master: Master, count: number, isDelivered: boolean): Promise<void> {
     const outcome = await master.submit({
       kind: "change-store",
       store: STORE,
@@ -68,13 +68,13 @@ export class Counter {
       deleted: [],
       changeId: `${count}`,
     });
-    if (!isHeard || count !== this.#count + 1) return;
+    if (!isDelivered || count !== this.#count + 1) return;
     if (outcome.kind === "done" && outcome.reply?.kind === "store-changed") {
       this.#count = count;
       this.#version = outcome.reply.revision;
     } else if (outcome.kind === "rejected" && outcome.rejection.code === "store-conflict") {
-      const isTrue = await master.confirmRead();
-      check(!isTrue || count !== this.#count + 1, "the only writer got a conflict", () => ({
+      const isConfirmed = await master.confirmRead();
+      check(!isConfirmed || count !== this.#count + 1, "the only writer got a conflict", () => ({
         count,
       }));
     }

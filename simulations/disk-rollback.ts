@@ -4,8 +4,8 @@
 import type { Random } from "../src/kernel/ports.ts";
 import { below, chance, pick, seededRandom } from "../src/kernel/random.ts";
 import type { RaftStatus } from "../src/raft/index.ts";
-import type { Machine, Surroundings } from "../src/simulation/machines/machine.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { Machine, MachineEnvironment } from "../src/simulation/machines/machine.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
 
 const POLL_MS = 20;
@@ -26,7 +26,7 @@ interface Choice<Member> {
   readonly hidesLoss: boolean;
 }
 
-export interface RollbackParts<Member> {
+export interface DiskRollbackOptions<Member> {
   readonly seed: string;
   readonly loop: EventLoop;
   readonly trace: Trace;
@@ -36,13 +36,13 @@ export interface RollbackParts<Member> {
   onRepaired?(member: Member): void;
 }
 
-export class DiskRollback<Member extends Machine<Surroundings>> {
-  readonly #parts: RollbackParts<Member>;
+export class DiskRollback<Member extends Machine<MachineEnvironment>> {
+  readonly #parts: DiskRollbackOptions<Member>;
   readonly #random: Random;
   readonly #images = new Map<Member, Image[]>();
   #restored: { readonly member: Member; readonly lostUpTo: number } | null = null;
 
-  constructor(parts: RollbackParts<Member>) {
+  constructor(parts: DiskRollbackOptions<Member>) {
     this.#parts = parts;
     this.#random = seededRandom(`${parts.seed} rollback`);
   }
@@ -56,7 +56,7 @@ export class DiskRollback<Member extends Machine<Surroundings>> {
    * Takes images for as long as `life` is alive.
    * @param strike injects the fault; called at the worst time, which a random schedule would rarely hit
    */
-  start(life: Life, strike: () => void): void {
+  start(life: Incarnation, strike: () => void): void {
     this.#parts.loop.schedule(POLL_MS * 1_000, life, () => {
       this.#checkRepair();
       const leader = this.#leader();

@@ -4,17 +4,17 @@ import type { Random } from "../src/kernel/ports.ts";
 import { between, chance, pick } from "../src/kernel/random.ts";
 import type { Master } from "../src/master/types.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
 import { machineOf } from "../src/state/machines.ts";
 import type { Agent, AgentSpec, ClusterState, MaintenanceWindow } from "../src/state/model.ts";
 
 /** Polling interval while reverting. */
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** Values for the maximum grace period, in nanoseconds. */
 const GRACES: readonly (bigint | null)[] = [null, 0n, 1_000_000_000n, 60_000_000_000n];
 
-export interface DrainerParts {
+export interface DrainerOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -24,17 +24,17 @@ export interface DrainerParts {
 }
 
 export class Drainer {
-  readonly #parts: DrainerParts;
-  #life: Life = { name: "drainer", alive: true };
+  readonly #parts: DrainerOptions;
+  #life: Incarnation = { name: "drainer", alive: true };
 
-  constructor(parts: DrainerParts) {
+  constructor(parts: DrainerOptions) {
     this.#parts = parts;
   }
 
   start(): void {
     const { loop, random, everyMs } = this.#parts;
     loop.schedule(between(random, 1, 2 * everyMs) * 1_000, this.#life, () => {
-      this.#order();
+      this.#act();
       this.start();
     });
   }
@@ -43,17 +43,17 @@ export class Drainer {
   stop(): void {
     this.#life.alive = false;
     this.#life = { name: "drainer", alive: true };
-    this.#takeBack();
+    this.#revert();
   }
 
   /** Describes what is still to be reverted, or returns null. @param state the latest committed state */
   whyNotDone(state: ClusterState): string | null {
     if (state.maintenance.machines.size > 0) return "there is a maintenance schedule";
-    const out = [...state.agents.values()].find(isOut);
+    const out = [...state.agents.values()].find(isInactive);
     return out === undefined ? null : `agent ${out.id} is not active: ${out.deactivation?.drain?.state}`;
   }
 
-  #order(): void {
+  #act(): void {
     const { random, trace } = this.#parts;
     const master = this.#leader();
     if (master === null) return;
@@ -77,7 +77,7 @@ export class Drainer {
     }
   }
 
-  #takeBack(): void {
+  #revert(): void {
     const master = this.#leader();
     const { agents, maintenance } = master?.state() ?? {};
     if (maintenance !== undefined && maintenance.machines.size > 0) {
@@ -88,7 +88,7 @@ export class Drainer {
       if (deactivation !== undefined && deactivation.drain?.state !== "draining")
         void master?.submit({ kind: "reactivate-agent", agentId });
     }
-    this.#parts.loop.schedule(LOOK_MS * 1_000, this.#life, () => this.#takeBack());
+    this.#parts.loop.schedule(POLL_INTERVAL_MS * 1_000, this.#life, () => this.#revert());
   }
 
   /** Picks a master that considers itself leader. During a partition there may be several. */
@@ -100,7 +100,7 @@ export class Drainer {
 }
 
 /** Ignores disconnected agents: an agent that returned under a new id never finishes its drain. */
-function isOut({ deactivation, connection }: Agent): boolean {
+function isInactive({ deactivation, connection }: Agent): boolean {
   return deactivation !== undefined && connection.kind === "connected";
 }
 

@@ -1,12 +1,12 @@
 // Schedules each kind of fault as an independent Poisson process. The worlds define what the faults do.
 import type { Random } from "../src/kernel/ports.ts";
 import { below } from "../src/kernel/random.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 
 export interface FaultSchedule<Kind extends string> {
   readonly loop: EventLoop;
   /** Injection stops when this ends. */
-  readonly life: Life;
+  readonly life: Incarnation;
   readonly random: Random;
   /** Mean interval by kind. Omitted kinds are never injected. */
   readonly everyMs: Readonly<Partial<Record<Kind, number>>>;
@@ -15,7 +15,7 @@ export interface FaultSchedule<Kind extends string> {
   readonly inject: Readonly<Record<Kind, () => void>>;
 }
 
-export function beginFaults<Kind extends string>(
+export function scheduleFaults<Kind extends string>(
   schedule: FaultSchedule<Kind>,
   kinds: readonly Kind[],
 ): void {

@@ -5,16 +5,16 @@ import { below, between, chance, pick, seededRandom } from "../src/kernel/random
 import type { AgentMachine } from "../src/simulation/machines/agent-machine.ts";
 import type { Machine } from "../src/simulation/machines/machine.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../src/simulation/virtual/sim-disk.ts";
 import type { SimNetwork } from "../src/simulation/virtual/sim-network.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
 import { DiskRollback } from "./disk-rollback.ts";
-import { beginFaults } from "./fault-schedule.ts";
+import { scheduleFaults } from "./fault-schedule.ts";
 import type { Operator } from "./operator.ts";
 import { FAULT_KINDS, type FaultKind, type SimOptions } from "./options.ts";
 
-export interface FaultParts {
+export interface FaultContext {
   readonly options: SimOptions;
   readonly loop: EventLoop;
   readonly random: Random;
@@ -30,27 +30,27 @@ export interface FaultParts {
  * Upper bounds on the disk operations before a crash, and on the microtasks between the last operation and the crash.
  */
 const CRASH_OPERATIONS_MAX = 40;
-const CRASH_TURNS_MAX = 40;
+const CRASH_MICROTASKS_MAX = 40;
 /** Durations for which the state machine thread is blocked. */
 const BUSY_MS = [20, 100, 500, 500, 2_000, 8_000];
 /** Wall clock errors after a manual or bad NTP adjustment. Each lasts until the next adjustment. */
-const CLOCKS_WRONG_MS = [0, 0, 0, 3_600_000, -3_600_000, 2 * 86_400_000, -2 * 86_400_000];
+const CLOCK_ERRORS_MS = [0, 0, 0, 3_600_000, -3_600_000, 2 * 86_400_000, -2 * 86_400_000];
 /** Maximum free space on a nearly full disk. */
-const ROOM_BYTES_MAX = 20_000;
+const FREE_BYTES_MAX = 20_000;
 
 export class Faults {
   /** Number of injections by kind. */
   readonly counts = new Map<FaultKind, number>();
-  readonly #parts: FaultParts;
-  readonly #life: Life = { name: "faults", alive: true };
+  readonly #parts: FaultContext;
+  readonly #life: Incarnation = { name: "faults", alive: true };
   /** The current wall clock error of each machine. */
-  readonly #wrongMs = new Map<Machine, number>();
+  readonly #clockErrorMs = new Map<Machine, number>();
   /** A separate generator, so that clock faults do not change the other choices of recorded seeds. */
   readonly #clocks: Random;
   readonly #rollback: DiskRollback<MasterMachine>;
   readonly #inject: Readonly<Record<FaultKind, () => void>>;
 
-  constructor(parts: FaultParts) {
+  constructor(parts: FaultContext) {
     const { masters, agents, frameworks, operator } = parts;
     this.#parts = parts;
     this.#clocks = seededRandom(`${parts.options.seed} clocks`);
@@ -68,35 +68,35 @@ export class Faults {
       "master-killed": () => this.#down(masters, (machine) => machine.kill()),
       "master-power-lost": () => this.#down(masters, (machine) => machine.losePower()),
       "master-stopped": () => this.#stop(masters),
-      "master-disk-fails": () => this.#failDisk(this.#one(masters)),
-      "master-disk-hangs": () => this.#hangDisk(this.#one(masters)),
-      "master-disk-full": () => this.#fillDisk(this.#one(masters)),
-      "master-crashes-at-disk": () => this.#crashAtDisk(this.#one(masters)),
-      "master-paused": () => this.#pause(this.#one(masters)),
-      "master-slow": () => this.#slowDown(this.#one(masters)),
+      "master-disk-fails": () => this.#failDisk(this.#pick(masters)),
+      "master-disk-hangs": () => this.#hangDisk(this.#pick(masters)),
+      "master-disk-full": () => this.#fillDisk(this.#pick(masters)),
+      "master-crashes-at-disk": () => this.#crashAtDisk(this.#pick(masters)),
+      "master-paused": () => this.#pause(this.#pick(masters)),
+      "master-slow": () => this.#slowDown(this.#pick(masters)),
       "master-rots": () => this.#loseData("sector"),
       "master-wiped": () => this.#loseData("all"),
       "master-disk-rolled-back": () => this.#rollBackDisk(),
       "leader-transferred": () => operator.transfer(),
       "member-replaced": () => operator.replaceOne(),
       "agent-killed": () => this.#down(agents, (machine) => machine.kill()),
-      "agent-misconfigured": () => this.#misconfigure(this.#one(agents)),
+      "agent-misconfigured": () => this.#misconfigure(this.#pick(agents)),
       "agent-power-lost": () => this.#down(agents, (machine) => machine.losePower()),
       "agent-stopped": () => this.#stop(agents),
-      "agent-disk-fails": () => this.#failDisk(this.#one(agents)),
-      "agent-disk-full": () => this.#fillDisk(this.#one(agents)),
-      "agent-crashes-at-disk": () => this.#crashAtDisk(this.#one(agents)),
-      "agent-paused": () => this.#pause(this.#one(agents)),
+      "agent-disk-fails": () => this.#failDisk(this.#pick(agents)),
+      "agent-disk-full": () => this.#fillDisk(this.#pick(agents)),
+      "agent-crashes-at-disk": () => this.#crashAtDisk(this.#pick(agents)),
+      "agent-paused": () => this.#pause(this.#pick(agents)),
       "framework-crashes": () => this.#down(frameworks, (machine) => machine.kill()),
-      "master-isolated": () => this.#isolate(this.#one(masters)),
+      "master-isolated": () => this.#isolate(this.#pick(masters)),
       "masters-split": () => this.#split(),
       "one-way-cut": () => this.#cutOneWay(),
-      "agent-cut-off": () => this.#isolate(this.#one(agents)),
-      "framework-cut-off": () => this.#isolate(this.#one(frameworks)),
+      "agent-cut-off": () => this.#isolate(this.#pick(agents)),
+      "framework-cut-off": () => this.#isolate(this.#pick(frameworks)),
       "path-slow": () => this.#slowPath(),
       "connection-broken": () => void parts.network.breakOne(),
       "clock-stepped": () => this.#stepClock(),
-      "master-busy": () => this.#one(masters).beBusy(pick(parts.random, BUSY_MS)),
+      "master-busy": () => this.#pick(masters).blockStateThread(pick(parts.random, BUSY_MS)),
     };
   }
 
@@ -104,7 +104,7 @@ export class Faults {
     const { loop, options, random } = this.#parts;
     const { counts } = this;
     const schedule = { loop, random, counts, everyMs: options.faultEveryMs, life: this.#life };
-    beginFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
+    scheduleFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
     if (options.faultEveryMs["master-disk-rolled-back"] !== undefined)
       this.#rollback.start(this.#life, () => this.#rollBackDisk());
   }
@@ -129,19 +129,19 @@ export class Faults {
     loop.schedule(between(random, range.low, range.high) * 1_000, this.#life, action);
   }
 
-  #one<Item>(items: readonly Item[]): Item {
+  #pick<Item>(items: readonly Item[]): Item {
     return pick(this.#parts.random, items);
   }
 
   #down<Some extends Machine>(machines: readonly Some[], end: (machine: Some) => void): void {
-    const machine = this.#one(machines);
+    const machine = this.#pick(machines);
     if (!machine.isUp) return;
     end(machine);
     this.#later(this.#parts.options.downMs, () => machine.start());
   }
 
   #stop(machines: readonly (MasterMachine | AgentMachine)[]): void {
-    const machine = this.#one(machines);
+    const machine = this.#pick(machines);
     if (machine.isUp) machine.stop(() => this.restart(machine));
   }
 
@@ -162,7 +162,7 @@ export class Faults {
     machine.diskFails = true;
     machine.hasFailed = true;
     this.#parts.trace.line(machine.name, "the disk is about to fail");
-    machine.disk.failNoMore();
+    machine.disk.clearFailures();
     machine.disk.failNext(pick(this.#parts.random, ["write", "sync"]));
   }
 
@@ -177,7 +177,7 @@ export class Faults {
     machine.diskFails = true;
     machine.hasFailed = true;
     trace.line(machine.name, "the disk is nearly full");
-    machine.disk.setFaults({ capacityBytes: machine.disk.usedBytes() + below(random, ROOM_BYTES_MAX) });
+    machine.disk.setFaults({ capacityBytes: machine.disk.usedBytes() + below(random, FREE_BYTES_MAX) });
     this.#later(options.cutMs, () => machine.disk.setFaults({ capacityBytes: options.disk.capacityBytes }));
   }
 
@@ -187,8 +187,8 @@ export class Faults {
     const { life } = machine;
     machine.disk.interrupt({
       operations: below(random, CRASH_OPERATIONS_MAX),
-      moment: pick(random, ["before", "within", "after"]),
-      turns: below(random, CRASH_TURNS_MAX),
+      phase: pick(random, ["before", "within", "after"]),
+      microtasks: below(random, CRASH_MICROTASKS_MAX),
       action: () => {
         if (life === null || machine.life !== life) return;
         if (losesPower) machine.losePower();
@@ -220,10 +220,10 @@ export class Faults {
   /** Affects at most a minority, so that committed entries always survive. */
   #loseData(loss: "sector" | "all"): void {
     const { masters, operator, options } = this.#parts;
-    const machine = this.#one(masters);
+    const machine = this.#pick(masters);
     const damaged = masters.filter(({ damage, joining }) => damage !== "none" || joining);
-    const most = Math.floor((masters.length - 1) / 2);
-    if (operator.isReplacing() || damaged.length >= most || machine.damage !== "none") return;
+    const max = Math.floor((masters.length - 1) / 2);
+    if (operator.isReplacing() || damaged.length >= max || machine.damage !== "none") return;
     machine.loseData(loss);
     this.#later(options.downMs, () => machine.start());
   }
@@ -252,8 +252,8 @@ export class Faults {
 
   #cutOneWay(): void {
     const { masters, agents, frameworks } = this.#parts;
-    const from = this.#one([...masters, ...agents, ...frameworks]);
-    const to = this.#one(masters);
+    const from = this.#pick([...masters, ...agents, ...frameworks]);
+    const to = this.#pick(masters);
     if (from === to) return;
     const [one, other] = chance(this.#parts.random, 1 / 2) ? [from, to] : [to, from];
     this.#cut(one, other);
@@ -270,28 +270,28 @@ export class Faults {
     network.cut(from.name, to.name);
     this.#later(options.cutMs, () => {
       trace.line("network", `mended ${from.name} to ${to.name}`);
-      network.mend(from.name, to.name);
+      network.restore(from.name, to.name);
     });
   }
 
   #slowPath(): void {
     const { masters, agents, network, random, options } = this.#parts;
-    const from = this.#one([...masters, ...agents]);
-    const to = this.#one(masters);
+    const from = this.#pick([...masters, ...agents]);
+    const to = this.#pick(masters);
     network.slow(from.name, to.name, between(random, 10, 200));
     this.#later(options.cutMs, () => network.slow(from.name, to.name, 1));
   }
 
   #stepClock(): void {
     const { masters, agents, random, options } = this.#parts;
-    const machine = this.#one([...masters, ...agents]);
-    const most = Math.max(10, options.clockOffsetMsMax);
-    const wrong = pick(this.#clocks, CLOCKS_WRONG_MS);
-    const before = this.#wrongMs.get(machine) ?? 0;
-    this.#wrongMs.set(machine, wrong);
-    machine.oscillator.wallOffsetMs += below(random, 2 * most + 1) - most + wrong - before;
+    const machine = this.#pick([...masters, ...agents]);
+    const max = Math.max(10, options.clockOffsetMsMax);
+    const wrong = pick(this.#clocks, CLOCK_ERRORS_MS);
+    const before = this.#clockErrorMs.get(machine) ?? 0;
+    this.#clockErrorMs.set(machine, wrong);
+    machine.oscillator.wallOffsetMs += below(random, 2 * max + 1) - max + wrong - before;
   }
 }
 
 /** For restarts after the fault phase. */
-const afterwards: Life = { name: "restart", alive: true };
+const afterwards: Incarnation = { name: "restart", alive: true };

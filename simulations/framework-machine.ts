@@ -1,9 +1,9 @@
 // A machine that runs the scheduler of a simulated framework.
 import type { Clock, Random } from "../src/kernel/ports.ts";
-import { Machine, type WorldParts } from "../src/simulation/machines/machine.ts";
+import { type ClusterEnvironment, Machine } from "../src/simulation/machines/machine.ts";
 import { membersOf } from "../src/simulation/machines/master-machine.ts";
 import { FRAMEWORK_PORT } from "../src/simulation/machines/ports.ts";
-import type { Life } from "../src/simulation/virtual/event-loop.ts";
+import type { Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { SimOptions } from "./options.ts";
 import { type FrameworkObserver, type FrameworkStore, SimFramework } from "./sim-framework.ts";
 
@@ -15,7 +15,7 @@ export class FrameworkMachine extends Machine {
   readonly #options: SimOptions;
   #draining = false;
 
-  constructor(number: number, world: WorldParts, options: SimOptions, observer: FrameworkObserver) {
+  constructor(number: number, world: ClusterEnvironment, options: SimOptions, observer: FrameworkObserver) {
     super(`f${number}`, world);
     this.#number = number;
     this.#options = options;
@@ -35,7 +35,7 @@ export class FrameworkMachine extends Machine {
     this.framework?.drain();
   }
 
-  protected run(life: Life, clock: Clock, random: Random): void {
+  protected run(life: Incarnation, clock: Clock, random: Random): void {
     const { network } = this.world;
     const options = this.#options;
     const framework = new SimFramework({
@@ -48,7 +48,7 @@ export class FrameworkMachine extends Machine {
       habit: options.habits[this.#number % options.habits.length] ?? "usual",
       observer: this.#observer,
       encoding: this.#number % 2 === 0 ? "json" : "protobuf",
-      knowsPartitions: this.#number % 4 !== 3,
+      isPartitionAware: this.#number % 4 !== 3,
       role: this.#number % 3 === 0 ? "eng/ads" : "batch",
     });
     this.framework = framework;
@@ -58,7 +58,7 @@ export class FrameworkMachine extends Machine {
 
   protected async close(): Promise<void> {}
 
-  protected forget(): void {
+  protected releaseProcess(): void {
     this.framework = null;
   }
 }

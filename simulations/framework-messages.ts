@@ -39,7 +39,7 @@ export function taskInfo(random: Random, workload: Workload, needs: TaskNeeds): 
   };
 }
 
-export function graceOf(ms: number): { readonly kill_policy: KillPolicy } {
+export function killPolicy(ms: number): { readonly kill_policy: KillPolicy } {
   return { kill_policy: { grace_period: { nanoseconds: BigInt(ms) * 1_000_000n } } };
 }
 

@@ -10,11 +10,11 @@ import type {
 import { asId } from "../src/kernel/ids.ts";
 import type { Random } from "../src/kernel/ports.ts";
 import { chance, pick } from "../src/kernel/random.ts";
-import { totalOf } from "../src/state/agent-resources.ts";
+import { agentTotal } from "../src/state/agent-resources.ts";
 import type { ClusterState } from "../src/state/model.ts";
-import { type Check, checkOf } from "./checkers/check.ts";
+import { type Check, createCheck } from "./checkers/check.ts";
 
-const check: Check = checkOf("operations");
+const check: Check = createCheck("operations");
 const MEGABYTE_MILLIS = 1_000;
 const UNDO = "-undo";
 
@@ -23,28 +23,28 @@ export interface OwnReservation {
   readonly label: string;
   readonly agentId: string;
   isReserved: boolean;
-  undoAsked: boolean;
+  undoRequested: boolean;
   isUndone: boolean;
 }
 
 export type OwnReservations = Map<string, OwnReservation>;
 
 /** Returns the operations to add to an ACCEPT of the offer. `rate` is their probability. */
-export function ownOperations(
+export function drawOperations(
   random: Random,
   own: OwnReservations,
   offer: Offer,
-  facts: { readonly name: string; readonly role: string; readonly rate: number },
+  options: { readonly name: string; readonly role: string; readonly rate: number },
 ): readonly OfferOperation[] {
-  if (!chance(random, facts.rate)) return [];
+  if (!chance(random, options.rate)) return [];
   const mine = (offer.resources ?? []).filter((resource) => own.has(labelOf(resource)));
   return mine.length > 0 && chance(random, 1 / 2)
     ? [undo(own, pick(random, mine))]
-    : [reserve(random, own, offer, facts)];
+    : [reserve(random, own, offer, options)];
 }
 
 /** Records the status and returns the acknowledgement to send, if it needs one. */
-export function operationTold(own: OwnReservations, status: OperationStatus): SchedulerCall | null {
+export function onOperationStatus(own: OwnReservations, status: OperationStatus): SchedulerCall | null {
   const { operation_id, state, uuid, agent_id } = status;
   if (operation_id === undefined) return null;
   const id = operation_id.value;
@@ -61,18 +61,18 @@ export function operationTold(own: OwnReservations, status: OperationStatus): Sc
 /** Skips agents that have been removed. @param state the state after convergence */
 export function checkOwnReservations(state: ClusterState, own: OwnReservations): void {
   for (const reservation of own.values()) {
-    const { label, agentId, isReserved, undoAsked, isUndone } = reservation;
+    const { label, agentId, isReserved, undoRequested, isUndone } = reservation;
     const agent = state.agents.get(asId(agentId));
     if (agent === undefined) continue;
-    const found = totalOf(agent).filter(({ meta }) => meta.includes(`"${label}"`));
+    const found = agentTotal(agent).filter(({ meta }) => meta.includes(`"${label}"`));
     const millis = found.map(({ value }) => (value.kind === "scalar" ? value.millis : 0));
-    const facts = () => ({ ...reservation, millis });
+    const details = () => ({ ...reservation, millis });
     const isOnce = millis.length === 0 || millis.join() === String(MEGABYTE_MILLIS);
-    check(isOnce, "a framework's reservation is duplicated or partial", facts);
+    check(isOnce, "a framework's reservation is duplicated or partial", details);
     if (isUndone)
-      check(millis.length === 0, "resources that a framework unreserved are still reserved", facts);
-    else if (isReserved && !undoAsked)
-      check(millis.length === 1, "a framework's reservation was lost", facts);
+      check(millis.length === 0, "resources that a framework unreserved are still reserved", details);
+    else if (isReserved && !undoRequested)
+      check(millis.length === 1, "a framework's reservation was lost", details);
   }
 }
 
@@ -84,7 +84,7 @@ function reserve(
 ): OfferOperation {
   const label = `${name}-op${own.size}`;
   const agentId = offer.agent_id.value;
-  own.set(label, { label, agentId, isReserved: false, undoAsked: false, isUndone: false });
+  own.set(label, { label, agentId, isReserved: false, undoRequested: false, isUndone: false });
   const labels = { labels: [{ key: "of", value: label }] };
   const reservation = chance(random, 1 / 2)
     ? { role, reservation: { labels } }
@@ -96,7 +96,7 @@ function reserve(
 function undo(own: OwnReservations, resource: Resource): OfferOperation {
   const label = labelOf(resource);
   const known = own.get(label);
-  if (known !== undefined) known.undoAsked = true;
+  if (known !== undefined) known.undoRequested = true;
   return { type: "UNRESERVE", id: { value: label + UNDO }, unreserve: { resources: [resource] } };
 }
 

@@ -1,7 +1,7 @@
 // The resources and container behavior of the agents in a simulated world.
-import type { AgentParts } from "../src/simulation/machines/agent-machine.ts";
-import { absentEdges } from "../src/simulation/virtual/absent-edges.ts";
-import { type ContainerObserver, conductFromEnvironment } from "../src/simulation/virtual/sim-runtime.ts";
+import type { AgentMachineOptions } from "../src/simulation/machines/agent-machine.ts";
+import { agentStubs } from "../src/simulation/virtual/absent-edges.ts";
+import { behaviorFromEnvironment, type ContainerObserver } from "../src/simulation/virtual/sim-runtime.ts";
 import type { SimOptions } from "./options.ts";
 
 /** The static disk reservation on each agent. */
@@ -9,7 +9,7 @@ export const STATIC_DISK = { role: "batch", megabytes: 64 } as const;
 /** Unreserved disk per agent. */
 const DISK_MEGABYTES = 4_096;
 
-export function agentParts(options: SimOptions, observer: ContainerObserver): AgentParts {
+export function agentMachineOptions(options: SimOptions, observer: ContainerObserver): AgentMachineOptions {
   const { agentCpus, agentMem, operationsEveryMs, workload } = options;
   const hasOperations = operationsEveryMs !== null || workload.operations > 0 || workload.groups > 0;
   const scalar = (name: string, value: number) => ({ name, type: "SCALAR" as const, scalar: { value } });
@@ -18,8 +18,8 @@ export function agentParts(options: SimOptions, observer: ContainerObserver): Ag
     { ...scalar("disk", STATIC_DISK.megabytes), role: STATIC_DISK.role },
   ];
   return {
-    ...absentEdges,
-    ...{ name: "process", observer, conduct: conductFromEnvironment },
+    ...agentStubs,
+    ...{ name: "process", observer, behavior: behaviorFromEnvironment },
     faults: { launchMs: { low: 1, high: 200 }, launchFailure: workload.launchFailure },
     info: {
       resources: [scalar("cpus", agentCpus), scalar("mem", agentMem), ...(hasOperations ? disks : [])],

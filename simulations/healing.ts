@@ -5,7 +5,7 @@ import { below, between, pick } from "../src/kernel/random.ts";
 import type { AgentMachine } from "../src/simulation/machines/agent-machine.ts";
 import type { Machine } from "../src/simulation/machines/machine.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import type { FaultParts } from "./faults.ts";
+import type { FaultContext } from "./faults.ts";
 import type { FrameworkMachine } from "./framework-machine.ts";
 import { type SimOptions, TICK_MS } from "./options.ts";
 
@@ -27,7 +27,7 @@ const ELECTION_MS_MAX = 2_000;
 const CORE_MS = 60_000;
 
 /** Returns the number of ticks within which the core must converge. */
-export function coreTicks({ giveUpMs, raft }: SimOptions): number {
+export function coreTicks({ sendTimeoutMs: giveUpMs, raft }: SimOptions): number {
   const elections = (raft.electionMaxMs ?? ELECTION_MS_MAX) * 20;
   return Math.ceil((CORE_MS + 2 * giveUpMs.high + elections) / TICK_MS);
 }
@@ -44,26 +44,26 @@ export function mayHaveCore({ masters }: Pick<Core, "masters">): boolean {
  * Prefers members with intact disks: they are a majority, and only they are certain to have every entry. Excludes
  * members with an empty disk, whose recovery needs all other members.
  */
-export function drawCore(random: Random, { masters, agents, frameworks }: Core): Core {
+export function pickCore(random: Random, { masters, agents, frameworks }: Core): Core {
   const majority = Math.floor(masters.length / 2) + 1;
   const size = between(random, majority, masters.length);
   const shuffled = shuffle(random, masters);
-  const whole = shuffled.filter(({ damage }) => damage === "none");
+  const intact = shuffled.filter(({ damage }) => damage === "none");
   const others = shuffled.filter(({ damage }) => damage !== "none" && damage !== "amnesia");
   return {
-    masters: [...whole, ...others].slice(0, size),
+    masters: [...intact, ...others].slice(0, size),
     agents: shuffle(random, agents).slice(0, between(random, 1, agents.length)),
     frameworks: shuffle(random, frameworks).slice(0, between(random, 1, frameworks.length)),
   };
 }
 
 /** Heals the core and leaves every other machine broken. */
-export function healCore(parts: FaultParts, core: Core): void {
+export function healCore(parts: FaultContext, core: Core): void {
   const { network, trace, masters, agents, frameworks, random } = parts;
   const inside = new Set<Machine>([...core.masters, ...core.agents, ...core.frameworks]);
   trace.line("faults", `the core is healed: ${[...inside].map(({ name }) => name).join(" ")}`);
   network.healAll();
-  for (const machine of inside) mend(parts, machine);
+  for (const machine of inside) restore(parts, machine);
   for (const machine of [...masters, ...agents, ...frameworks]) {
     if (inside.has(machine)) continue;
     machine.isAbandoned = true;
@@ -72,19 +72,19 @@ export function healCore(parts: FaultParts, core: Core): void {
 }
 
 /** Heals the network and the disks, and restarts every process. */
-export function healAll(parts: FaultParts): void {
+export function healAll(parts: FaultContext): void {
   const { network, masters, agents, frameworks, trace } = parts;
   trace.line("faults", "all is healed");
   network.healAll();
   for (const machine of [...masters, ...agents, ...frameworks]) {
     machine.isAbandoned = false;
-    mend(parts, machine);
+    restore(parts, machine);
   }
-  for (const { volumes } of agents) volumes.failNoMore();
+  for (const { volumes } of agents) volumes.clearFailures();
 }
 
-function mend({ options }: FaultParts, machine: Machine): void {
-  machine.disk.failNoMore();
+function restore({ options }: FaultContext, machine: Machine): void {
+  machine.disk.clearFailures();
   machine.disk.interrupt(null);
   machine.disk.setFaults(options.disk);
   machine.disk.resume();
@@ -92,7 +92,7 @@ function mend({ options }: FaultParts, machine: Machine): void {
 }
 
 function abandon(
-  { network, trace }: FaultParts,
+  { network, trace }: FaultContext,
   core: Core,
   machine: Machine,
   condition: (typeof CONDITIONS)[number],

@@ -1,12 +1,12 @@
 // Records client calls and responses for the linearizability checker. Works for simulated clients in one process and
 // for clients in separate processes.
-import type { Answer, Operation } from "./checkers/linearizability.ts";
+import type { Operation, OperationResponse } from "./checkers/linearizability.ts";
 
 /** A call in flight. Only the first outcome counts. A call without an outcome may or may not have taken effect. */
 export interface PendingCall<Out> {
-  answered(output: Out): void;
+  completed(output: Out): void;
   /** The call definitely has no effect, for example because the member is not the leader. */
-  refused(): void;
+  rejected(): void;
 }
 
 export class History<In, Out> {
@@ -24,18 +24,18 @@ export class History<In, Out> {
   /** Call this before sending the request. */
   call(client: string, key: string, input: In): PendingCall<Out> {
     const slot = this.#slots.length;
-    const asked: Operation<In, Out> = { client, key, input, callAt: this.#now(), answer: null };
-    this.#slots.push(asked);
+    const operation: Operation<In, Out> = { client, key, input, callAt: this.#now(), response: null };
+    this.#slots.push(operation);
     let open = true;
-    const close = (answer: Answer<Out> | null) => {
-      this.#slots[slot] = answer === null ? null : { ...asked, answer };
+    const close = (response: OperationResponse<Out> | null) => {
+      this.#slots[slot] = response === null ? null : { ...operation, response };
       open = false;
     };
     return {
-      answered: (output) => {
+      completed: (output) => {
         if (open) close({ output, returnAt: this.#now() });
       },
-      refused: () => {
+      rejected: () => {
         if (open) close(null);
       },
     };

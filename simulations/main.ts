@@ -2,7 +2,7 @@
 import { parseArgs } from "node:util";
 import { BENCH_TICKS, type BenchKind, benchOptions } from "./bench.ts";
 import type { CheckFailure } from "./checkers/check.ts";
-import { banner, swarmOptions, TICK_MS } from "./options.ts";
+import { formatOptions, swarmOptions, TICK_MS } from "./options.ts";
 import { DEFAULT_TICKS, raftSwarm } from "./raft-world/options.ts";
 import { RaftWorld } from "./raft-world/world.ts";
 import { SERVICES_TICKS, servicesSwarm } from "./services-world/options.ts";
@@ -43,8 +43,8 @@ interface Totals {
 }
 
 async function main(): Promise<number> {
-  const given = readArguments();
-  if (given === null) return 2;
+  const args = readArguments();
+  if (args === null) return 2;
   const totals: Totals = {
     runs: 0,
     virtualMs: 0,
@@ -58,21 +58,21 @@ async function main(): Promise<number> {
     interrupted = true;
     current?.interrupt();
   });
-  for (let i = 0; i < given.runs && !interrupted; i++) {
-    const seed = seedAfter(given.seed, i);
-    current = worldOf(seed, given);
-    if (given.runs === 1) console.log(`SEED=${seed}\n${banner(current.options)}`);
-    const begunCpuMs = cpuMs();
+  for (let i = 0; i < args.runs && !interrupted; i++) {
+    const seed = seedAfter(args.seed, i);
+    current = createWorld(seed, args);
+    if (args.runs === 1) console.log(`SEED=${seed}\n${formatOptions(current.options)}`);
+    const startCpuMs = cpuMs();
     const result = await current.run();
     count(totals, result);
     if (result.failure !== null) return report(seed, current, result, result.failure);
-    if (!result.interrupted) progress(seed, result, speed(result.tick * TICK_MS, begunCpuMs));
+    if (!result.interrupted) progress(seed, result, speed(result.tick * TICK_MS, startCpuMs));
   }
   summarize(totals);
   return interrupted ? 130 : 0;
 }
 
-function worldOf(seed: string, { ticks, bench, world, verbose }: Arguments): AnyWorld {
+function createWorld(seed: string, { ticks, bench, world, verbose }: Arguments): AnyWorld {
   const printer = verbose ? print : null;
   if (world === "raft") return new RaftWorld(raftSwarm(seed, ticks ?? DEFAULT_TICKS), printer);
   if (world === "services") return new ServicesWorld(servicesSwarm(seed, ticks ?? SERVICES_TICKS), printer);
@@ -119,8 +119,8 @@ function seedAfter(seed: bigint | string, i: number): string {
   return i === 0 ? seed : `${seed}-${i}`;
 }
 
-const print: Printer = (tick, who, what, facts) => {
-  console.log(`${String(tick).padStart(7)} ${who.padEnd(8)} ${what} ${textOf(facts())}`);
+const print: Printer = (tick, source, message, fields) => {
+  console.log(`${String(tick).padStart(7)} ${source.padEnd(8)} ${message} ${toJson(fields())}`);
 };
 
 function count(totals: Totals, { tick, events }: RunResult): void {
@@ -129,11 +129,11 @@ function count(totals: Totals, { tick, events }: RunResult): void {
   totals.events += events;
 }
 
-function progress(seed: string, { tick, hash, counts }: RunResult, howFast: string): void {
+function progress(seed: string, { tick, hash, counts }: RunResult, speedText: string): void {
   const { committed, terms, launched, written } = counts;
   const work = launched === undefined ? `${written} writes` : `${launched} tasks`;
   console.log(
-    `seed ${seed}: ${tick} ticks, ${work}, ${committed} entries, ${terms} terms, trace ${hash}, ${howFast}`,
+    `seed ${seed}: ${tick} ticks, ${work}, ${committed} entries, ${terms} terms, trace ${hash}, ${speedText}`,
   );
 }
 
@@ -141,9 +141,10 @@ function report(seed: string, world: AnyWorld, result: RunResult, failure: Check
   const { options } = world;
   console.log(`\nFAILED: ${failure.message}`);
   console.log(`  checker ${failure.checker}, tick ${result.tick}, trace ${result.hash}`);
-  for (const [name, value] of Object.entries(failure.facts)) console.log(`  ${name}: ${factText(value)}`);
-  console.log(`Parameters:\n${banner(options)}`);
-  console.log(`Counts: ${textOf(result.counts)}`);
+  for (const [name, value] of Object.entries(failure.details))
+    console.log(`  ${name}: ${formatDetail(value)}`);
+  console.log(`Parameters:\n${formatOptions(options)}`);
+  console.log(`Counts: ${toJson(result.counts)}`);
   console.log(`Reproduce with: npm run sim --${flagOf(world)} --seed ${seed} --ticks ${options.ticks}`);
   return 1;
 }
@@ -171,11 +172,11 @@ function cpuMs(): number {
   return (user + system) / 1_000;
 }
 
-function factText(value: unknown): string {
-  return typeof value === "string" ? value : textOf(value);
+function formatDetail(value: unknown): string {
+  return typeof value === "string" ? value : toJson(value);
 }
 
-function textOf(value: unknown): string {
+function toJson(value: unknown): string {
   return JSON.stringify(value, (_key, part) => (typeof part === "bigint" ? String(part) : part)) ?? "";
 }
 

@@ -1,36 +1,36 @@
 // Invalid calls, as a buggy or malicious client might send. None may change the state or crash a master.
 import type { Offer, SchedulerCall } from "../src/contract/types.ts";
 import type { Random } from "../src/kernel/ports.ts";
-import { below, pick, uuidFrom } from "../src/kernel/random.ts";
+import { below, pick, randomUuid } from "../src/kernel/random.ts";
 
 /** Returns a call to send for the framework, or random bytes. */
-export function nonsense(random: Random, offer: Offer): SchedulerCall | Uint8Array {
-  return pick(random, makers)(random, offer);
+export function invalidCall(random: Random, offer: Offer): SchedulerCall | Uint8Array {
+  return pick(random, generators)(random, offer);
 }
 
-const makers: readonly ((random: Random, offer: Offer) => SchedulerCall | Uint8Array)[] = [
+const generators: readonly ((random: Random, offer: Offer) => SchedulerCall | Uint8Array)[] = [
   (random) => Uint8Array.from({ length: below(random, 200) }, () => below(random, 256)),
   () => ({ type: "ACCEPT" }),
   () => ({ type: "UNKNOWN" }),
-  (random) => accept([{ value: uuidFrom(random) }], []),
+  (random) => accept([{ value: randomUuid(random) }], []),
   () => accept([], []),
   (_random, offer) => accept([{ value: `${offer.id.value}9999999` }], [task(offer, "x", 1)]),
   (random) => ({
     type: "KILL",
-    kill: { task_id: { value: uuidFrom(random) }, agent_id: { value: "no-such-agent" } },
+    kill: { task_id: { value: randomUuid(random) }, agent_id: { value: "no-such-agent" } },
   }),
   (random, offer) => ({
     type: "ACKNOWLEDGE",
     acknowledge: {
       agent_id: offer.agent_id,
-      task_id: { value: uuidFrom(random) },
+      task_id: { value: randomUuid(random) },
       uuid: Uint8Array.from({ length: pick(random, [0, 3, 16, 40]) }, () => below(random, 256)),
     },
   }),
   (random) => ({
     type: "RECONCILE",
     reconcile: {
-      tasks: Array.from({ length: below(random, 50) }, () => ({ task_id: { value: uuidFrom(random) } })),
+      tasks: Array.from({ length: below(random, 50) }, () => ({ task_id: { value: randomUuid(random) } })),
     },
   }),
   () => ({ type: "REVIVE", revive: { roles: ["no/such/role", "*"] } }),

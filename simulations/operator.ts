@@ -6,15 +6,15 @@ import { between, chance, pick } from "../src/kernel/random.ts";
 import type { Master, MasterStatus } from "../src/master/types.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
 import { AGENT_PORT } from "../src/simulation/machines/ports.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../src/simulation/virtual/sim-disk.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
 
 /** Polling interval during a replacement. */
-const LOOK_MS: Range = { low: 100, high: 1_000 };
+const POLL_INTERVAL_MS: Range = { low: 100, high: 1_000 };
 const RAFT_PORT = 5070;
 
-export interface OperatorParts {
+export interface OperatorOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -25,7 +25,7 @@ interface Replacement {
   readonly machine: MasterMachine;
   step: "removing" | "adding";
   /** A membership change is in flight. */
-  isAsking: boolean;
+  isPending: boolean;
   /**
    * When the member was first seen removed. The removal is final once this leader has committed that index in this
    * term.
@@ -34,11 +34,11 @@ interface Replacement {
 }
 
 export class Operator {
-  readonly #parts: OperatorParts;
-  readonly #life: Life = { name: "operator", alive: true };
+  readonly #parts: OperatorOptions;
+  readonly #life: Incarnation = { name: "operator", alive: true };
   #replacement: Replacement | null = null;
 
-  constructor(parts: OperatorParts) {
+  constructor(parts: OperatorOptions) {
     this.#parts = parts;
   }
 
@@ -63,19 +63,19 @@ export class Operator {
   /** Starts a replacement if all members are intact and no other replacement is in progress. */
   replaceOne(): void {
     const { masters, random } = this.#parts;
-    const isWhole = masters.every(({ damage }) => damage === "none");
-    if (masters.length < 3 || this.#replacement !== null || !isWhole) return;
+    const allIntact = masters.every(({ damage }) => damage === "none");
+    if (masters.length < 3 || this.#replacement !== null || !allIntact) return;
     const machine = pick(random, masters);
-    this.#replacement = { machine, step: "removing", isAsking: false, seenWithout: null };
-    this.#look(this.#replacement);
+    this.#replacement = { machine, step: "removing", isPending: false, seenWithout: null };
+    this.#poll(this.#replacement);
   }
 
-  #look(replacement: Replacement): void {
+  #poll(replacement: Replacement): void {
     if (this.#replacement !== replacement) return;
     this.#next(replacement);
     const { loop, random } = this.#parts;
-    loop.schedule(between(random, LOOK_MS.low, LOOK_MS.high) * 1_000, this.#life, () =>
-      this.#look(replacement),
+    loop.schedule(between(random, POLL_INTERVAL_MS.low, POLL_INTERVAL_MS.high) * 1_000, this.#life, () =>
+      this.#poll(replacement),
     );
   }
 
@@ -93,7 +93,7 @@ export class Operator {
     const id = machine.name as MemberId;
     if (kind !== "none") {
       replacement.seenWithout = null;
-      this.#ask(replacement, leader, { kind: "remove", id });
+      this.#request(replacement, leader, { kind: "remove", id });
       return;
     }
     const { self, term, lastIndex, commitIndex } = leader.status();
@@ -110,8 +110,8 @@ export class Operator {
     const { machine } = replacement;
     const id = machine.name as MemberId;
     const contact = { raftAddress: `${id}:${RAFT_PORT}`, apiAddress: `${id}:${AGENT_PORT}` };
-    if (kind === "none") this.#ask(replacement, leader, { kind: "add-learner", id, contact });
-    else if (kind === "learner") this.#ask(replacement, leader, { kind: "promote", id });
+    if (kind === "none") this.#request(replacement, leader, { kind: "add-learner", id, contact });
+    else if (kind === "learner") this.#request(replacement, leader, { kind: "promote", id });
     else if (kind === "voter" && isSettled(leader.status())) this.#done(machine);
   }
 
@@ -121,16 +121,16 @@ export class Operator {
     this.#replacement = null;
   }
 
-  #ask(replacement: Replacement, leader: Master, change: Parameters<Master["changeMembers"]>[0]): void {
-    if (replacement.isAsking) return;
-    replacement.isAsking = true;
+  #request(replacement: Replacement, leader: Master, change: Parameters<Master["changeMembers"]>[0]): void {
+    if (replacement.isPending) return;
+    replacement.isPending = true;
     this.#parts.trace.line("operator", `${change.kind} ${change.id}`);
     const { loop } = this.#parts;
     const done = (): void => {
-      replacement.isAsking = false;
+      replacement.isPending = false;
     };
     // A dead leader never responds.
-    loop.schedule(ANSWER_MS_MAX * 1_000, this.#life, done);
+    loop.schedule(RESPONSE_TIMEOUT_MS * 1_000, this.#life, done);
     void leader.changeMembers(change).then((outcome) => {
       done();
       const text = outcome.kind === "done" ? "done" : outcome.reason;
@@ -146,7 +146,7 @@ export class Operator {
   }
 }
 
-const ANSWER_MS_MAX = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 
 function isSettled({ commitIndex, lastIndex }: MasterStatus): boolean {
   return commitIndex === lastIndex;

@@ -13,7 +13,7 @@ export const TICK_MS = 10;
 /** A healed cluster must converge within five minutes. */
 const CONVERGENCE_TICKS_MAX = 30_000;
 /** Default lengths of the fault phase, from 5 s to a minute. The seed picks one. */
-const TICKS_DRAWN = [500, 1_000, 1_000, 2_000, 3_000, 6_000];
+const DEFAULT_TICK_CHOICES = [500, 1_000, 1_000, 2_000, 3_000, 6_000];
 
 export const FAULT_KINDS = [
   "master-killed",
@@ -81,7 +81,7 @@ export interface Workload {
  * Behaviors that starve other frameworks under Mesos' offers: holding offers, deciding slowly, declining immediately
  * without a filter, and using a small part of each offer.
  */
-export type Habit = "usual" | "hoards" | "is-slow" | "churns" | "nibbles";
+export type OfferBehavior = "usual" | "hoards" | "is-slow" | "churns" | "nibbles";
 
 export interface SimOptions {
   readonly seed: string;
@@ -95,7 +95,7 @@ export interface SimOptions {
   readonly agentMem: number;
   readonly workload: Workload;
   readonly latencyUs: Range;
-  readonly giveUpMs: Range;
+  readonly sendTimeoutMs: Range;
   /** Parts per million. */
   readonly clockDriftPpmMax: number;
   readonly clockOffsetMsMax: number;
@@ -109,7 +109,7 @@ export interface SimOptions {
   readonly settings: Settings;
   readonly policy: Policy;
   /** Assigned to the frameworks round-robin. */
-  readonly habits: readonly Habit[];
+  readonly habits: readonly OfferBehavior[];
   readonly raft: Partial<RaftTuning>;
   readonly log: Partial<LogLimits>;
   /** Size and age limits of each master's log archive. Null disables the archive. */
@@ -130,7 +130,7 @@ export interface SimOptions {
 /** @param ticks length of the fault phase; null derives it from the seed */
 export function swarmOptions(seed: string, ticks: number | null): SimOptions {
   const random = seededRandom(`options ${seed}`);
-  const drawnTicks = pick(random, TICKS_DRAWN);
+  const drawnTicks = pick(random, DEFAULT_TICK_CHOICES);
   return {
     seed,
     ticks: ticks ?? drawnTicks,
@@ -150,7 +150,7 @@ export function swarmOptions(seed: string, ticks: number | null): SimOptions {
       { low: 200, high: 2_000 },
       { low: 500, high: 10_000 },
     ]),
-    giveUpMs: pick(random, [
+    sendTimeoutMs: pick(random, [
       { low: 1_000, high: 5_000 },
       { low: 5_000, high: 60_000 },
     ]),
@@ -188,7 +188,7 @@ export function swarmOptions(seed: string, ticks: number | null): SimOptions {
 }
 
 function swarmWorkload(random: Random): Omit<Workload, "operations" | "groups"> {
-  const rate = (most: number): number => (chance(random, 1 / 2) ? 0 : (between(random, 1, 100) / 100) * most);
+  const rate = (max: number): number => (chance(random, 1 / 2) ? 0 : (between(random, 1, 100) / 100) * max);
   return {
     tasksPerFramework: between(random, 10, 150),
     tasksPerAccept: between(random, 1, 6),
@@ -223,7 +223,7 @@ function swarmWorkload(random: Random): Omit<Workload, "operations" | "groups"> 
   };
 }
 
-function swarmHabits(random: Random): readonly Habit[] {
+function swarmHabits(random: Random): readonly OfferBehavior[] {
   const some = ["usual", "hoards", "is-slow", "churns", "nibbles"] as const;
   if (chance(random, 1 / 2)) return ["usual"];
   return Array.from({ length: 4 }, () => pick(random, some));
@@ -301,7 +301,7 @@ function swarmArchive(random: Random): SimOptions["archive"] {
 }
 
 /** Formats the parameters, one per line, for a failure report. */
-export function banner(options: object): string {
+export function formatOptions(options: object): string {
   const lines = Object.entries(options).map(([name, value]) => `  ${name} = ${JSON.stringify(value)}`);
   return lines.join("\n");
 }

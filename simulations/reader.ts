@@ -5,23 +5,23 @@ import type { Random } from "../src/kernel/ports.ts";
 import { between, pick } from "../src/kernel/random.ts";
 import type { Master } from "../src/master/types.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../src/simulation/virtual/sim-disk.ts";
 import type { ClusterState } from "../src/state/model.ts";
-import { type Check, checkOf } from "./checkers/check.ts";
+import { type Check, createCheck } from "./checkers/check.ts";
 import { checkLinearizable } from "./checkers/linearizability.ts";
 import { type FlagsInput, flagsModel } from "./checkers/linearizability-models.ts";
 import type { TaskLedger } from "./checkers/task-ledger.ts";
 import { History, type PendingCall } from "./history.ts";
 
-const check: Check = checkOf("linearizability");
+const check: Check = createCheck("linearizability");
 /** Delay between reads. */
 const READ_MS: Range = { low: 10, high: 500 };
 /** Bounds the running time of the check. */
 const READS_MAX = 400;
 const SEARCH_STEPS_MAX = 200_000;
 
-export interface ReaderParts {
+export interface ReaderOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly masters: readonly MasterMachine[];
@@ -31,14 +31,14 @@ export interface ReaderParts {
 type Seen = readonly string[] | null;
 
 export class Reader {
-  readonly #parts: ReaderParts;
+  readonly #parts: ReaderOptions;
   readonly #history = new History<FlagsInput, Seen>();
-  readonly #life: Life = { name: "reader", alive: true };
+  readonly #life: Incarnation = { name: "reader", alive: true };
   /** The first launch call of each task. */
   readonly #launches = new Map<string, PendingCall<Seen>>();
   #reads = 0;
 
-  constructor(parts: ReaderParts) {
+  constructor(parts: ReaderOptions) {
     this.#parts = parts;
   }
 
@@ -61,7 +61,7 @@ export class Reader {
 
   /** Records that the launch was acknowledged. */
   launched(taskIds: readonly string[]): void {
-    for (const taskId of taskIds) this.#launches.get(taskId)?.answered(null);
+    for (const taskId of taskIds) this.#launches.get(taskId)?.completed(null);
   }
 
   check(): void {
@@ -84,14 +84,14 @@ export class Reader {
     const ids = [...master.state().frameworks.keys()];
     if (ids.length === 0) return;
     this.#reads += 1;
-    void this.#ask(master, pick(random, ids));
+    void this.#listTasks(master, pick(random, ids));
   }
 
-  async #ask(master: Master, frameworkId: FrameworkId): Promise<void> {
+  async #listTasks(master: Master, frameworkId: FrameworkId): Promise<void> {
     const call = this.#history.call("reader", frameworkId, { kind: "list" });
     const seen = tasksOf(master.state(), frameworkId);
-    if (await master.confirmRead()) call.answered(seen);
-    else call.refused();
+    if (await master.confirmRead()) call.completed(seen);
+    else call.rejected();
   }
 }
 

@@ -3,27 +3,27 @@
 // for a last call with an unknown outcome.
 
 import type { ConversionType, Resources } from "../src/allocator/index.ts";
-import { conversionOf } from "../src/api/convert/operations.ts";
+import { toConversion } from "../src/api/convert/operations.ts";
 import type { Resource as WireResource } from "../src/contract/types.ts";
 import type { AgentId } from "../src/kernel/ids.ts";
 import type { Random } from "../src/kernel/ports.ts";
 import { between, chance, pick } from "../src/kernel/random.ts";
 import type { Master, Outcome } from "../src/master/types.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
-import { totalOf } from "../src/state/agent-resources.ts";
+import { agentTotal } from "../src/state/agent-resources.ts";
 import type { ClusterState } from "../src/state/model.ts";
-import { type Check, checkOf } from "./checkers/check.ts";
+import { type Check, createCheck } from "./checkers/check.ts";
 import { STATIC_DISK } from "./hardware.ts";
 
-const check: Check = checkOf("operations");
+const check: Check = createCheck("operations");
 /** The frameworks' roles and one parent role. */
 const ROLES = ["eng/ads", "batch", "eng"];
 /** Maximum number of concurrent reservations and volumes per agent. */
 const ITEMS_PER_AGENT_MAX = 4;
 
-export interface ReserverParts {
+export interface ReserverOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -44,18 +44,18 @@ interface Item {
   readonly isStatic: boolean;
   /** The states that the item may be in. Exactly one if all outcomes are known. */
   possible: readonly Step[];
-  isAsking: boolean;
+  isPending: boolean;
 }
 
 /** CPUs, and megabytes of disk. */
 const AMOUNTS = { cpus: 0.1, disk: 8 } as const;
 
 export class Reserver {
-  readonly #parts: ReserverParts;
-  readonly #life: Life = { name: "reserver", alive: true };
+  readonly #parts: ReserverOptions;
+  readonly #life: Incarnation = { name: "reserver", alive: true };
   readonly #items: Item[] = [];
 
-  constructor(parts: ReserverParts) {
+  constructor(parts: ReserverOptions) {
     this.#parts = parts;
   }
 
@@ -79,16 +79,16 @@ export class Reserver {
     for (const item of this.#items) {
       const agent = state.agents.get(item.agentId);
       if (agent === undefined) continue;
-      const found = partsOf(totalOf(agent), item.label);
-      const facts = () => ({ ...item, found });
+      const found = partsOf(agentTotal(agent), item.label);
+      const details = () => ({ ...item, found });
       const isOnce =
         found.length === 0 || (found.length === 1 && found[0]?.millis === AMOUNTS[item.name] * 1_000);
-      check(isOnce, "a reservation is duplicated or partial", facts);
+      check(isOnce, "a reservation is duplicated or partial", details);
       const step = found[0]?.step ?? "none";
       check(
         item.possible.includes(step),
         "an acknowledged operator operation is not reflected in the state",
-        facts,
+        details,
       );
     }
   }
@@ -98,7 +98,7 @@ export class Reserver {
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
     const master = leaders.length === 0 ? null : pick(random, leaders).master;
     if (master === null) return;
-    const known = this.#items.filter(({ isAsking, possible }) => !isAsking && possible.length === 1);
+    const known = this.#items.filter(({ isPending, possible }) => !isPending && possible.length === 1);
     const isNew = known.length === 0 || chance(random, 1 / 3);
     const item = isNew ? this.#newItem(master) : pick(random, known);
     if (item !== null) this.#advance(item, master);
@@ -119,7 +119,7 @@ export class Reserver {
       name: isStatic || chance(random, 1 / 2) ? "disk" : "cpus",
       isStatic,
       possible: ["none"],
-      isAsking: false,
+      isPending: false,
     };
     this.#items.push(item);
     return item;
@@ -131,12 +131,12 @@ export class Reserver {
     const to = nextStep(item, from, chance(random, 1 / 2));
     const type = typeOf(from, to);
     trace.line("reserver", `${type} ${item.label} on ${item.agentId}`);
-    item.isAsking = true;
+    item.isPending = true;
     item.possible = [from, to];
     const resources = [wireOf(item, type === "CREATE" || type === "DESTROY")];
-    const operation = conversionOf({ type, operationId: null, resources, source: undefined }, null);
+    const operation = toConversion({ type, operationId: null, resources, source: undefined }, null);
     void master.submit({ kind: "operate", agentId: item.agentId, operation }).then((outcome) => {
-      item.isAsking = false;
+      item.isPending = false;
       item.possible = stepsAfter(outcome, from, to);
       if (outcome.kind === "done") this.done++;
     });

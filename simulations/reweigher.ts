@@ -4,12 +4,12 @@ import { asId, type RoleName } from "../src/kernel/ids.ts";
 import type { Random } from "../src/kernel/ports.ts";
 import { between, pick } from "../src/kernel/random.ts";
 import type { MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import type { EventLoop, Life } from "../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../src/simulation/virtual/event-loop.ts";
 import type { Trace } from "../src/simulation/virtual/trace.ts";
 import type { ClusterState } from "../src/state/model.ts";
-import { type Check, checkOf } from "./checkers/check.ts";
+import { type Check, createCheck } from "./checkers/check.ts";
 
-const check: Check = checkOf("weights");
+const check: Check = createCheck("weights");
 /** The frameworks' roles, one parent role and some unused roles. */
 const ROLES = ["eng/ads", "batch", "eng", "eng/web", "ops/night"];
 /** In thousandths. */
@@ -17,7 +17,7 @@ const WEIGHTS = [500, 1_000, 1_000, 2_500, 9_000];
 /** CPU limits in thousandths. Often empty, so that tasks keep launching. */
 const LIMITS: readonly (readonly number[])[] = [[], [], [2_000], [6_000]];
 
-export interface ReweigherParts {
+export interface WeightUpdaterOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -26,29 +26,29 @@ export interface ReweigherParts {
   readonly everyMs: number;
 }
 
-interface Asked {
+interface WeightUpdate {
   readonly role: RoleName;
   readonly weightMillis: number;
   readonly at: number;
   /** When it was acknowledged; null if it was rejected or the outcome is unknown. */
   doneAt: number | null;
-  isRefused: boolean;
+  isRejected: boolean;
 }
 
-export class Reweigher {
-  readonly #parts: ReweigherParts;
-  readonly #life: Life = { name: "reweigher", alive: true };
-  readonly #asked: Asked[] = [];
+export class WeightUpdater {
+  readonly #parts: WeightUpdaterOptions;
+  readonly #life: Incarnation = { name: "reweigher", alive: true };
+  readonly #updates: WeightUpdate[] = [];
 
-  constructor(parts: ReweigherParts) {
+  constructor(parts: WeightUpdaterOptions) {
     this.#parts = parts;
   }
 
   start(): void {
     const { loop, random, everyMs } = this.#parts;
     loop.schedule(between(random, 1, 2 * everyMs) * 1_000, this.#life, () => {
-      this.#reweigh();
-      if (between(random, 0, 3) === 0) this.#limit();
+      this.#updateWeight();
+      if (between(random, 0, 3) === 0) this.#updateQuota();
       this.start();
     });
   }
@@ -60,22 +60,22 @@ export class Reweigher {
   /** @param state the state after convergence */
   check(state: ClusterState): void {
     for (const role of ROLES.map((name) => asId<RoleName>(name))) {
-      const asked = this.#asked.filter((one) => one.role === role && !one.isRefused);
-      const newest = Math.max(-1, ...asked.filter(({ doneAt }) => doneAt !== null).map(({ at }) => at));
-      const possible = asked.filter(({ doneAt }) => doneAt === null || doneAt >= newest);
+      const updates = this.#updates.filter((candidate) => candidate.role === role && !candidate.isRejected);
+      const newest = Math.max(-1, ...updates.filter(({ doneAt }) => doneAt !== null).map(({ at }) => at));
+      const possible = updates.filter(({ doneAt }) => doneAt === null || doneAt >= newest);
       const weightMillis = state.weights.get(role);
       const isUnset = weightMillis === undefined && newest < 0;
-      const isPossible = possible.some((one) => one.weightMillis === weightMillis);
+      const isPossible = possible.some((candidate) => candidate.weightMillis === weightMillis);
       check(isUnset || isPossible, "a role's weight differs from the last update", () => ({
         role,
         weightMillis,
-        asked,
+        asked: updates,
       }));
     }
   }
 
   /** Sets or removes a role's CPU limit. The master rejects limits that conflict within the role hierarchy. */
-  #limit(): void {
+  #updateQuota(): void {
     const { random, trace, masters } = this.#parts;
     const role = asId<RoleName>(pick(random, ROLES));
     const limits = pick(random, LIMITS).map((millis) => ["cpus", millis] as const);
@@ -87,19 +87,19 @@ export class Reweigher {
     void master.submit({ kind: "update-quotas", quotas, force: true });
   }
 
-  #reweigh(): void {
+  #updateWeight(): void {
     const { loop, random, trace, masters } = this.#parts;
     const role = asId<RoleName>(pick(random, ROLES));
     const weightMillis = pick(random, WEIGHTS);
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
     const master = leaders.length === 0 ? null : pick(random, leaders).master;
     if (master === null) return;
-    const asked: Asked = { role, weightMillis, at: loop.now, doneAt: null, isRefused: false };
-    this.#asked.push(asked);
+    const update: WeightUpdate = { role, weightMillis, at: loop.now, doneAt: null, isRejected: false };
+    this.#updates.push(update);
     trace.line("reweigher", `${role} shall weigh ${weightMillis}`);
     void master.submit({ kind: "update-weights", weights: [{ role, weightMillis }] }).then(({ kind }) => {
-      if (kind === "done") asked.doneAt = loop.now;
-      else asked.isRefused = kind !== "unknown";
+      if (kind === "done") update.doneAt = loop.now;
+      else update.isRejected = kind !== "unknown";
     });
   }
 }

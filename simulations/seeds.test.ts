@@ -1,7 +1,7 @@
 // Regression tests for seeds that once failed. `npm run sim:soak` searches for new ones.
 import { describe, expect, test } from "vitest";
 import { type Report, runSeed } from "./soak/run.ts";
-import { keptSeeds } from "./soak/seed-files.ts";
+import { loadSeeds } from "./soak/seed-files.ts";
 
 function explain({ seed, ticks, failure }: Report): string {
   return `${failure?.checker}: ${failure?.message}\nnpm run sim -- --seed ${seed} --ticks ${ticks}`;
@@ -9,10 +9,10 @@ function explain({ seed, ticks, failure }: Report): string {
 
 describe("regression seeds", () => {
   test("are present", () => {
-    expect(keptSeeds().length).toBeGreaterThan(0);
+    expect(loadSeeds().length).toBeGreaterThan(0);
   });
 
-  test.each(keptSeeds())("$seed: $checker: $message", async ({ seed, ticks }) => {
+  test.each(loadSeeds())("$seed: $checker: $message", async ({ seed, ticks }) => {
     const report = await runSeed({ seed, ticks });
     expect(report.failure, explain(report)).toBeNull();
   });

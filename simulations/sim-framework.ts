@@ -13,21 +13,21 @@ import type {
 import { launchGroup } from "../src/frameworks/sdk/pod.ts";
 import type { Clock, Connection, Network, Random, Timer } from "../src/kernel/ports.ts";
 import { below, between, chance, pick } from "../src/kernel/random.ts";
-import type { AnswerFrame, CallFrame, Encoding } from "../src/simulation/machines/scheduler-server.ts";
+import type { CallFrame, Encoding, ResponseFrame } from "../src/simulation/machines/scheduler-server.ts";
 import type { Range } from "../src/simulation/virtual/sim-disk.ts";
 import { isTerminal } from "../src/state/statuses.ts";
-import { decodeEvent, encodeCall, graceOf, scalarOf, taskInfo } from "./framework-messages.ts";
-import { type OwnReservations, operationTold, ownOperations } from "./framework-operations.ts";
-import { nonsense } from "./nonsense.ts";
-import type { Habit, Workload } from "./options.ts";
+import { decodeEvent, encodeCall, killPolicy, scalarOf, taskInfo } from "./framework-messages.ts";
+import { drawOperations, type OwnReservations, onOperationStatus } from "./framework-operations.ts";
+import { invalidCall } from "./nonsense.ts";
+import type { OfferBehavior, Workload } from "./options.ts";
 
 export interface FrameworkTask {
   readonly id: string;
   readonly agentId: string;
-  isOver: boolean;
+  isTerminal: boolean;
   /** Its ACCEPT was sent twice, so an invalid-offers error says nothing about the task. */
   isRepeated: boolean;
-  killWanted: boolean;
+  killRequested: boolean;
 }
 
 /** The framework's own database. */
@@ -43,18 +43,18 @@ export interface FrameworkStore {
 
 export interface FrameworkObserver {
   /** Called before the call is sent. */
-  asksKill(frameworkId: string, taskId: string): void;
+  requestsKill(frameworkId: string, taskId: string): void;
   tearsDown(frameworkId: string): void;
   repeats(frameworkId: string, taskIds: readonly string[]): void;
   /** Called before the call is sent. */
   launches(frameworkId: string, taskIds: readonly string[]): void;
   /** Called on a 202 response to a launch. */
   launchAccepted(frameworkId: string, taskIds: readonly string[]): void;
-  answered(call: string, status: number, body: string): void;
-  status(frameworkId: string, status: TaskStatus, knowsPartitions: boolean): void;
+  responded(call: string, status: number, body: string): void;
+  status(frameworkId: string, status: TaskStatus, isPartitionAware: boolean): void;
 }
 
-export interface FrameworkParts {
+export interface SimFrameworkOptions {
   readonly store: FrameworkStore;
   readonly clock: Clock;
   readonly network: Network;
@@ -62,19 +62,19 @@ export interface FrameworkParts {
   /** The scheduler API address of each master. */
   readonly masters: ReadonlyMap<string, string>;
   readonly workload: Workload;
-  readonly habit: Habit;
+  readonly habit: OfferBehavior;
   readonly observer: FrameworkObserver;
   readonly encoding: Encoding;
-  readonly knowsPartitions: boolean;
+  readonly isPartitionAware: boolean;
   readonly role: string;
 }
 
-const ANSWER_MS_MAX = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 const RECONNECT_MS: Range = { low: 50, high: 1_500 };
 /** Declines are batched for this long. */
 const DECLINE_MS: Range = { low: 0, high: 50 };
 /** Overrides of the delay before responding to an offer. */
-const THINK_MS: { readonly [Kind in Habit]?: Range } = {
+const THINK_MS: { readonly [Kind in OfferBehavior]?: Range } = {
   hoards: { low: 20_000, high: 60_000 },
   "is-slow": { low: 1_000, high: 10_000 },
   churns: { low: 0, high: 5 },
@@ -86,10 +86,10 @@ const RECONCILE_EVERY_MS = 30_000;
 /** Maximum number of calls saved for late delivery. */
 const OLD_CALLS_MAX = 20;
 
-interface Open {
+interface Session {
   readonly connection: Connection;
   stream: string | null;
-  readonly answers: Map<
+  readonly pending: Map<
     number,
     { readonly timer: Timer; readonly done: (status: number, text: string) => void }
   >;
@@ -99,8 +99,8 @@ interface Open {
 export class SimFramework {
   /** Stops launching and suppresses offers. */
   isDraining = false;
-  readonly #parts: FrameworkParts;
-  #open: Open | null = null;
+  readonly #parts: SimFrameworkOptions;
+  #open: Session | null = null;
   #calls = 0;
   #declined: Offer[] = [];
   /** Offers are suppressed for a while after a launch. */
@@ -109,7 +109,7 @@ export class SimFramework {
   /** Calls from earlier streams, to be sent late. */
   readonly #old: CallFrame[] = [];
 
-  constructor(parts: FrameworkParts) {
+  constructor(parts: SimFrameworkOptions) {
     this.#parts = parts;
   }
 
@@ -133,19 +133,19 @@ export class SimFramework {
     const address =
       (member === null ? undefined : masters.get(member)) ?? all[this.#nextMaster++ % all.length];
     if (address === undefined) return;
-    const open: Open = {
+    const open: Session = {
       stream: null,
-      answers: new Map(),
+      pending: new Map(),
       connection: network.dial(address, {
         onOpen: () => this.#ifOpen(open, () => this.#subscribe(open)),
-        onFrame: (frame) => this.#ifOpen(open, () => this.#receive(open, unpack(frame) as AnswerFrame)),
+        onFrame: (frame) => this.#ifOpen(open, () => this.#receive(open, unpack(frame) as ResponseFrame)),
         onClose: () => this.#ifOpen(open, () => this.#lost()),
       }),
     };
     this.#open = open;
   }
 
-  #ifOpen(open: Open, action: () => void): void {
+  #ifOpen(open: Session, action: () => void): void {
     if (this.#open === open) action();
   }
 
@@ -153,13 +153,13 @@ export class SimFramework {
     const open = this.#open;
     this.#open = null;
     open?.connection.close();
-    for (const { timer } of open?.answers.values() ?? []) timer.cancel();
+    for (const { timer } of open?.pending.values() ?? []) timer.cancel();
     this.#later(RECONNECT_MS, () => {
       if (this.#open === null) this.#dial(member);
     });
   }
 
-  #subscribe(open: Open): void {
+  #subscribe(open: Session): void {
     const { store } = this.#parts;
     const id = store.id === null ? {} : { id: { value: store.id } };
     const framework_info = { ...this.#info(), ...id };
@@ -174,14 +174,14 @@ export class SimFramework {
   #notSubscribed(status: number, text: string): void {
     if (status === 307) this.#lost(text === "" ? null : text);
     else {
-      if (status === 400) this.#startAnew();
+      if (status === 400) this.#resetIdentity();
       this.#lost();
     }
   }
 
   #info(): FrameworkInfo {
-    const { store, workload, knowsPartitions, role } = this.#parts;
-    const types = ["MULTI_ROLE" as const, ...(knowsPartitions ? ["PARTITION_AWARE" as const] : [])];
+    const { store, workload, isPartitionAware, role } = this.#parts;
+    const types = ["MULTI_ROLE" as const, ...(isPartitionAware ? ["PARTITION_AWARE" as const] : [])];
     return {
       user: "root",
       name: `${store.name}-${store.generation}`,
@@ -193,27 +193,27 @@ export class SimFramework {
   }
 
   /** The framework was removed, so it forgets its id and tasks. */
-  #startAnew(): void {
+  #resetIdentity(): void {
     const { store } = this.#parts;
     store.id = null;
     store.generation += 1;
     store.tasks = new Map();
   }
 
-  #receive(open: Open, frame: AnswerFrame): void {
+  #receive(open: Session, frame: ResponseFrame): void {
     if (frame[0] === "answer") {
       const [, number, status, text] = frame;
-      const answer = open.answers.get(number);
-      open.answers.delete(number);
-      answer?.timer.cancel();
-      answer?.done(status, text);
+      const pending = open.pending.get(number);
+      open.pending.delete(number);
+      pending?.timer.cancel();
+      pending?.done(status, text);
       return;
     }
     const [, stream, body] = frame;
-    this.#take(open, stream, decodeEvent(this.#parts.encoding, body));
+    this.#onEvent(open, stream, decodeEvent(this.#parts.encoding, body));
   }
 
-  #take(open: Open, stream: string, event: SchedulerEvent): void {
+  #onEvent(open: Session, stream: string, event: SchedulerEvent): void {
     switch (event.type) {
       case "SUBSCRIBED":
         this.#subscribed(open, stream, event.subscribed?.framework_id.value ?? "");
@@ -236,15 +236,15 @@ export class SimFramework {
     }
   }
 
-  #subscribed(open: Open, stream: string, id: string): void {
+  #subscribed(open: Session, stream: string, id: string): void {
     const { store } = this.#parts;
     open.stream = stream;
-    for (const { timer } of open.answers.values()) timer.cancel();
-    open.answers.clear();
+    for (const { timer } of open.pending.values()) timer.cancel();
+    open.pending.clear();
     store.id = id;
     if (this.isDraining || this.#isPausing) this.#suppress();
     this.#reconcile();
-    for (const task of store.tasks.values()) if (task.killWanted && !task.isOver) this.#kill(task);
+    for (const task of store.tasks.values()) if (task.killRequested && !task.isTerminal) this.#kill(task);
     this.#sendOld(open);
   }
 
@@ -254,26 +254,26 @@ export class SimFramework {
 
   #reconcile(): void {
     const { store, random } = this.#parts;
-    const open = [...store.tasks.values()].filter((task) => !task.isOver);
+    const open = [...store.tasks.values()].filter((task) => !task.isTerminal);
     const tasks = open.map(({ id, agentId }) => ({ task_id: { value: id }, agent_id: { value: agentId } }));
     if (tasks.length > 0) this.#call({ type: "RECONCILE", reconcile: { tasks } });
     if (chance(random, 1 / 4)) this.#call({ type: "RECONCILE", reconcile: {} });
   }
 
-  #offered(open: Open, offer: Offer): void {
+  #offered(open: Session, offer: Offer): void {
     const { workload, habit } = this.#parts;
     const thinkMs = THINK_MS[habit] ?? workload.thinkMs;
-    this.#later(thinkMs, () => this.#ifOpen(open, () => this.#answerOffer(offer)));
+    this.#later(thinkMs, () => this.#ifOpen(open, () => this.#respondToOffer(offer)));
   }
 
-  #answerOffer(offer: Offer): void {
+  #respondToOffer(offer: Offer): void {
     const { workload, store, random, habit } = this.#parts;
     const left = workload.tasksPerFramework - store.launched;
     if (habit === "churns") {
       this.#call({ type: "DECLINE", decline: { offer_ids: [offer.id], filters: { refuse_seconds: 0 } } });
       return;
     }
-    if (chance(random, workload.badCalls)) this.#callNonsense(offer);
+    if (chance(random, workload.badCalls)) this.#sendInvalidCall(offer);
     const isWanted = !this.isDraining && !this.#isPausing && left > 0;
     if (!isWanted || chance(random, workload.declined)) this.#decline(offer);
     else this.#accept(offer, habit === "nibbles" ? 1 : Math.min(left, workload.tasksPerAccept));
@@ -290,10 +290,10 @@ export class SimFramework {
     });
   }
 
-  #accept(offer: Offer, most: number): void {
+  #accept(offer: Offer, max: number): void {
     const { store, random, observer, workload } = this.#parts;
     const isGroup = workload.groups > 0 && chance(random, workload.groups);
-    const infos = this.#tasksFor(offer, most, isGroup ? POD_NEEDS : NO_NEEDS);
+    const infos = this.#tasksFor(offer, max, isGroup ? POD_NEEDS : NO_NEEDS);
     const operations = this.#operationsOn(offer);
     if (infos.length === 0 && operations.length === 0) {
       this.#decline(offer);
@@ -327,13 +327,13 @@ export class SimFramework {
 
   #operationsOn(offer: Offer): readonly OfferOperation[] {
     const { store, random, role, workload } = this.#parts;
-    const facts = { name: `${store.name}-${store.generation}`, role, rate: workload.operations };
-    return ownOperations(random, store.reservations, offer, facts);
+    const options = { name: `${store.name}-${store.generation}`, role, rate: workload.operations };
+    return drawOperations(random, store.reservations, offer, options);
   }
 
   #operated(status: OperationStatus): void {
     const { store, workload } = this.#parts;
-    const acknowledge = operationTold(store.reservations, status);
+    const acknowledge = onOperationStatus(store.reservations, status);
     if (acknowledge !== null) this.#later(workload.acknowledgeMs, () => this.#call(acknowledge));
   }
 
@@ -356,19 +356,19 @@ export class SimFramework {
   }
 
   /** Records the tasks in the database before the call is sent. */
-  #tasksFor(offer: Offer, most: number, besides: typeof POD_NEEDS) {
+  #tasksFor(offer: Offer, max: number, besides: typeof POD_NEEDS) {
     const { store, random, workload } = this.#parts;
     const agentId = offer.agent_id.value;
     let cpus = scalarOf(offer, "cpus") - besides.cpus;
     let mem = scalarOf(offer, "mem") - besides.mem;
     const infos = [];
-    while (infos.length < most) {
+    while (infos.length < max) {
       const needs = { cpus: pick(random, [0.1, 0.5, 1, 2]), mem: pick(random, [32, 128, 512]) };
       if (needs.cpus > cpus || needs.mem > mem) break;
       cpus -= needs.cpus;
       mem -= needs.mem;
       const id = `${store.name}-${store.generation}-t${store.launched++}`;
-      store.tasks.set(id, { id, agentId, isOver: false, isRepeated: false, killWanted: false });
+      store.tasks.set(id, { id, agentId, isTerminal: false, isRepeated: false, killRequested: false });
       infos.push(taskInfo(random, workload, { id, agentId, ...needs }));
     }
     return infos;
@@ -379,8 +379,8 @@ export class SimFramework {
     if (!chance(random, workload.killed)) return;
     this.#later(workload.runMs, () => {
       const task = store.tasks.get(id);
-      if (task === undefined || task.isOver) return;
-      task.killWanted = true;
+      if (task === undefined || task.isTerminal) return;
+      task.killRequested = true;
       this.#kill(task);
     });
   }
@@ -388,8 +388,8 @@ export class SimFramework {
   #kill(task: FrameworkTask): void {
     const { observer, store, random } = this.#parts;
     if (store.id === null) return;
-    observer.asksKill(store.id, task.id);
-    const grace = chance(random, 1 / 2) ? {} : graceOf(below(random, 5_000));
+    observer.requestsKill(store.id, task.id);
+    const grace = chance(random, 1 / 2) ? {} : killPolicy(below(random, 5_000));
     this.#call({
       type: "KILL",
       kill: { task_id: { value: task.id }, agent_id: { value: task.agentId }, ...grace },
@@ -397,10 +397,10 @@ export class SimFramework {
   }
 
   #updated(status: TaskStatus): void {
-    const { store, workload, observer, knowsPartitions, random } = this.#parts;
-    observer.status(store.id ?? "", status, knowsPartitions);
+    const { store, workload, observer, isPartitionAware, random } = this.#parts;
+    observer.status(store.id ?? "", status, isPartitionAware);
     const task = store.tasks.get(status.task_id.value);
-    if (task !== undefined && endsTask(status, task.isRepeated)) task.isOver = true;
+    if (task !== undefined && endsTask(status, task.isRepeated)) task.isTerminal = true;
     const { uuid, agent_id } = status;
     if (uuid === undefined || agent_id === undefined) return;
     const acknowledge = { agent_id, task_id: status.task_id, uuid };
@@ -414,13 +414,13 @@ export class SimFramework {
     if (store.id === null || this.isDraining) return;
     observer.tearsDown(store.id);
     this.#call({ type: "TEARDOWN" }, (status) => {
-      if (status === 202) this.#startAnew();
+      if (status === 202) this.#resetIdentity();
     });
   }
 
-  #callNonsense(offer: Offer): void {
+  #sendInvalidCall(offer: Offer): void {
     const { random } = this.#parts;
-    const call = nonsense(random, offer);
+    const call = invalidCall(random, offer);
     if (call instanceof Uint8Array) this.#sendBytes(call);
     else this.#call(call);
   }
@@ -435,24 +435,24 @@ export class SimFramework {
     const open = this.#open;
     if (open?.stream == null || store.id === null) return;
     this.#send(open, { ...call, framework_id: { value: store.id } }, (status, text) => {
-      observer.answered(call.type ?? "?", status, text);
+      observer.responded(call.type ?? "?", status, text);
       done(status, text);
       if (status === 307 || status === 403) this.#lost(status === 307 && text !== "" ? text : null);
     });
   }
 
-  #send(open: Open, call: SchedulerCall, done: (status: number, text: string) => void): void {
+  #send(open: Session, call: SchedulerCall, done: (status: number, text: string) => void): void {
     const { encoding, clock, random, workload } = this.#parts;
     const number = ++this.#calls;
-    const timer = clock.after(ANSWER_MS_MAX, () => this.#ifOpen(open, () => this.#lost()));
-    open.answers.set(number, { timer, done });
+    const timer = clock.after(RESPONSE_TIMEOUT_MS, () => this.#ifOpen(open, () => this.#lost()));
+    open.pending.set(number, { timer, done });
     const frame: CallFrame = [number, open.stream, encoding, encodeCall(encoding, call)];
     open.connection.send(pack(frame));
     if (chance(random, workload.lateCalls) && this.#old.length < OLD_CALLS_MAX) this.#old.push(frame);
   }
 
   /** The master must reject calls that carry an earlier stream id. */
-  #sendOld(open: Open): void {
+  #sendOld(open: Session): void {
     for (const frame of this.#old.splice(0)) if (frame[1] !== null) open.connection.send(pack(frame));
   }
 
@@ -474,9 +474,9 @@ function endsTask({ state, uuid, reason, unreachable_time }: TaskStatus, isRepea
   if (unreachable_time !== undefined) return false;
   if (reason === "REASON_RECONCILIATION")
     return state === "TASK_UNKNOWN" || state === "TASK_GONE" || isTerminal(state);
-  const isOfMaster = uuid === undefined;
-  if (isOfMaster && reason === "REASON_INVALID_OFFERS") return !isRepeated;
-  if (isOfMaster && reason === "REASON_AGENT_REREGISTERED")
+  const isFromMaster = uuid === undefined;
+  if (isFromMaster && reason === "REASON_INVALID_OFFERS") return !isRepeated;
+  if (isFromMaster && reason === "REASON_AGENT_REREGISTERED")
     return state === "TASK_GONE" || state === "TASK_LOST";
   return isTerminal(state);
 }

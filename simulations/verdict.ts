@@ -2,7 +2,7 @@
 
 import type { EventLoop } from "../src/simulation/virtual/event-loop.ts";
 import type { CheckFailure } from "./checkers/check.ts";
-import { threw } from "./checkers/masters-stay-up.ts";
+import { toCheckFailure } from "./checkers/masters-stay-up.ts";
 
 export class Verdict {
   readonly #loop: EventLoop;
@@ -19,7 +19,7 @@ export class Verdict {
     try {
       action();
     } catch (error) {
-      this.fail(threw("checker", error));
+      this.fail(toCheckFailure("checker", error));
     }
   }
 
@@ -33,7 +33,7 @@ export class Verdict {
     this.#loop.stop();
   }
 
-  isOver(): boolean {
+  isDone(): boolean {
     return this.failure !== null || this.interrupted;
   }
 }

@@ -4,7 +4,7 @@ import { describe, expect, test, vi } from "vitest";
 import { asId, asMillis, type RoleName } from "../src/kernel/ids.ts";
 import { ClusterClock } from "../src/master/cluster-clock.ts";
 import type { CheckFailure } from "./checkers/check.ts";
-import { banner, type SimOptions, swarmOptions } from "./options.ts";
+import { formatOptions, type SimOptions, swarmOptions } from "./options.ts";
 import { type RunResult, World } from "./world.ts";
 
 /** Regression seeds are separate, in simulations/seeds. */
@@ -18,8 +18,8 @@ async function run(seed: string, ticks = TICKS): Promise<RunResult> {
 function explain(seed: string, { failure, tick }: RunResult): string {
   const rerun = `npm run sim -- --seed ${seed} --ticks ${TICKS}`;
   if (failure === null) return rerun;
-  const facts = JSON.stringify(failure.facts);
-  return `${failure.checker}: ${failure.message} ${facts}, tick ${tick}\n${banner(swarmOptions(seed, TICKS))}\n${rerun}`;
+  const details = JSON.stringify(failure.details);
+  return `${failure.checker}: ${failure.message} ${details}, tick ${tick}\n${formatOptions(swarmOptions(seed, TICKS))}\n${rerun}`;
 }
 
 describe("seeds", () => {
@@ -46,7 +46,7 @@ describe("determinism", () => {
 });
 
 /** A cluster without faults, except those that the test adds. */
-function calm(seed: string, change: Partial<SimOptions> = {}): World {
+function faultFreeWorld(seed: string, change: Partial<SimOptions> = {}): World {
   const options = swarmOptions(seed, TICKS);
   return new World({
     ...options,
@@ -76,12 +76,12 @@ function calm(seed: string, change: Partial<SimOptions> = {}): World {
 }
 
 test("the leader is stable while the masters' state machine threads block for seconds", async () => {
-  const world = calm("busy");
+  const world = faultFreeWorld("busy");
   const terms = new Set<number>();
   const work = (): void => {
     for (const machine of world.masters) {
       terms.add(machine.master?.raft.status().term ?? 0);
-      machine.beBusy(2_000);
+      machine.blockStateThread(2_000);
     }
     at(world, 250, work);
   };
@@ -92,7 +92,7 @@ test("the leader is stable while the masters' state machine threads block for se
 });
 
 test("wall clock jumps of hours or days cause no failure", async () => {
-  const { failure, counts } = await calm("clocks", {
+  const { failure, counts } = await faultFreeWorld("clocks", {
     faultEveryMs: { "clock-stepped": 100, "master-killed": 2_000 },
   }).run();
   expect(failure).toBeNull();
@@ -106,31 +106,31 @@ test("wall clock jumps of hours or days cause no failure", async () => {
  */
 async function firstFailure(
   make: (seed: string) => World,
-  passedOver: string | null = null,
+  ignoredChecker: string | null = null,
   first = 0,
 ): Promise<CheckFailure | null> {
   for (let i = first; i < first + 10; i++) {
     const { failure } = await make(`broken ${i % 10}`).run();
-    if (failure !== null && failure.checker !== passedOver) return failure;
+    if (failure !== null && failure.checker !== ignoredChecker) return failure;
   }
   return null;
 }
 
 describe("agents", () => {
   test("lose no task when restarted with wrong flags", async () => {
-    const world = calm("slips", {
+    const world = faultFreeWorld("slips", {
       faultEveryMs: { "agent-misconfigured": 500 },
       downMs: { low: 100, high: 1_000 },
     });
     const { failure } = await world.run();
     expect(failure).toBeNull();
-    expect(world.agents.some(({ refusals }) => refusals > 0)).toBe(true);
+    expect(world.agents.some(({ rejections }) => rejections > 0)).toBe(true);
   });
 });
 
 test("task groups launch atomically while agents and masters are killed", async () => {
-  const { workload } = calm("groups").options;
-  const world = calm("groups", {
+  const { workload } = faultFreeWorld("groups").options;
+  const world = faultFreeWorld("groups", {
     workload: { ...workload, groups: 1, tasksPerAccept: 4, killed: 0.1, failing: 0.1, declined: 0 },
     faultEveryMs: { "agent-killed": 2_000, "master-killed": 3_000, "agent-cut-off": 3_000 },
   });
@@ -151,13 +151,13 @@ const APPEND = 20;
 
 describe("the checkers", () => {
   test("pass when nothing is broken", async () => {
-    const { failure } = await calm("calm").run();
+    const { failure } = await faultFreeWorld("calm").run();
     expect(failure).toBeNull();
   });
 
   test("detect disks that ignore syncs and lose power", async () => {
     const failure = await firstFailure((seed) => {
-      const world = calm(seed, {
+      const world = faultFreeWorld(seed, {
         faultEveryMs: { "master-power-lost": 2_000 },
         downMs: { low: 50, high: 500 },
         snapshotIntervalEntries: 500,
@@ -171,7 +171,7 @@ describe("the checkers", () => {
 
   test("detect a cluster clock that follows the wall clock", async () => {
     const failure = await firstFailure((seed) => {
-      const world = calm(seed, { faultEveryMs: { "clock-stepped": 100 } });
+      const world = faultFreeWorld(seed, { faultEveryMs: { "clock-stepped": 100 } });
       let last = 1e12;
       vi.spyOn(ClusterClock.prototype, "now").mockImplementation(() => {
         const ahead = world.masters[0]?.oscillator.wallOffsetMs ?? 0;
@@ -186,7 +186,7 @@ describe("the checkers", () => {
 
   test("detect rejected votes that are counted", async () => {
     const failure = await firstFailure((seed) => {
-      const world = calm(seed, {
+      const world = faultFreeWorld(seed, {
         masters: 5,
         faultEveryMs: { "master-killed": 1_000, "masters-split": 1_000 },
         downMs: { low: 50, high: 200 },
@@ -204,7 +204,7 @@ describe("the checkers", () => {
 
   test("detect a follower that receives different events than the leader has", async () => {
     const failure = await firstFailure((seed) => {
-      const world = calm(seed);
+      const world = faultFreeWorld(seed);
       world.network.tamper = (from, to, frame) => {
         const isAppend = from.startsWith("m") && to === "m2" && frame[0] === APPEND;
         if (isAppend && frame.length > 200) frame[frame.length - 1] = (frame.at(-1) ?? 0) ^ 1;
@@ -217,13 +217,17 @@ describe("the checkers", () => {
 
   test("detect leaders that serve reads without confirming leadership", async () => {
     const make = (seed: string): World => {
-      const world = calm(seed, {
+      const world = faultFreeWorld(seed, {
         ticks: 2_000,
         faultEveryMs: { "master-isolated": 2_000 },
         cutMs: { low: 2_000, high: 4_000 },
         // A wide range, so that an old and a new leader often overlap.
         raft: { tickMs: 10, heartbeatMs: 50, electionMinMs: 200, electionMaxMs: 2_000 },
-        workload: { ...calm(seed).options.workload, tasksPerFramework: 200, paceMs: { low: 50, high: 200 } },
+        workload: {
+          ...faultFreeWorld(seed).options.workload,
+          tasksPerFramework: 200,
+          paceMs: { low: 50, high: 200 },
+        },
       });
       const trustAll = (): void => {
         for (const { master } of world.masters) if (master !== null) master.confirmRead = async () => true;
@@ -235,7 +239,7 @@ describe("the checkers", () => {
   }, 180_000);
 
   test("detect weight updates that are acknowledged but not applied", async () => {
-    const world = calm("weights", { weightsEveryMs: 200 });
+    const world = faultFreeWorld("weights", { weightsEveryMs: 200 });
     const forget = (): void => {
       for (const { master } of world.masters) {
         if (master === null) continue;
@@ -249,7 +253,7 @@ describe("the checkers", () => {
   });
 
   test("detect an offer for a deactivated agent", async () => {
-    const world = calm("duty", { dutyEveryMs: 200 });
+    const world = faultFreeWorld("duty", { dutyEveryMs: 200 });
     const flip = (): void => {
       for (const { master } of world.masters) {
         for (const agent of master?.state().allocator.agents.values() ?? []) agent.active = true;
@@ -261,8 +265,10 @@ describe("the checkers", () => {
   });
 
   test("detect offers that ignore quota limits", async () => {
-    const { workload } = calm("limits").options;
-    const world = calm("limits", { workload: { ...workload, tasksPerFramework: 500, declined: 0 } });
+    const { workload } = faultFreeWorld("limits").options;
+    const world = faultFreeWorld("limits", {
+      workload: { ...workload, tasksPerFramework: 500, declined: 0 },
+    });
     at(world, 250, () => {
       const leader = world.masters.find(({ master }) => master?.status().ready === true)?.master;
       const quota = { guarantees: [], limits: [["cpus", 500] as const] };
@@ -277,7 +283,7 @@ describe("the checkers", () => {
   });
 
   test("detect operator reservations that are acknowledged but not applied", async () => {
-    const world = calm("reservations", { operationsEveryMs: 100 });
+    const world = faultFreeWorld("reservations", { operationsEveryMs: 100 });
     const forget = (): void => {
       for (const { master } of world.masters) {
         if (master === null) continue;
@@ -292,14 +298,14 @@ describe("the checkers", () => {
 
   test("detect a lost framework reservation", async () => {
     const failure = await firstFailure((seed) => {
-      const { workload } = calm(seed).options;
-      const world = calm(seed, { workload: { ...workload, operations: 0.8 } });
+      const { workload } = faultFreeWorld(seed).options;
+      const world = faultFreeWorld(seed, { workload: { ...workload, operations: 0.8 } });
       return at(world, 790, () => {
         for (const { store } of world.frameworks) {
           const agentId = [...world.replayed.state.agents.keys()][0] ?? "";
           const label = "never-reserved";
-          const told = { label, agentId, isReserved: true, undoAsked: false, isUndone: false };
-          store.reservations.set(label, told);
+          const reservation = { label, agentId, isReserved: true, undoRequested: false, isUndone: false };
+          store.reservations.set(label, reservation);
         }
       });
     });
@@ -307,7 +313,7 @@ describe("the checkers", () => {
   });
 
   test("detect a member whose state is modified outside the log", async () => {
-    const world = calm("state");
+    const world = faultFreeWorld("state");
     at(world, 1_000, () => {
       const follower = world.masters.find(({ master }) => master?.status().role === "follower");
       const state = follower?.master?.state();
@@ -322,42 +328,42 @@ describe("the checkers", () => {
     ["decayed", "the history is corrupt"],
     ["dropped", "the archive is missing the first entries"],
   ])("detect an archived segment that is %s", async (how, message) => {
-    const { options } = calm(`archive ${how}`);
-    const world = calm(`archive ${how}`, {
+    const { options } = faultFreeWorld(`archive ${how}`);
+    const world = faultFreeWorld(`archive ${how}`, {
       workload: { ...options.workload, tasksPerFramework: 200, declined: 0 },
       raft: { ...options.raft, trailingEntriesMax: 0, laggardBytesMax: 0 },
       log: { ...options.log, segmentBytesMax: 65_536, batchBytesMax: 49_152, entryBytesMax: 32_768 },
       archive: { bytesMax: 1_000_000_000, ageMsMax: 3_600_000 },
       snapshotIntervalEntries: 50,
     });
-    const harm = (): void => {
+    const damage = (): void => {
       const { disk } = world.masters[0] ?? {};
       const segments = disk?.paths().filter((path) => /archive.*\.log\.echo$/.test(path)) ?? [];
       const [first = "", second = ""] = segments;
-      if (disk === undefined || segments.length < 3) at(world, 50, harm);
+      if (disk === undefined || segments.length < 3) at(world, 50, damage);
       else if (how === "decayed") disk.corrupt(first, 1_000, 4);
       else void disk.mount().remove(how === "lost" ? second : first);
     };
-    const { failure } = await at(world, 50, harm).run();
+    const { failure } = await at(world, 50, damage).run();
     expect([failure?.checker, failure?.message]).toEqual(["archived-history", message]);
   });
 
   test("detect a runtime that loses a container", async () => {
-    const world = calm("lost");
+    const world = faultFreeWorld("lost");
     for (const { runtime } of world.agents) runtime.sabotage.forgets = ({ taskId }) => taskId === "f1-0-t3";
     const { failure } = await world.run();
     expect(failure?.checker).toBe("convergence");
   });
 
   test("detect a task that runs twice", async () => {
-    const world = calm("twice");
+    const world = faultFreeWorld("twice");
     for (const { runtime } of world.agents) runtime.sabotage.repeats = ({ taskId }) => taskId === "f1-0-t3";
     const { failure } = await world.run();
     expect(failure?.message).toBe("a task is started twice");
   });
 
   test("detect a wrong terminal state", async () => {
-    const world = calm("wrong");
+    const world = faultFreeWorld("wrong");
     for (const { runtime } of world.agents) {
       runtime.sabotage.misreports = (waitStatus) => (waitStatus === 0 ? 256 : waitStatus);
     }
@@ -366,7 +372,7 @@ describe("the checkers", () => {
   });
 
   test("detect an agent that kills a task without a request", async () => {
-    const world = calm("killed");
+    const world = faultFreeWorld("killed");
     const shutDown = (): void => {
       const busy = world.agents.find(({ runtime }) => runtime.running().length > 0);
       if (busy === undefined) at(world, 20, shutDown);
@@ -377,7 +383,7 @@ describe("the checkers", () => {
   });
 
   test("detect a process that exits without an injected disk fault", async () => {
-    const world = calm("ended");
+    const world = faultFreeWorld("ended");
     // Early, while agents and frameworks register, because every member is writing then.
     at(world, 150, () => world.masters[0]?.disk.failNext("sync"));
     const { failure } = await world.run();
@@ -385,11 +391,11 @@ describe("the checkers", () => {
   });
 
   test("detect an uncaught error", async () => {
-    const world = at(calm("thrown"), 100, () => {
+    const world = at(faultFreeWorld("thrown"), 100, () => {
       throw new Error("as a bug would");
     });
     const { failure } = await world.run();
     expect(failure?.checker).toBe("masters-stay-up");
-    expect(failure?.facts.error).toContain("as a bug would");
+    expect(failure?.details.error).toContain("as a bug would");
   });
 });

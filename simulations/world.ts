@@ -5,9 +5,9 @@ import { describeEvent } from "../src/debugger/describe.ts";
 import { seededRandom } from "../src/kernel/random.ts";
 import { ENTRY_BYTES_MAX } from "../src/raft/index.ts";
 import { AgentMachine } from "../src/simulation/machines/agent-machine.ts";
-import type { Machine, WorldParts } from "../src/simulation/machines/machine.ts";
+import type { ClusterEnvironment, Machine } from "../src/simulation/machines/machine.ts";
 import { LOG_DIRECTORY, MasterMachine } from "../src/simulation/machines/master-machine.ts";
-import { EventLoop, type Life, type LoopWatcher } from "../src/simulation/virtual/event-loop.ts";
+import { EventLoop, type Incarnation, type LoopWatcher } from "../src/simulation/virtual/event-loop.ts";
 import { SimNetwork } from "../src/simulation/virtual/sim-network.ts";
 import type { ContainerObserver } from "../src/simulation/virtual/sim-runtime.ts";
 import { Trace } from "../src/simulation/virtual/trace.ts";
@@ -16,9 +16,9 @@ import { checkHistory } from "./checkers/archived-history.ts";
 import { CheckFailure } from "./checkers/check.ts";
 import { ClusterTime } from "./checkers/cluster-clock.ts";
 import { CommittedLog } from "./checkers/committed-log.ts";
-import { checkKeptOut } from "./checkers/kept-out.ts";
+import { checkInactiveAgents } from "./checkers/kept-out.ts";
 import { LogMatching } from "./checkers/log-matching.ts";
-import { answered, endedByItself, threw } from "./checkers/masters-stay-up.ts";
+import { checkExit, checkResponse, toCheckFailure } from "./checkers/masters-stay-up.ts";
 import { NoStarvation } from "./checkers/no-starvation.ts";
 import { checkLaunches, checkNoneLost, checkStart, checkState } from "./checkers/nothing-twice.ts";
 import { OneLeader } from "./checkers/one-leader.ts";
@@ -28,19 +28,19 @@ import { SameState } from "./checkers/same-state.ts";
 import { TaskLedger } from "./checkers/task-ledger.ts";
 import { checkOutcomes, checkRemoval, checkSignal, checkStatus } from "./checkers/tasks-outlive.ts";
 import { VolumeData } from "./checkers/volumes.ts";
-import { CoreWatch, strandedTasks, whyNotAtRest } from "./convergence.ts";
+import { CoreWatch, strandedTasks, whyNotConverged } from "./convergence.ts";
 import { Counter } from "./counter.ts";
 import { Drainer } from "./drainer.ts";
-import { type FaultParts, Faults } from "./faults.ts";
+import { type FaultContext, Faults } from "./faults.ts";
 import { FrameworkMachine } from "./framework-machine.ts";
 import { checkOwnReservations } from "./framework-operations.ts";
-import { agentParts } from "./hardware.ts";
-import { coreTicks, drawCore, healAll, healCore, mayHaveCore } from "./healing.ts";
+import { agentMachineOptions } from "./hardware.ts";
+import { coreTicks, healAll, healCore, mayHaveCore, pickCore } from "./healing.ts";
 import { Operator } from "./operator.ts";
 import { type SimOptions, TICK_MS } from "./options.ts";
 import { Reader } from "./reader.ts";
 import { Reserver } from "./reserver.ts";
-import { Reweigher } from "./reweigher.ts";
+import { WeightUpdater } from "./reweigher.ts";
 import type { FrameworkObserver } from "./sim-framework.ts";
 import { Verdict } from "./verdict.ts";
 
@@ -56,12 +56,12 @@ export interface RunResult {
 }
 
 /** Prints one line of the trace. */
-export type Printer = (tick: number, who: string, what: string, facts: () => unknown) => void;
+export type Printer = (tick: number, source: string, message: string, facts: () => unknown) => void;
 
 /** Upper bound on the size of a frame between members. */
 const FRAME_BYTES_MAX = 2 * ENTRY_BYTES_MAX;
 const TICK_US = TICK_MS * 1_000;
-const FOUNDING_TICKS_MAX = 3_000;
+const BOOTSTRAP_TICKS_MAX = 3_000;
 /** Interval for comparing the members' states and checking invariants. */
 const SAMPLE_TICKS = 500;
 /** Full states are compared again only after the log has grown by this factor, which bounds the total cost. */
@@ -74,7 +74,7 @@ const COMPARE_EVENTS_MIN = 50;
 const SETTLING_TICKS = 2_000;
 const FAIRNESS_MS = 60_000;
 /** Polling interval for convergence. */
-const REST_TICKS = 50;
+const POLL_TICKS = 50;
 
 export class World {
   readonly options: SimOptions;
@@ -92,15 +92,15 @@ export class World {
   readonly #noStarvation = new NoStarvation();
   readonly #clusterTime = new ClusterTime();
   readonly #faults: Faults;
-  readonly #faultParts: FaultParts;
+  readonly #faultParts: FaultContext;
   readonly #operator: Operator;
   readonly #reader: Reader;
   readonly #counter: Counter;
-  readonly #reweigher: Reweigher | null;
+  readonly #weightUpdater: WeightUpdater | null;
   readonly #drainer: Drainer | null;
   readonly #reserver: Reserver | null;
   readonly #byName: ReadonlyMap<string, MasterMachine>;
-  readonly #life: Life = { name: "world", alive: true };
+  readonly #life: Incarnation = { name: "world", alive: true };
   readonly #verdict: Verdict = new Verdict(this.loop);
   #compareAfterEvents = 0;
 
@@ -108,7 +108,7 @@ export class World {
     const { seed, masters, agents, frameworks } = options;
     this.options = options;
     this.trace = new Trace(
-      print === null ? null : (who, what, facts) => print(this.tick(), who, what, facts),
+      print === null ? null : (source, message, facts) => print(this.tick(), source, message, facts),
     );
     const { loop, trace } = this;
     this.network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
@@ -120,7 +120,7 @@ export class World {
       this.ledger.committed(entry);
       this.replayed.committed(entry);
       checkQuotaLimits(this.replayed.state, entry);
-      checkKeptOut(this.replayed.state, entry);
+      checkInactiveAgents(this.replayed.state, entry);
       this.#noStarvation.committed(this.replayed.state, entry, this.#ms());
       this.#clusterTime.committed(entry, this.#ms());
     });
@@ -128,7 +128,7 @@ export class World {
     this.masters = times(masters, (i) => new MasterMachine(`m${i + 1}`, parts));
     this.agents = times(
       agents,
-      (i) => new AgentMachine(`a${i + 1}`, parts, agentParts(options, this.#containerObserver())),
+      (i) => new AgentMachine(`a${i + 1}`, parts, agentMachineOptions(options, this.#containerObserver())),
     );
     this.frameworks = times(
       frameworks,
@@ -141,17 +141,17 @@ export class World {
     this.#counter = new Counter({
       ...shared,
       random: seededRandom(`${seed} counter`),
-      failed: (error) => this.#verdict.fail(threw("checker", error)),
+      failed: (error) => this.#verdict.fail(toCheckFailure("checker", error)),
     });
-    const { dutyEveryMs } = options;
+    const { dutyEveryMs: drainEveryMs } = options;
     const drainer = seededRandom(`${seed} drainer`);
     this.#drainer =
-      dutyEveryMs === null ? null : new Drainer({ ...shared, random: drainer, everyMs: dutyEveryMs });
+      drainEveryMs === null ? null : new Drainer({ ...shared, random: drainer, everyMs: drainEveryMs });
     const { weightsEveryMs: everyMs } = options;
-    this.#reweigher =
+    this.#weightUpdater =
       everyMs === null
         ? null
-        : new Reweigher({ ...shared, random: seededRandom(`${seed} reweigher`), everyMs });
+        : new WeightUpdater({ ...shared, random: seededRandom(`${seed} reweigher`), everyMs });
     this.#reserver =
       options.operationsEveryMs === null
         ? null
@@ -184,19 +184,19 @@ export class World {
 
   async run(): Promise<RunResult> {
     this.#boot();
-    if (!this.options.faultsFromTheStart) await this.#found();
+    if (!this.options.faultsFromTheStart) await this.#bootstrap();
     this.#faults.start();
     await this.#runUntil(this.tick() + this.options.ticks);
     this.#faults.stop();
     this.#counter.stop();
-    this.#reweigher?.stop();
+    this.#weightUpdater?.stop();
     this.#drainer?.stop();
     this.#reserver?.stop();
-    if (!this.#verdict.isOver() && !this.#operator.isReplacing() && mayHaveCore(this)) await this.#healCore();
-    if (!this.#verdict.isOver()) await this.#beFair();
-    if (!this.#verdict.isOver()) await this.#comeToRest();
-    if (!this.#verdict.isOver()) this.#verdict.guard(() => this.#checkEnd());
-    if (!this.#verdict.isOver()) await this.#checkHistories();
+    if (!this.#verdict.isDone() && !this.#operator.isReplacing() && mayHaveCore(this)) await this.#healCore();
+    if (!this.#verdict.isDone()) await this.#checkFairness();
+    if (!this.#verdict.isDone()) await this.#converge();
+    if (!this.#verdict.isDone()) this.#verdict.guard(() => this.#checkEnd());
+    if (!this.#verdict.isDone()) await this.#checkHistories();
     return this.#result();
   }
 
@@ -207,22 +207,22 @@ export class World {
     }
     if (this.options.readsAreChecked) this.#reader.start();
     if (this.options.storeIsUsed) this.#counter.start();
-    this.#reweigher?.start();
+    this.#weightUpdater?.start();
     this.#drainer?.start();
     this.#reserver?.start();
     this.#sample();
   }
 
   /** Bootstrap needs all initial members, so with faults from the start it may take the whole run. */
-  async #found(): Promise<void> {
+  async #bootstrap(): Promise<void> {
     const whyNot = (): string | null => (this.log.highest > 0 ? null : "nothing is committed");
-    await this.#until(whyNot, FOUNDING_TICKS_MAX, "the cluster failed to bootstrap without faults");
+    await this.#until(whyNot, BOOTSTRAP_TICKS_MAX, "the cluster failed to bootstrap without faults");
   }
 
   #sample(): void {
     this.loop.schedule(SAMPLE_TICKS * TICK_US, this.#life, () => {
       this.#verdict.guard(() => this.#compareStates());
-      this.#verdict.guard(() => this.#volumeData.look(this.agents));
+      this.#verdict.guard(() => this.#volumeData.observe(this.agents));
       this.#sample();
     });
   }
@@ -236,27 +236,31 @@ export class World {
   }
 
   async #healCore(): Promise<void> {
-    const core = drawCore(this.#faultParts.random, this);
+    const core = pickCore(this.#faultParts.random, this);
     healCore(this.#faultParts, core);
     const watch = new CoreWatch(core);
-    await this.#until(() => watch.whyNotRight(), coreTicks(this.options), "the healed core did not converge");
+    await this.#until(
+      () => watch.whyNotConverged(),
+      coreTicks(this.options),
+      "the healed core did not converge",
+    );
   }
 
   /** Heals everything and checks that no framework is starved while the workload continues. */
-  async #beFair(): Promise<void> {
+  async #checkFairness(): Promise<void> {
     const { optimisticAfterMs } = this.options.policy;
     if (optimisticAfterMs === null) return;
     healAll(this.#faultParts);
     await this.#runUntil(this.tick() + SETTLING_TICKS);
     this.#noStarvation.watch();
     const end = this.tick() + (FAIRNESS_MS + optimisticAfterMs) / TICK_MS;
-    while (!this.#verdict.isOver() && this.tick() < end) {
-      await this.#runUntil(this.tick() + REST_TICKS);
-      const isLed = this.masters.some(({ master }) => {
+    while (!this.#verdict.isDone() && this.tick() < end) {
+      await this.#runUntil(this.tick() + POLL_TICKS);
+      const hasLeader = this.masters.some(({ master }) => {
         const status = master?.status();
         return status?.ready === true && status.commitIndex === status.lastIndex;
       });
-      this.#verdict.guard(() => this.#noStarvation.look(this.replayed.state, this.#ms(), isLed));
+      this.#verdict.guard(() => this.#noStarvation.observe(this.replayed.state, this.#ms(), hasLeader));
     }
   }
 
@@ -264,11 +268,11 @@ export class World {
     return this.loop.now / 1_000;
   }
 
-  async #comeToRest(): Promise<void> {
+  async #converge(): Promise<void> {
     healAll(this.#faultParts);
     for (const framework of this.frameworks) framework.drain();
     const why = (): string | null =>
-      this.#operator.whyNotDone() ?? this.#drainer?.whyNotDone(this.replayed.state) ?? whyNotAtRest(this);
+      this.#operator.whyNotDone() ?? this.#drainer?.whyNotDone(this.replayed.state) ?? whyNotConverged(this);
     await this.#until(why, this.options.convergenceTicks, "the healed cluster did not converge");
   }
 
@@ -276,8 +280,8 @@ export class World {
   async #until(whyNot: () => string | null, ticks: number, message: string): Promise<void> {
     const limit = this.tick() + ticks;
     let why: string | null = "";
-    while (!this.#verdict.isOver() && why !== null) {
-      await this.#runUntil(this.tick() + REST_TICKS);
+    while (!this.#verdict.isDone() && why !== null) {
+      await this.#runUntil(this.tick() + POLL_TICKS);
       why = whyNot();
       if (why !== null && this.tick() >= limit)
         this.#verdict.fail(new CheckFailure("convergence", message, { why }));
@@ -306,10 +310,10 @@ export class World {
     checkState(this.replayed.state);
     checkNoneLost(this.ledger, strandedTasks(this));
     checkOutcomes(this.ledger);
-    this.#volumeData.look(this.agents);
+    this.#volumeData.observe(this.agents);
     if (this.options.readsAreChecked) this.#reader.check();
     this.#counter.check(this.replayed.state);
-    this.#reweigher?.check(this.replayed.state);
+    this.#weightUpdater?.check(this.replayed.state);
     this.#reserver?.check(this.replayed.state);
     for (const { store } of this.frameworks) checkOwnReservations(this.replayed.state, store.reservations);
   }
@@ -319,9 +323,9 @@ export class World {
     for (const { name: self, disk, hasFailed } of this.masters) {
       const parts = { self, directory: LOG_DIRECTORY, log, archive: options.archive, hasFailed };
       try {
-        await checkHistory({ ...parts, disk: disk.asItIs() });
+        await checkHistory({ ...parts, disk: disk.inspect() });
       } catch (error) {
-        this.#verdict.fail(threw("checker", error));
+        this.#verdict.fail(toCheckFailure("checker", error));
       }
     }
   }
@@ -334,7 +338,7 @@ export class World {
     return {
       before: ({ at, life }) => this.trace.event(at, life.name),
       after: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
-      failed: (error, life) => this.#verdict.fail(threw(life.name, error)),
+      failed: (error, life) => this.#verdict.fail(toCheckFailure(life.name, error)),
     };
   }
 
@@ -347,21 +351,21 @@ export class World {
     this.log.observe(name, life, master.raft);
   }
 
-  #parts(): WorldParts {
+  #parts(): ClusterEnvironment {
     const { options, loop, network, trace } = this;
     return {
       options,
       loop,
       network,
       trace,
-      ending: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
-      endedByItself: (machine, reason) => this.#endedByItself(machine, reason),
+      onTerminating: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
+      onUnexpectedExit: (machine, reason) => this.#onUnexpectedExit(machine, reason),
     };
   }
 
-  #endedByItself(machine: Machine, reason: string): void {
+  #onUnexpectedExit(machine: Machine, reason: string): void {
     this.trace.line(machine.name, `ended: ${reason}`);
-    this.#verdict.guard(() => endedByItself(machine, reason));
+    this.#verdict.guard(() => checkExit(machine, reason));
     this.#faults.restart(machine);
   }
 
@@ -388,8 +392,8 @@ export class World {
   #frameworkObserver(): FrameworkObserver {
     const { ledger } = this;
     return {
-      asksKill: (frameworkId, taskId) => {
-        ledger.of(frameworkId, taskId).killAsked = true;
+      requestsKill: (frameworkId, taskId) => {
+        ledger.of(frameworkId, taskId).killRequested = true;
       },
       tearsDown: (frameworkId) => void ledger.tornDown.add(frameworkId),
       repeats: (frameworkId, taskIds) => {
@@ -400,10 +404,10 @@ export class World {
         this.#reader.launched(taskIds);
         this.#verdict.guard(() => checkAccepted(ledger, frameworkId, taskIds));
       },
-      answered: (call, status, body) => this.#verdict.guard(() => answered(call, status, body)),
-      status: (frameworkId, status, knowsPartitions) => {
+      responded: (call, status, body) => this.#verdict.guard(() => checkResponse(call, status, body)),
+      status: (frameworkId, status, isPartitionAware) => {
         this.trace.line(frameworkId, `told ${status.task_id.value} ${status.state}`, () => status.reason);
-        this.#verdict.guard(() => checkStatus(ledger, frameworkId, status, knowsPartitions));
+        this.#verdict.guard(() => checkStatus(ledger, frameworkId, status, isPartitionAware));
       },
     };
   }
@@ -421,7 +425,7 @@ export class World {
         terms: this.leaders.terms(),
         launched: launched.length,
         comparisons: this.replayed.comparisons,
-        fairnessLooks: this.#noStarvation.looks,
+        fairnessLooks: this.#noStarvation.checks,
         operated: this.#reserver?.done ?? 0,
         ...Object.fromEntries(this.#faults.counts),
       },

@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
-import type { Stage } from "./stage.ts";
+import type { Fixture } from "./stage.ts";
 
 const run = promisify(execFile);
 const POLL_MS = 10;
@@ -13,7 +13,7 @@ export interface Idle {
   readonly megabytes: number;
 }
 
-export async function measureIdle({ agent }: Stage, seconds: number): Promise<Idle> {
+export async function measureIdle({ agent }: Fixture, seconds: number): Promise<Idle> {
   const pid = agent.pid() ?? 0;
   const before = await ticksOf(pid);
   await new Promise((resolve) => setTimeout(resolve, seconds * 1_000));
@@ -37,13 +37,13 @@ export async function ticksOf(pid: number): Promise<number> {
 }
 
 /** Returns the milliseconds from process start until the agent has reregistered. */
-export async function measureRecovery({ agent, cluster }: Stage): Promise<number> {
-  await agent.end("SIGKILL");
+export async function measureRecovery({ agent, cluster }: Fixture): Promise<number> {
+  await agent.stop("SIGKILL");
   while (await isConnected(cluster.apis[0] ?? "")) await pause();
-  const begun = performance.now();
+  const startedAt = performance.now();
   agent.start();
   while (!(await isConnected(cluster.apis[0] ?? ""))) await pause();
-  return performance.now() - begun;
+  return performance.now() - startedAt;
 }
 
 /** Polled frequently, so it uses the call with the smallest response. */

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
-import { present } from "../../src/kernel/assert.ts";
+import { assertDefined } from "../../src/kernel/assert.ts";
 import { startTestCluster } from "../../test/support/cluster.ts";
 import { ticksOf, ticksPerSecond } from "./agent-process.ts";
 import { Tasks } from "./tasks.ts";
@@ -14,7 +14,7 @@ export interface Phase {
   readonly agent?: number;
 }
 
-export interface Ends {
+export interface ProcessTimes {
   readonly started: Phase;
   readonly ended: Phase;
 }
@@ -25,7 +25,7 @@ const SHELL = `
 i=0; while [ $i -lt "$1" ]; do sh -c '${COMMAND}' & pids="$pids $!"; i=$((i+1)); done
 echo started; read -r _; kill $pids; wait`;
 
-export async function endsAsTasks(count: number): Promise<Ends> {
+export async function measureAsTasks(count: number): Promise<ProcessTimes> {
   const quiet = ["--log-level", "warn"];
   const cluster = await startTestCluster({
     masters: 1,
@@ -36,13 +36,13 @@ export async function endsAsTasks(count: number): Promise<Ends> {
   });
   try {
     await cluster.ready();
-    const pid = present(cluster.agents[0]?.pid(), "the agent runs");
+    const pid = assertDefined(cluster.agents[0]?.pid(), "the agent runs");
     const tasks = new Tasks(cluster.apis);
     await tasks.start();
     const started = await phaseOf(pid, () =>
       Promise.all(Array.from({ length: count }, () => tasks.run(COMMAND, "TASK_RUNNING"))),
     );
-    const ended = await phaseOf(pid, () => tasks.endAll());
+    const ended = await phaseOf(pid, () => tasks.killAll());
     await tasks.stop();
     return { started, ended };
   } finally {
@@ -56,7 +56,7 @@ async function phaseOf(pid: number, work: () => Promise<unknown>): Promise<Phase
   return { elapsed, agent: ((await ticksOf(pid)) - ticks) / (await ticksPerSecond()) };
 }
 
-export async function endsByShell(count: number): Promise<Ends> {
+export async function measureFromShell(count: number): Promise<ProcessTimes> {
   const shell = spawn("/bin/sh", ["-c", SHELL, "sh", String(count)], { stdio: ["pipe", "pipe", "ignore"] });
   const started = await timeOf(() => once(createInterface({ input: shell.stdout }), "line"));
   const ended = await timeOf(() => {
@@ -67,7 +67,7 @@ export async function endsByShell(count: number): Promise<Ends> {
 }
 
 async function timeOf(work: () => Promise<unknown>): Promise<Phase> {
-  const begun = performance.now();
+  const startedAt = performance.now();
   await work();
-  return { elapsed: (performance.now() - begun) / 1_000 };
+  return { elapsed: (performance.now() - startedAt) / 1_000 };
 }

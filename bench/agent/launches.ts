@@ -1,46 +1,46 @@
 // Measures the throughput of short-lived containers, as tasks and with `ctr run` on the same containerd. The two
 // alternate, so that both see the same machine load.
-import type { Stage } from "./stage.ts";
+import type { Fixture } from "./stage.ts";
 import type { Tasks } from "./tasks.ts";
 
 export interface Launches {
-  readonly atOnce: number;
+  readonly concurrency: number;
   /** Containers per second, for each round. */
   readonly tepui: readonly number[];
   readonly ctr: readonly number[];
 }
 
 export async function measureLaunches(
-  stage: Stage,
+  fixture: Fixture,
   tasks: Tasks,
-  plan: { readonly rounds: number; readonly containers: number; readonly atOnce: number },
+  plan: { readonly rounds: number; readonly containers: number; readonly concurrency: number },
 ): Promise<Launches> {
   const tepui: number[] = [];
   const ctr: number[] = [];
   let id = 0;
   const asTask = () => tasks.run("exit 0", "ended");
   const byCtr = () => {
-    const name = `c${plan.atOnce}-${id++}`;
-    return stage.ctr("run", "--rm", stage.image.name, name, "/bin/sh", "-c", "exit 0");
+    const name = `c${plan.concurrency}-${id++}`;
+    return fixture.ctr("run", "--rm", fixture.image.name, name, "/bin/sh", "-c", "exit 0");
   };
   await Promise.all([asTask(), byCtr()]);
   for (let round = 0; round < plan.rounds; round++) {
     tepui.push(await rate(plan, asTask));
     ctr.push(await rate(plan, byCtr));
   }
-  return { atOnce: plan.atOnce, tepui, ctr };
+  return { concurrency: plan.concurrency, tepui, ctr };
 }
 
 /** Returns containers per second. */
 async function rate(
-  { containers, atOnce }: { readonly containers: number; readonly atOnce: number },
+  { containers, concurrency }: { readonly containers: number; readonly concurrency: number },
   start: () => Promise<void>,
 ): Promise<number> {
   let left = containers;
-  const one = async () => {
+  const worker = async () => {
     while (left-- > 0) await start();
   };
-  const begun = performance.now();
-  await Promise.all(Array.from({ length: atOnce }, one));
-  return (containers * 1_000) / (performance.now() - begun);
+  const startedAt = performance.now();
+  await Promise.all(Array.from({ length: concurrency }, worker));
+  return (containers * 1_000) / (performance.now() - startedAt);
 }

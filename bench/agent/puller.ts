@@ -1,6 +1,6 @@
 // Runs the agent's image code in a separate process, like `ctr`. Pulls each image whose name it receives.
 import { openSession, type SessionOptions } from "../../src/agents/runtimes/containerd/session.ts";
-import { silentTracer } from "../../src/kernel/ports.ts";
+import { silentLogger } from "../../src/kernel/ports.ts";
 
 export type PullerOptions = Pick<SessionOptions, "address" | "namespace" | "registries" | "directory">;
 
@@ -9,7 +9,7 @@ const session = await openSession({
   ...options,
   snapshotter: undefined,
   isolation: {},
-  tracer: silentTracer,
+  logger: silentLogger,
 });
 process.on("message", async (image: string) => {
   await session.images.ensure(image, "if-missing", (work) => work());

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { LOGIN, startRegistry } from "../../test/support/registry.ts";
 import type { PullerOptions } from "./puller.ts";
 import { pushImage } from "./registry-images.ts";
-import type { Stage } from "./stage.ts";
+import type { Fixture } from "./stage.ts";
 
 export interface Pulls {
   /** Seconds, for each round. */
@@ -14,17 +14,17 @@ export interface Pulls {
   readonly ctr: readonly number[];
 }
 
-export async function measurePulls(stage: Stage, rounds: number, megabytes: number): Promise<Pulls> {
-  const registry = await startRegistry(join(stage.folder, "registry"));
+export async function measurePulls(fixture: Fixture, rounds: number, megabytes: number): Promise<Pulls> {
+  const registry = await startRegistry(join(fixture.dir, "registry"));
   const auth = Buffer.from(`${LOGIN.user}:${LOGIN.password}`).toString("base64");
   const options: PullerOptions = {
-    address: stage.containerd.address,
+    address: fixture.containerd.address,
     namespace: "pulls",
     registries: {
-      hostsFolder: "/none",
+      hostsDir: "/none",
       dockerConfig: JSON.stringify({ auths: { [registry.address]: { auth } } }),
     },
-    directory: join(stage.folder, "pulls"),
+    directory: join(fixture.dir, "pulls"),
   };
   const puller = fork(new URL("./puller.ts", import.meta.url), [JSON.stringify(options)]);
   await once(puller, "message");
@@ -36,13 +36,13 @@ export async function measurePulls(stage: Stage, rounds: number, megabytes: numb
   // Round -1 is a warm-up.
   for (let round = -1; round < rounds; round++) {
     const names = await Promise.all(
-      ["ours", "theirs"].map((name) => pushImage(registry, stage.folder, `${name}${round}`, megabytes)),
+      ["ours", "theirs"].map((name) => pushImage(registry, fixture.dir, `${name}${round}`, megabytes)),
     );
-    const [ours = "", theirs = ""] = names;
+    const [agentImage = "", ctrImage = ""] = names;
     const login = ["--user", `${LOGIN.user}:${LOGIN.password}`];
     const pulls = [
-      { times: tepui, pull: () => pullByAgent(ours) },
-      { times: ctr, pull: () => stage.ctr("images", "pull", "--plain-http", ...login, theirs) },
+      { times: tepui, pull: () => pullByAgent(agentImage) },
+      { times: ctr, pull: () => fixture.ctr("images", "pull", "--plain-http", ...login, ctrImage) },
     ];
     // Alternate the order, because the disk is still busy with the push when the first pull starts.
     if (round % 2 === 0) pulls.reverse();
@@ -57,7 +57,7 @@ export async function measurePulls(stage: Stage, rounds: number, megabytes: numb
 }
 
 async function secondsOf(work: () => Promise<unknown>): Promise<number> {
-  const begun = performance.now();
+  const startedAt = performance.now();
   await work();
-  return (performance.now() - begun) / 1_000;
+  return (performance.now() - startedAt) / 1_000;
 }

@@ -25,14 +25,14 @@ interface Blob {
 /** @param dir scratch directory @returns the image name */
 export async function pushImage(
   registry: TestRegistry,
-  folder: string,
+  dir: string,
   name: string,
   megabytes: number,
 ): Promise<string> {
   const layers: Blob[] = [];
   const unpacked: string[] = [];
   for (let index = 0; index < LAYERS; index++) {
-    const content = join(folder, name, `layer${index}`);
+    const content = join(dir, name, `layer${index}`);
     await mkdir(content, { recursive: true });
     const bytes = Math.round((megabytes * MEBIBYTE) / LAYERS / 16);
     // Half of each file is incompressible, as in real layers.
@@ -43,13 +43,13 @@ export async function pushImage(
         Buffer.concat([random, Buffer.alloc(bytes / 2, 97)]),
       );
     }
-    const tar = join(folder, name, `${index}.tar`);
+    const tar = join(dir, name, `${index}.tar`);
     await run("tar", ["-C", content, "-cf", tar, "."]);
     unpacked.push(digestOf(await readFile(tar)));
     await run("gzip", ["-1", tar]);
     layers.push(await putBlob(registry, name, await readFile(`${tar}.gz`), LAYER));
   }
-  await rm(join(folder, name), { recursive: true });
+  await rm(join(dir, name), { recursive: true });
   const architecture = arch() === "x64" ? "amd64" : arch();
   const rootfs = { type: "layers", diff_ids: unpacked };
   const config = await putBlob(
@@ -70,10 +70,10 @@ async function putBlob(
   mediaType: string,
 ): Promise<Blob> {
   const digest = digestOf(bytes);
-  const begun = await send(registry, "POST", `${name}/blobs/uploads/`, null);
-  const place = new URL(begun.headers.get("location") ?? "");
-  place.searchParams.set("digest", digest);
-  await send(registry, "PUT", place.href, bytes, "application/octet-stream");
+  const upload = await send(registry, "POST", `${name}/blobs/uploads/`, null);
+  const location = new URL(upload.headers.get("location") ?? "");
+  location.searchParams.set("digest", digest);
+  await send(registry, "PUT", location.href, bytes, "application/octet-stream");
   return { mediaType, digest, size: bytes.length };
 }
 

@@ -8,35 +8,35 @@ import { type ContainerdDaemon, startContainerd } from "../../src/agents/runtime
 import { buildBusyboxArchive } from "../../src/host/busybox-image.ts";
 import type { LocalProcess } from "../../src/host/local-cluster.ts";
 import { nodeClock } from "../../src/host/node-clock.ts";
-import { present } from "../../src/kernel/assert.ts";
-import { silentTracer } from "../../src/kernel/ports.ts";
+import { assertDefined } from "../../src/kernel/assert.ts";
+import { silentLogger } from "../../src/kernel/ports.ts";
 import { startTestCluster, type TestCluster } from "../../test/support/cluster.ts";
 
 const run = promisify(execFile);
 
-export interface Stage {
-  readonly folder: string;
+export interface Fixture {
+  readonly dir: string;
   readonly containerd: ContainerdDaemon;
   readonly cluster: TestCluster;
   readonly agent: LocalProcess;
   /** The archive path for tasks, and the name of the same image for `ctr`. */
   readonly image: { readonly archive: string; readonly name: string };
   /** Runs `ctr` in a separate namespace. */
-  ctr(...words: readonly string[]): Promise<void>;
+  ctr(...args: readonly string[]): Promise<void>;
   close(): Promise<void>;
 }
 
-export async function setStage(): Promise<Stage> {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-bench-"));
+export async function createFixture(): Promise<Fixture> {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-bench-"));
   const containerd = await startContainerd({
-    directory: join(folder, "containerd"),
-    tracer: silentTracer,
+    directory: join(dir, "containerd"),
+    logger: silentLogger,
     clock: nodeClock,
   });
-  const ctr = async (...words: readonly string[]) => {
-    await run("ctr", ["--address", containerd.address, "--namespace", "peer", ...words]);
+  const ctr = async (...args: readonly string[]) => {
+    await run("ctr", ["--address", containerd.address, "--namespace", "peer", ...args]);
   };
-  const image = { archive: join(folder, "busybox.tar"), name: "localhost/busybox:latest" };
+  const image = { archive: join(dir, "busybox.tar"), name: "localhost/busybox:latest" };
   await buildBusyboxArchive(image.archive);
   await ctr("images", "import", "--index-name", image.name, image.archive);
   const cluster = await startTestCluster({
@@ -56,16 +56,16 @@ export async function setStage(): Promise<Stage> {
   });
   await cluster.ready();
   return {
-    folder,
+    dir,
     containerd,
     cluster,
-    agent: present(cluster.agents[0], "the cluster has an agent"),
+    agent: assertDefined(cluster.agents[0], "the cluster has an agent"),
     image,
     ctr,
     async close() {
       await cluster.destroy();
       await containerd.stop();
-      await rm(folder, { recursive: true, force: true });
+      await rm(dir, { recursive: true, force: true });
     },
   };
 }

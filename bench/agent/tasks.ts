@@ -50,7 +50,7 @@ export class Tasks {
   }
 
   /** Kills all running tasks and resolves when they are terminal. */
-  async endAll(): Promise<void> {
+  async killAll(): Promise<void> {
     const ids = [...this.#running];
     this.#running.clear();
     const ended = ids.map((id) => this.#watch(id, "ended"));

@@ -1,5 +1,10 @@
 // The benchmark cases for one grid cell. The cycle cases also verify the number of offers.
-import { type Allocation, type AllocatorState, hold, recover } from "../../src/allocator/index.ts";
+import {
+  type Allocation,
+  type AllocatorState,
+  recoverResources,
+  trackAllocation,
+} from "../../src/allocator/index.ts";
 import {
   addAgents,
   allDeclined,
@@ -8,19 +13,19 @@ import {
   cycle,
   firstTask,
   nearlyFull,
-  Offering,
+  SlicedAllocator,
   type Task,
   withFrameworks,
 } from "./clusters.ts";
-import { heapBytes, median, middle, type Taken, timeOf } from "./measure.ts";
+import { heapBytes, measureMedian, medianOf, type Timing, timeOf } from "./measure.ts";
 
-export interface Figures {
-  readonly addAll: Taken;
-  readonly allFree: Taken;
+export interface CellResults {
+  readonly addAll: Timing;
+  readonly allFree: Timing;
   /** Null if the filters do not fit in memory. */
-  readonly declined: Taken | null;
-  readonly full: Taken;
-  readonly oneFreed: Taken;
+  readonly declined: Timing | null;
+  readonly full: Timing;
+  readonly oneFreed: Timing;
   /** The longest slice while a master offers all agents, in milliseconds of CPU time. */
   readonly longestSlice: number;
   readonly slices: number;
@@ -40,42 +45,42 @@ export function bytesNeeded({ agents, frameworks }: Cell): number {
 }
 
 /** @param fitsInMemory whether there is enough memory for the all-declined case */
-export function measureCell(cell: Cell, runs: number, hasRoom: boolean): Figures {
-  const longestCold = Math.max(...slicesOf(allFree(cell)));
+export function measureCell(cell: Cell, runs: number, fitsInMemory: boolean): CellResults {
+  const longestCold = Math.max(...sliceTimes(allFree(cell)));
   const prepared = allFree(cell);
-  const all = median(
+  const all = measureMedian(
     runs,
     () => prepared,
     (state) => expectOffers(state, cell),
   );
   const full = nearlyFull(cell);
   return {
-    addAll: median(
+    addAll: measureMedian(
       runs,
       () => withFrameworks(cell),
       (state) => addAgents(state, cell),
     ),
     allFree: all,
-    full: median(runs, () => full, expectNothing),
-    oneFreed: oneFreed(runs, full, cell),
-    ...offeringAll(runs, cell),
+    full: measureMedian(runs, () => full, expectNoOffers),
+    oneFreed: measureOneFreed(runs, full, cell),
+    ...measureSlices(runs, cell),
     longestCold,
-    ...(hasRoom ? declinedFigures(cell, runs) : { declined: null, memoryGiB: null }),
+    ...(fitsInMemory ? measureDeclined(cell, runs) : { declined: null, memoryGiB: null }),
   };
 }
 
-function declinedFigures(cell: Cell, runs: number): Pick<Figures, "declined" | "memoryGiB"> {
+function measureDeclined(cell: Cell, runs: number): Pick<CellResults, "declined" | "memoryGiB"> {
   const before = heapBytes();
   const state = allDeclined(cell);
   const memoryGiB = (heapBytes() - before) / 2 ** 30;
-  return { memoryGiB, declined: median(runs, () => state, expectNothing) };
+  return { memoryGiB, declined: measureMedian(runs, () => state, expectNoOffers) };
 }
 
 /** Repeatedly finishes one task and offers the freed agent. `reset` restores the state between runs. */
-class OneTask {
+class SingleTaskCase {
   readonly #state: AllocatorState;
   readonly #task: Task;
-  readonly #offering = new Offering();
+  readonly #offering = new SlicedAllocator();
   #offered: readonly Allocation[] | null = null;
 
   constructor(state: AllocatorState, task: Task) {
@@ -83,55 +88,55 @@ class OneTask {
     this.#task = task;
   }
 
-  runs(): void {
+  reset(): void {
     if (this.#offered === null) return;
     for (const { frameworkId, role, agentId, resources } of this.#offered) {
-      recover(this.#state, frameworkId, role, agentId, resources);
+      recoverResources(this.#state, frameworkId, role, agentId, resources);
     }
-    hold(this.#state, ...this.#task);
+    trackAllocation(this.#state, ...this.#task);
   }
 
-  endsAndIsOffered(): void {
-    recover(this.#state, ...this.#task);
+  finishAndOffer(): void {
+    recoverResources(this.#state, ...this.#task);
     this.#offered = this.#offering.cycle(this.#state);
   }
 }
 
-function oneFreed(runs: number, state: AllocatorState, cell: Cell): Taken {
-  const task = new OneTask(state, firstTask(cell));
-  return median(
+function measureOneFreed(runs: number, state: AllocatorState, cell: Cell): Timing {
+  const task = new SingleTaskCase(state, firstTask(cell));
+  return measureMedian(
     runs,
-    () => task.runs(),
-    () => task.endsAndIsOffered(),
+    () => task.reset(),
+    () => task.finishAndOffer(),
   );
 }
 
 /** Takes each slice's median time across runs and reports the longest. */
-function offeringAll(runs: number, cell: Cell): Pick<Figures, "longestSlice" | "slices"> {
+function measureSlices(runs: number, cell: Cell): Pick<CellResults, "longestSlice" | "slices"> {
   const bySlice: number[][] = [];
   for (let run = 0; run < runs; run++) {
-    for (const [slice, taken] of slicesOf(allFree(cell)).entries()) {
+    for (const [slice, elapsed] of sliceTimes(allFree(cell)).entries()) {
       bySlice[slice] ??= [];
-      bySlice[slice].push(taken);
+      bySlice[slice].push(elapsed);
     }
   }
-  return { longestSlice: Math.max(...bySlice.map(middle)), slices: bySlice.length };
+  return { longestSlice: Math.max(...bySlice.map(medianOf)), slices: bySlice.length };
 }
 
-function slicesOf(state: AllocatorState): readonly number[] {
-  const taken: number[] = [];
-  new Offering().cycle(state, (make) => {
+function sliceTimes(state: AllocatorState): readonly number[] {
+  const elapsed: number[] = [];
+  new SlicedAllocator().cycle(state, (make) => {
     let offers: readonly Allocation[] = [];
     const { cpu } = timeOf(() => {
       offers = make();
     });
-    taken.push(cpu);
+    elapsed.push(cpu);
     return offers;
   });
-  return taken;
+  return elapsed;
 }
 
-function expectNothing(state: AllocatorState): void {
+function expectNoOffers(state: AllocatorState): void {
   const { length } = cycle(state);
   if (length > 0) throw new Error(`expected no offers, got ${length}`);
 }

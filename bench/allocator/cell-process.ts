@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { freemem } from "node:os";
 import { fileURLToPath } from "node:url";
-import type { Figures } from "./cases.ts";
+import type { CellResults } from "./cases.ts";
 import type { Cell } from "./clusters.ts";
 
 /** The fraction of free memory that a cell may use. */
@@ -11,19 +11,19 @@ const MIB = 2 ** 20;
 const CELL_MS_MAX = 30 * 60 * 1_000;
 
 /** The reason why a cell produced no results. */
-export interface NoFigures {
+export interface CellFailure {
   readonly problem: string;
 }
 
 export class CellProcess {
   #child: ChildProcess | null = null;
 
-  measure(cell: Cell, runs: number): Promise<Figures | NoFigures> {
+  measure(cell: Cell, runs: number): Promise<CellResults | CellFailure> {
     const bytesMax = freemem() * MEMORY_SHARE;
     const script = fileURLToPath(new URL("cell.ts", import.meta.url));
     const heap = `--max-old-space-size=${Math.floor(bytesMax / MIB)}`;
-    const order = JSON.stringify({ cell, runs, bytesMax });
-    const child = spawn(process.execPath, [heap, script, order], { stdio: ["ignore", "pipe", "pipe"] });
+    const request = JSON.stringify({ cell, runs, bytesMax });
+    const child = spawn(process.execPath, [heap, script, request], { stdio: ["ignore", "pipe", "pipe"] });
     this.#child = child;
     return outcomeOf(child);
   }
@@ -33,29 +33,30 @@ export class CellProcess {
   }
 }
 
-function outcomeOf(child: ChildProcess): Promise<Figures | NoFigures> {
-  let [out, errors, isLate] = ["", "", false];
+function outcomeOf(child: ChildProcess): Promise<CellResults | CellFailure> {
+  let [stdout, stderr, timedOut] = ["", "", false];
   child.stdout?.on("data", (chunk: Buffer) => {
-    out += chunk.toString();
+    stdout += chunk.toString();
   });
   child.stderr?.on("data", (chunk: Buffer) => {
-    errors = `${errors}${chunk.toString()}`.slice(-10_000);
+    stderr = `${stderr}${chunk.toString()}`.slice(-10_000);
   });
   const timer = setTimeout(() => {
-    isLate = true;
+    timedOut = true;
     child.kill("SIGKILL");
   }, CELL_MS_MAX);
   return new Promise((resolve) => {
     child.on("close", (code, signal) => {
       clearTimeout(timer);
-      if (code === 0) resolve(JSON.parse(out) as Figures);
-      else resolve({ problem: isLate ? "timed out after 30 minutes" : problemOf(errors, code, signal) });
+      if (code === 0) resolve(JSON.parse(stdout) as CellResults);
+      else
+        resolve({ problem: timedOut ? "timed out after 30 minutes" : describeFailure(stderr, code, signal) });
     });
   });
 }
 
-function problemOf(errors: string, code: number | null, signal: NodeJS.Signals | null): string {
-  if (errors.includes("heap out of memory")) return "does not fit in memory";
-  const line = errors.split("\n").find((each) => each.includes("Error"));
+function describeFailure(stderr: string, code: number | null, signal: NodeJS.Signals | null): string {
+  if (stderr.includes("heap out of memory")) return "does not fit in memory";
+  const line = stderr.split("\n").find((text) => text.includes("Error"));
   return line ?? `exited with ${signal ?? code}`;
 }

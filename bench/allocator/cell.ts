@@ -3,13 +3,13 @@
 import { bytesNeeded, measureCell } from "./cases.ts";
 import type { Cell } from "./clusters.ts";
 
-interface Order {
+interface CellRequest {
   readonly cell: Cell;
   readonly runs: number;
   /** The memory limit of the process. */
   readonly bytesMax: number;
 }
 
-const { cell, runs, bytesMax } = JSON.parse(process.argv[2] ?? "") as Order;
-const figures = measureCell(cell, runs, bytesNeeded(cell) <= bytesMax);
-process.stdout.write(`${JSON.stringify(figures)}\n`);
+const { cell, runs, bytesMax } = JSON.parse(process.argv[2] ?? "") as CellRequest;
+const results = measureCell(cell, runs, bytesNeeded(cell) <= bytesMax);
+process.stdout.write(`${JSON.stringify(results)}\n`);

@@ -8,12 +8,12 @@ import {
   allocate,
   allocateTo,
   createAllocatorState,
-  hold,
   makeResources,
-  parse,
+  parseResources,
   type Resources,
   SlicedCycles,
   setQuota,
+  trackAllocation,
 } from "../../src/allocator/index.ts";
 import { type AgentId, asId, asMillis, type FrameworkId, type RoleName } from "../../src/kernel/ids.ts";
 import { OFFERS_PER_CYCLE_MAX } from "../../src/state/limits.ts";
@@ -44,7 +44,7 @@ const REGULAR = resources("cpus:24;mem:4096;disk:4096;ports:[31000-32000]");
 const NEARLY_ALL = resources("cpus:23.995;mem:4080;disk:4055;ports:[31000-31990]");
 
 function resources(text: string): Resources {
-  const parsed = parse(text);
+  const parsed = parseResources(text);
   if (!parsed.ok) throw new Error(parsed.error);
   return parsed.value;
 }
@@ -56,9 +56,9 @@ function withVolume(): Resources {
   const disk = { persistence: { id: "v" }, volume: { container_path: "v", mode: "RW" } };
   const meta = JSON.stringify({ reservations, disk, shared: {} });
   const volume = { name: "disk", meta, value: { kind: "scalar" as const, millis: 1_024_000 } };
-  const made = makeResources([...REGULAR, volume]);
-  if (!made.ok) throw new Error(made.error);
-  return made.value;
+  const result = makeResources([...REGULAR, volume]);
+  if (!result.ok) throw new Error(result.error);
+  return result.value;
 }
 
 const agentId = (number: number): AgentId => asId<AgentId>(`bench-S${number}`);
@@ -72,8 +72,8 @@ function totalOf({ resources: kind }: Cell, agent: number): Resources {
 /** Returns the roles, parents first: one root, five children, and the rest spread below those. */
 function rolesOf({ roles }: Cell): readonly RoleName[] {
   const names = [TOP_ROLE];
-  for (let at = 1; at < roles; at++) {
-    names.push(at <= BRANCHES ? `${TOP_ROLE}/${at}` : `${TOP_ROLE}/${1 + (at % BRANCHES)}/${at}`);
+  for (let index = 1; index < roles; index++) {
+    names.push(index <= BRANCHES ? `${TOP_ROLE}/${index}` : `${TOP_ROLE}/${1 + (index % BRANCHES)}/${index}`);
   }
   return names.map((name) => asId<RoleName>(name));
 }
@@ -88,8 +88,8 @@ export function withFrameworks(cell: Cell): AllocatorState {
   const state = createAllocatorState();
   for (let number = 0; number < cell.frameworks; number++) {
     const shared = cell.resources === "shared" || (cell.resources === "mixed" && number % 2 === 0);
-    const terms = { roles: [roleOf(cell, number)], suppressed: [], capabilities: { gpu: false, shared } };
-    addFramework(state, frameworkId(number), terms);
+    const settings = { roles: [roleOf(cell, number)], suppressed: [], capabilities: { gpu: false, shared } };
+    addFramework(state, frameworkId(number), settings);
   }
   if (cell.roles > 1) setQuotas(state, cell);
   return state;
@@ -100,15 +100,15 @@ export function withFrameworks(cell: Cell): AllocatorState {
  */
 function setQuotas(state: AllocatorState, cell: Cell): void {
   const { agents, roles } = cell;
-  for (const [at, role] of rolesOf(cell).entries()) {
-    if (at % 2 === 0) continue;
-    const ofAll = (part: number) =>
+  for (const [index, role] of rolesOf(cell).entries()) {
+    if (index % 2 === 0) continue;
+    const clusterFraction = (part: number) =>
       new Map(
         Object.entries(AGENT_MILLIS).map(([name, millis]) => [name, Math.ceil(millis * agents * part)]),
       );
     setQuota(state, role, {
-      guarantees: at <= BRANCHES ? new Map() : ofAll(0.4 / roles),
-      limits: ofAll(0.5),
+      guarantees: index <= BRANCHES ? new Map() : clusterFraction(0.4 / roles),
+      limits: clusterFraction(0.5),
     });
   }
 }
@@ -134,14 +134,14 @@ export function allDeclined(cell: Cell): AllocatorState {
   for (let framework = 0; framework < cell.frameworks; framework++) {
     const role = roleOf(cell, framework);
     for (let agent = 0; agent < cell.agents; agent++) {
-      const declined = structuredCopy(totalOf(cell, agent));
+      const declined = copyResources(totalOf(cell, agent));
       addFilter(state, frameworkId(framework), role, agentId(agent), declined, until);
     }
   }
   return state;
 }
 
-function structuredCopy(all: Resources): Resources {
+function copyResources(all: Resources): Resources {
   return all.map(({ name, meta, value }) => ({ name, meta, value: { ...value } }));
 }
 
@@ -149,26 +149,32 @@ export function nearlyFull(cell: Cell): AllocatorState {
   const state = allFree(cell);
   for (let number = 0; number < cell.agents; number++) {
     const framework = number % cell.frameworks;
-    hold(state, frameworkId(framework), roleOf(cell, framework), agentId(number), heldOn(cell, number));
+    trackAllocation(
+      state,
+      frameworkId(framework),
+      roleOf(cell, framework),
+      agentId(number),
+      usedOn(cell, number),
+    );
   }
   return state;
 }
 
 /** Includes all reserved resources, so that none are left to offer. */
-function heldOn(cell: Cell, agent: number): Resources {
+function usedOn(cell: Cell, agent: number): Resources {
   const total = totalOf(cell, agent);
   if (total === REGULAR) return NEARLY_ALL;
-  const made = makeResources([...NEARLY_ALL, ...total.filter(({ meta }) => meta !== "")]);
-  if (!made.ok) throw new Error(made.error);
-  return made.value;
+  const result = makeResources([...NEARLY_ALL, ...total.filter(({ meta }) => meta !== "")]);
+  if (!result.ok) throw new Error(result.error);
+  return result.value;
 }
 
 /** Returns the task on the first agent. Recovering its resources frees that agent. */
 export function firstTask(cell: Cell): Task {
-  return [frameworkId(0), roleOf(cell, 0), agentId(0), heldOn(cell, 0)];
+  return [frameworkId(0), roleOf(cell, 0), agentId(0), usedOn(cell, 0)];
 }
 
-export function carryOut(state: AllocatorState, offers: readonly Allocation[]): void {
+export function applyOffers(state: AllocatorState, offers: readonly Allocation[]): void {
   for (const { frameworkId: id, role, agentId: agent, resources: offered } of offers) {
     allocateTo(state, id, role, agent, offered);
   }
@@ -179,9 +185,9 @@ export function cycle(state: AllocatorState): readonly Allocation[] {
 }
 
 /** Runs cycles as a master does: in slices, applying each slice before the next and reusing cached data. */
-export class Offering {
+export class SlicedAllocator {
   readonly #cycles: SlicedCycles = new SlicedCycles();
-  #turn = 0;
+  #version = 0;
 
   /** @param around wraps each slice, for example to time it */
   cycle(
@@ -190,13 +196,13 @@ export class Offering {
   ): readonly Allocation[] {
     const all: Allocation[] = [];
     do {
-      const made = around(() =>
-        this.#cycles.next(state, NOW, { offersMax: OFFERS_PER_CYCLE_MAX }, this.#turn),
+      const result = around(() =>
+        this.#cycles.next(state, NOW, { offersMax: OFFERS_PER_CYCLE_MAX }, this.#version),
       );
-      carryOut(state, made);
-      this.#turn += made.length;
-      all.push(...made);
-    } while (this.#cycles.isUnderWay);
+      applyOffers(state, result);
+      this.#version += result.length;
+      all.push(...result);
+    } while (this.#cycles.isInProgress);
     return all;
   }
 }

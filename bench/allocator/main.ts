@@ -8,11 +8,11 @@
 //          [--resources regular,shared,mixed] [--roles N,...] [--runs N] [--json]
 // --grid runs the whole grid, which is also the default.
 import { parseArgs } from "node:util";
-import { bytesNeeded, type Figures } from "./cases.ts";
+import { bytesNeeded, type CellResults } from "./cases.ts";
 import { CellProcess } from "./cell-process.ts";
 import type { Cell, ResourceKind } from "./clusters.ts";
-import type { Taken } from "./measure.ts";
-import { type MesosFigures, mesosFigures } from "./mesos.ts";
+import type { Timing } from "./measure.ts";
+import { type MesosResults, mesosResults } from "./mesos.ts";
 
 const KINDS: readonly ResourceKind[] = ["regular", "shared", "mixed"];
 const CASES = ["addAll", "allFree", "declined", "full", "oneFreed"] as const;
@@ -49,7 +49,7 @@ const { values } = parseArgs({
   },
 });
 
-function numbers(text: string): number[] {
+function parseNumbers(text: string): number[] {
   return text.split(",").map((part) => {
     const number = Number(part);
     if (!Number.isSafeInteger(number) || number < 1) throw new Error(`not a positive integer: ${part}`);
@@ -57,9 +57,9 @@ function numbers(text: string): number[] {
   });
 }
 
-function kinds(text: string): ResourceKind[] {
+function parseKinds(text: string): ResourceKind[] {
   return text.split(",").map((part) => {
-    const kind = KINDS.find((each) => each === part);
+    const kind = KINDS.find((candidate) => candidate === part);
     if (kind === undefined) throw new Error(`--resources must be one of ${KINDS.join(", ")}, not ${part}`);
     return kind;
   });
@@ -67,26 +67,27 @@ function kinds(text: string): ResourceKind[] {
 
 function* cells(): Generator<Cell> {
   const chosen = values.grid ? GRID : { ...GRID, ...values };
-  for (const roles of numbers(values.roles)) {
-    for (const resources of kinds(chosen.resources)) {
-      for (const agents of numbers(chosen.agents)) {
-        for (const frameworks of numbers(chosen.frameworks)) yield { agents, frameworks, resources, roles };
+  for (const roles of parseNumbers(values.roles)) {
+    for (const resources of parseKinds(chosen.resources)) {
+      for (const agents of parseNumbers(chosen.agents)) {
+        for (const frameworks of parseNumbers(chosen.frameworks))
+          yield { agents, frameworks, resources, roles };
       }
     }
   }
 }
 
 /** Mesos was only measured with one role and regular resources. */
-function rowOf(cell: Cell, figures: Figures): readonly string[] {
+function rowOf(cell: Cell, results: CellResults): readonly string[] {
   const isMeasured = cell.roles === 1 && cell.resources === "regular";
-  const mesos = isMeasured ? mesosFigures(cell.agents, cell.frameworks) : {};
+  const mesos = isMeasured ? mesosResults(cell.agents, cell.frameworks) : {};
   return [
     ...nameOf(cell),
-    ...CASES.map((name) => showTaken(figures[name], name === "oneFreed" ? undefined : mesos[name])),
-    rounded(figures.longestSlice),
-    rounded(figures.longestCold),
-    String(figures.slices),
-    showMemory(cell, figures, mesos),
+    ...CASES.map((name) => formatTiming(results[name], name === "oneFreed" ? undefined : mesos[name])),
+    rounded(results.longestSlice),
+    rounded(results.longestCold),
+    String(results.slices),
+    formatMemory(cell, results, mesos),
   ];
 }
 
@@ -94,20 +95,20 @@ function nameOf(cell: Cell): readonly string[] {
   return [`${cell.agents} × ${cell.frameworks}`, cell.resources, String(cell.roles)];
 }
 
-function showTaken(taken: Taken | null, mesos: number | undefined): string {
-  if (taken === null) return "no memory";
-  const own = `${rounded(taken.cpu)} (${rounded(taken.wall)})`;
-  return mesos === undefined ? own : `${own} : ${mesos} = ${ratio(taken.cpu, mesos)}`;
+function formatTiming(timing: Timing | null, mesos: number | undefined): string {
+  if (timing === null) return "no memory";
+  const tepui = `${rounded(timing.cpu)} (${rounded(timing.wall)})`;
+  return mesos === undefined ? tepui : `${tepui} : ${mesos} = ${ratio(timing.cpu, mesos)}`;
 }
 
-function showMemory(cell: Cell, { memoryGiB }: Figures, { memoryGiB: mesos }: MesosFigures): string {
+function formatMemory(cell: Cell, { memoryGiB }: CellResults, { memoryGiB: mesos }: MesosResults): string {
   if (memoryGiB === null) return `about ${(bytesNeeded(cell) / 2 ** 30).toFixed(0)} GiB, does not fit`;
-  const own = `${memoryGiB.toFixed(3)} GiB`;
-  return mesos === undefined ? own : `${own} : ${mesos} = ${ratio(memoryGiB, mesos)}`;
+  const tepui = `${memoryGiB.toFixed(3)} GiB`;
+  return mesos === undefined ? tepui : `${tepui} : ${mesos} = ${ratio(memoryGiB, mesos)}`;
 }
 
-function ratio(own: number, mesos: number): string {
-  return (own / mesos).toPrecision(2);
+function ratio(tepui: number, mesos: number): string {
+  return (tepui / mesos).toPrecision(2);
 }
 
 function rounded(millis: number): string {
@@ -140,13 +141,13 @@ if (!values.json) {
   printRow(TITLES);
   printRow(TITLES.map(() => "---"));
 }
-for (const [at, cell] of all.entries()) {
+for (const [index, cell] of all.entries()) {
   const started = performance.now();
-  const figures = await running.measure(cell, Math.max(1, Number(values.runs)));
-  const mesos = mesosFigures(cell.agents, cell.frameworks);
-  if (values.json) console.log(JSON.stringify({ ...cell, ...figures, mesos }));
-  else if ("problem" in figures) printRow([...nameOf(cell), figures.problem]);
-  else printRow(rowOf(cell, figures));
+  const results = await running.measure(cell, Math.max(1, Number(values.runs)));
+  const mesos = mesosResults(cell.agents, cell.frameworks);
+  if (values.json) console.log(JSON.stringify({ ...cell, ...results, mesos }));
+  else if ("problem" in results) printRow([...nameOf(cell), results.problem]);
+  else printRow(rowOf(cell, results));
   const seconds = ((performance.now() - started) / 1_000).toFixed(0);
-  progress(`cell ${at + 1} of ${all.length}: ${nameOf(cell).join(", ")} took ${seconds} s`);
+  progress(`cell ${index + 1} of ${all.length}: ${nameOf(cell).join(", ")} took ${seconds} s`);
 }

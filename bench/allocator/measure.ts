@@ -3,7 +3,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 /** In milliseconds. */
-export interface Taken {
+export interface Timing {
   readonly cpu: number;
   readonly wall: number;
 }
@@ -13,19 +13,19 @@ const SHORT_WORK_MS = 300;
 const SHORT_WORK_RUNS_MAX = 101;
 
 /** Returns the median time of `measured`. `prepare` runs before each repetition and is not timed. */
-export function median<S>(runs: number, prepare: () => S, measured: (state: S) => void): Taken {
-  const taken: Taken[] = [];
+export function measureMedian<S>(runs: number, prepare: () => S, measured: (state: S) => void): Timing {
+  const timings: Timing[] = [];
   let sum = 0;
-  while (taken.length < runs || (sum < SHORT_WORK_MS && taken.length < SHORT_WORK_RUNS_MAX)) {
+  while (timings.length < runs || (sum < SHORT_WORK_MS && timings.length < SHORT_WORK_RUNS_MAX)) {
     const state = prepare();
-    const each = timeOf(() => measured(state));
-    taken.push(each);
-    sum += each.cpu;
+    const timing = timeOf(() => measured(state));
+    timings.push(timing);
+    sum += timing.cpu;
   }
-  return { cpu: middle(taken.map(({ cpu }) => cpu)), wall: middle(taken.map(({ wall }) => wall)) };
+  return { cpu: medianOf(timings.map(({ cpu }) => cpu)), wall: medianOf(timings.map(({ wall }) => wall)) };
 }
 
-export function timeOf(work: () => void): Taken {
+export function timeOf(work: () => void): Timing {
   const before = process.cpuUsage();
   const started = performance.now();
   work();
@@ -34,7 +34,7 @@ export function timeOf(work: () => void): Taken {
   return { cpu: (user + system) / 1_000, wall };
 }
 
-export function middle(numbers: readonly number[]): number {
+export function medianOf(numbers: readonly number[]): number {
   return [...numbers].sort((a, b) => a - b)[numbers.length >> 1] ?? Number.NaN;
 }
 

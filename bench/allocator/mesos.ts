@@ -1,6 +1,6 @@
 // Reference timings of Mesos' allocator: commit c1b42f79, gcc -O2, one role, DRF sorters, on a two-core machine like
 // the one in docs/reference/performance.md. Values are median wall times in milliseconds.
-export interface MesosFigures {
+export interface MesosResults {
   readonly addAll?: number;
   readonly allFree?: number;
   readonly declined?: number;
@@ -9,7 +9,7 @@ export interface MesosFigures {
   readonly memoryGiB?: number;
 }
 
-const MEASURED: Readonly<Record<string, MesosFigures>> = {
+const MEASURED: Readonly<Record<string, MesosResults>> = {
   "1000x50": { addAll: 12, allFree: 15, declined: 187, full: 0.8, memoryGiB: 0.2 },
   "1000x200": { addAll: 11, allFree: 16, declined: 868, full: 0.9, memoryGiB: 0.7 },
   "1000x1000": { addAll: 11, allFree: 28, declined: 5_538, full: 1.1, memoryGiB: 3.3 },
@@ -21,6 +21,6 @@ const MEASURED: Readonly<Record<string, MesosFigures>> = {
   "20000x2000": { allFree: 3_800 },
 };
 
-export function mesosFigures(agents: number, frameworks: number): MesosFigures {
+export function mesosResults(agents: number, frameworks: number): MesosResults {
   return MEASURED[`${agents}x${frameworks}`] ?? {};
 }

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 
-export interface CrowdSizes {
+export interface SlowClientCounts {
   /** Connections that send nothing. */
   readonly idle: number;
   /** Half stall in the request headers, half in the body. */
@@ -12,12 +12,12 @@ export interface CrowdSizes {
   readonly deaf: number;
 }
 
-export interface Crowd {
+export interface SlowClients {
   readonly idle: readonly Socket[];
   /** The responses to incomplete requests so far. */
-  readonly refusals: readonly string[];
+  readonly rejections: readonly string[];
   /** Closes all connections. */
-  leave(): Promise<void>;
+  close(): Promise<void>;
 }
 
 const AT_ONCE = 200;
@@ -27,27 +27,30 @@ const HALF_BODY =
 const DEAF = "GET /state HTTP/1.1\r\nHost: deaf\r\n\r\n";
 
 /** @param api `host:port` of a master that the benchmark has started */
-export async function gatherCrowd(api: string, { idle, unfinished, deaf }: CrowdSizes): Promise<Crowd> {
-  const refusals: string[] = [];
-  const waiting = await opened(api, idle);
-  const slow = await opened(api, unfinished);
+export async function openSlowClients(
+  api: string,
+  { idle, unfinished, deaf }: SlowClientCounts,
+): Promise<SlowClients> {
+  const rejections: string[] = [];
+  const waiting = await openSockets(api, idle);
+  const slow = await openSockets(api, unfinished);
   for (const [i, socket] of slow.entries()) {
-    socket.setEncoding("utf8").on("data", (text) => void refusals.push(String(text)));
+    socket.setEncoding("utf8").on("data", (text) => void rejections.push(String(text)));
     socket.write(i % 2 === 0 ? HALF_HEAD : HALF_BODY);
   }
-  const closed = await opened(api, deaf);
+  const closed = await openSockets(api, deaf);
   for (const socket of closed) socket.pause().write(DEAF);
   const all = [...waiting, ...slow, ...closed];
   return {
     idle: waiting,
-    refusals,
-    async leave() {
-      await Promise.all(all.filter((socket) => !socket.closed).map(destroyed));
+    rejections,
+    async close() {
+      await Promise.all(all.filter((socket) => !socket.closed).map(destroy));
     },
   };
 }
 
-async function opened(api: string, count: number): Promise<readonly Socket[]> {
+async function openSockets(api: string, count: number): Promise<readonly Socket[]> {
   const [host = "", port = ""] = api.split(":");
   const sockets: Socket[] = [];
   while (sockets.length < count) {
@@ -61,7 +64,7 @@ async function opened(api: string, count: number): Promise<readonly Socket[]> {
   return sockets;
 }
 
-async function destroyed(socket: Socket): Promise<void> {
+async function destroy(socket: Socket): Promise<void> {
   const closed = once(socket, "close");
   socket.destroy();
   await closed;

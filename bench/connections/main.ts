@@ -7,12 +7,12 @@ import { parseArgs } from "node:util";
 import { type BenchCluster, megabytesOf } from "../pipeline/cluster.ts";
 import { commitsText, measureCommits } from "../pipeline/gauge.ts";
 import { runProgram } from "../pipeline/program.ts";
-import { type Stage, setStage } from "../pipeline/workloads.ts";
-import { gatherCrowd } from "./crowd.ts";
+import { createFixture, type Fixture } from "../pipeline/workloads.ts";
+import { openSlowClients } from "./crowd.ts";
 
 /** Covers the master's request timeout and the interval at which it is checked. */
-const REFUSED_BY_MS = 100_000;
-const LOOK_MS = 500;
+const REJECTION_TIMEOUT_MS = 100_000;
+const POLL_MS = 500;
 const SETTLING_MS = 5_000;
 
 const { values } = parseArgs({
@@ -26,39 +26,41 @@ const { values } = parseArgs({
 
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const { api } = cluster.leader;
-  const stage = await setStage(api, { agents: 100, tasksPerAgent: 50 });
+  const fixture = await createFixture(api, { agents: 100, tasksPerAgent: 50 });
   const sizes = {
     idle: Number(values.idle),
     unfinished: Number(values.unfinished),
     deaf: Number(values.deaf),
   };
-  await say("before", cluster, stage);
-  const crowd = await gatherCrowd(api, sizes);
+  await report("before", cluster, fixture);
+  const clients = await openSlowClients(api, sizes);
   // Wait until the large responses have been rendered, which is a one-time cost.
   await sleep(SETTLING_MS);
-  await say("during", cluster, stage);
-  const refusals = await patiently(
-    () => crowd.refusals.length,
+  await report("during", cluster, fixture);
+  const rejections = await pollUntil(
+    () => clients.rejections.length,
     (count) => count >= sizes.unfinished,
   );
-  console.log(`${refusals} of ${sizes.unfinished} unfinished requests were rejected: ${crowd.refusals[0]}`);
-  await crowd.leave();
-  await say("after", cluster, stage);
-  stage.close();
+  console.log(
+    `${rejections} of ${sizes.unfinished} unfinished requests were rejected: ${clients.rejections[0]}`,
+  );
+  await clients.close();
+  await report("after", cluster, fixture);
+  fixture.close();
 }
 
-async function say(when: string, cluster: BenchCluster, stage: Stage): Promise<void> {
-  const round = await measureCommits(cluster, stage, Number(values.seconds));
+async function report(when: string, cluster: BenchCluster, fixture: Fixture): Promise<void> {
+  const round = await measureCommits(cluster, fixture, Number(values.seconds));
   const { leader } = cluster;
   const files = (await readdir(`/proc/${leader.pid()}/fd`)).length;
   const megabytes = (await megabytesOf(leader)).toFixed(0);
   console.log(`${commitsText(when, round)}, ${files} open files, ${megabytes} MB`);
 }
 
-async function patiently<Value>(look: () => Value, isEnough: (value: Value) => boolean): Promise<Value> {
-  const deadline = performance.now() + REFUSED_BY_MS;
-  while (!isEnough(look()) && performance.now() < deadline) await sleep(LOOK_MS);
-  return look();
+async function pollUntil<Value>(read: () => Value, isEnough: (value: Value) => boolean): Promise<Value> {
+  const deadline = performance.now() + REJECTION_TIMEOUT_MS;
+  while (!isEnough(read()) && performance.now() < deadline) await sleep(POLL_MS);
+  return read();
 }
 
 await runProgram({ measure: measureAll });

@@ -6,11 +6,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { openRecorded, type RecordedHistory } from "../../src/host/recorded-history.ts";
+import { type OfflineHistory, openOfflineHistory } from "../../src/host/recorded-history.ts";
 import { seededRandom } from "../../src/kernel/random.ts";
 import { quantile } from "../pipeline/figures.ts";
 
-const QUESTIONS = 50;
+const SEEKS = 50;
 const STEPS = 20;
 
 const { values } = parseArgs({
@@ -21,76 +21,76 @@ const { values } = parseArgs({
   },
 });
 
-const folder = await mkdtemp(join(tmpdir(), "tepui-bench-history-"));
-process.env.XDG_CACHE_HOME = join(folder, "cache");
+const dir = await mkdtemp(join(tmpdir(), "tepui-bench-history-"));
+process.env.XDG_CACHE_HOME = join(dir, "cache");
 try {
   for (const events of [Number(values.events) / 10, Number(values.events)]) await measure(events);
 } finally {
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 }
 
 async function measure(events: number): Promise<void> {
-  const data = join(folder, String(events));
+  const dataDir = join(dir, String(events));
   const writer = join(import.meta.dirname, "write-log.ts");
   const { status } = spawnSync(
     process.execPath,
-    [writer, data, String(events), values.agents, values["tasks-per-agent"]],
+    [writer, dataDir, String(events), values.agents, values["tasks-per-agent"]],
     { stdio: "inherit" },
   );
   if (status !== 0) throw new Error(`failed to write the log (exit status ${status})`);
-  const reading = await timed(() => open(data));
-  await reading.value.close();
-  const again = await timed(() => open(data));
-  const history = again.value;
+  const firstOpen = await timed(() => open(dataDir));
+  await firstOpen.value.close();
+  const secondOpen = await timed(() => open(dataDir));
+  const history = secondOpen.value;
   const { last } = history.past;
-  const look = (index: number) => history.past.look(index, ({ eventCount }) => eventCount);
+  const seek = (index: number) => history.past.readState(index, ({ eventCount }) => eventCount);
   const random = seededRandom("history");
-  const anywhere = await series(QUESTIONS, () => look(1 + (random.uint32() % last)));
+  const randomSeeks = await measureSeries(SEEKS, () => seek(1 + (random.uint32() % last)));
   const middle = Math.floor(last / 2);
-  const back = await series(STEPS, (i) => look(middle - i));
+  const backwardSteps = await measureSeries(STEPS, (i) => seek(middle - i));
   await history.close();
-  await rm(data, { recursive: true });
+  await rm(dataDir, { recursive: true });
   console.log(
-    `${events} events, ${last} entries: indexed in ${seconds(reading.ms)}, reopened in ${seconds(again.ms)}; ` +
-      `random seek ${spread(anywhere)}; step back ${spread(back)}`,
+    `${events} events, ${last} entries: indexed in ${formatSeconds(firstOpen.ms)}, reopened in ${formatSeconds(secondOpen.ms)}; ` +
+      `random seek ${formatTimings(randomSeeks)}; step back ${formatTimings(backwardSteps)}`,
   );
 }
 
-function open(data: string): Promise<RecordedHistory> {
-  return openRecorded(data, { pause: () => Promise.resolve(), onProgress: () => undefined });
+function open(dataDir: string): Promise<OfflineHistory> {
+  return openOfflineHistory(dataDir, { pause: () => Promise.resolve(), onProgress: () => undefined });
 }
 
 async function timed<Value>(
   work: () => Promise<Value>,
 ): Promise<{ readonly value: Value; readonly ms: number }> {
-  const began = performance.now();
-  return { value: await work(), ms: performance.now() - began };
+  const start = performance.now();
+  return { value: await work(), ms: performance.now() - start };
 }
 
 /** Wall time and CPU time of each query. On a busy machine only the CPU time is meaningful. */
-interface Took {
+interface Timings {
   readonly ms: readonly number[];
   readonly cpuMs: readonly number[];
 }
 
-async function series(count: number, ask: (i: number) => Promise<unknown>): Promise<Took> {
-  const took: { readonly ms: number; readonly cpuMs: number }[] = [];
+async function measureSeries(count: number, query: (i: number) => Promise<unknown>): Promise<Timings> {
+  const timings: { readonly ms: number; readonly cpuMs: number }[] = [];
   for (let i = 0; i < count; i++) {
     const before = process.cpuUsage();
-    const { ms } = await timed(() => ask(i));
+    const { ms } = await timed(() => query(i));
     const { user, system } = process.cpuUsage(before);
-    took.push({ ms, cpuMs: (user + system) / 1_000 });
+    timings.push({ ms, cpuMs: (user + system) / 1_000 });
   }
   const ascending = (values: readonly number[]): readonly number[] => values.toSorted((a, b) => a - b);
-  return { ms: ascending(took.map(({ ms }) => ms)), cpuMs: ascending(took.map(({ cpuMs }) => cpuMs)) };
+  return { ms: ascending(timings.map(({ ms }) => ms)), cpuMs: ascending(timings.map(({ cpuMs }) => cpuMs)) };
 }
 
-function spread({ ms, cpuMs }: Took): string {
-  const both = (values: readonly number[]): string =>
+function formatTimings({ ms, cpuMs }: Timings): string {
+  const formatQuantiles = (values: readonly number[]): string =>
     `${quantile(values, 0.5).toFixed(0)} (p90 ${quantile(values, 0.9).toFixed(0)})`;
-  return `${both(ms)} ms, ${both(cpuMs)} ms of CPU`;
+  return `${formatQuantiles(ms)} ms, ${formatQuantiles(cpuMs)} ms of CPU`;
 }
 
-function seconds(ms: number): string {
+function formatSeconds(ms: number): string {
   return `${(ms / 1_000).toFixed(1)} s`;
 }

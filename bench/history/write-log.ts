@@ -11,44 +11,44 @@ import { FORMAT_VERSION } from "../../src/state/migrations/index.ts";
 import type { TaskStateName } from "../../src/state/model.ts";
 import { Leader } from "../state/leader.ts";
 
-const [folder = "", events = "1000000", agents = "1000", tasksPerAgent = "10"] = process.argv.slice(2);
+const [dir = "", events = "1000000", agents = "1000", tasksPerAgent = "10"] = process.argv.slice(2);
 const FRAMEWORKS = 5;
 /** Typical for a moderately busy leader. */
 const EVENTS_PER_ENTRY = 10;
 const ENTRY_MS = 100;
-const APPENDED_AT_ONCE = 2_000;
+const BATCH_SIZE = 2_000;
 const STATES: readonly TaskStateName[] = ["TASK_STARTING", "TASK_RUNNING", "TASK_FINISHED"];
 
 const term = asTerm(1);
-const storage = await LogStorage.open(await openLog({ disk: createNodeDisk(folder), directory: "log" }));
+const storage = await LogStorage.open(await openLog({ disk: createNodeDisk(dir), directory: "log" }));
 let written = 0;
 let index = 0;
 
 async function write(entries: readonly Entry[]): Promise<void> {
-  for (let at = 0; at < entries.length; at += APPENDED_AT_ONCE)
-    await storage.append({ entries: entries.slice(at, at + APPENDED_AT_ONCE).map(logged) });
+  for (let offset = 0; offset < entries.length; offset += BATCH_SIZE)
+    await storage.append({ entries: entries.slice(offset, offset + BATCH_SIZE).map(toLogEntry) });
 }
 
-function logged({ time, wall, events: all }: Entry) {
+function toLogEntry({ time, wall, events: entryEvents }: Entry) {
   index += 1;
-  written += all.length;
-  const later = index * ENTRY_MS;
-  const entry = { time: asMillis(time + later), wall: asWallMillis(wall + later), events: all };
+  written += entryEvents.length;
+  const offsetMs = index * ENTRY_MS;
+  const entry = { time: asMillis(time + offsetMs), wall: asWallMillis(wall + offsetMs), events: entryEvents };
   return { index: asIndex(index), term, payload: encodeEntry(entry, FORMAT_VERSION) };
 }
 
-let made: Entry[] = [];
+let pendingEntries: Entry[] = [];
 const leader = new Leader({
   agents: Number(agents),
   frameworks: FRAMEWORKS,
   tasksPerAgent: Number(tasksPerAgent),
   eventsPerEntry: EVENTS_PER_ENTRY,
-  onEntry: (entry) => void made.push(entry),
+  onEntry: (entry) => void pendingEntries.push(entry),
 });
-await write(made);
-made = [];
+await write(pendingEntries);
+pendingEntries = [];
 leader.fill(Number(tasksPerAgent));
 for (const state of STATES) for (const task of leader.tasks()) leader.update(task, state);
-leader.cut();
-while (written < Number(events)) await write(made);
+leader.closeEntry();
+while (written < Number(events)) await write(pendingEntries);
 await storage.close();

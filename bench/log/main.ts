@@ -22,7 +22,7 @@ interface Tally {
 }
 
 const mebibyte = 1024 * 1024;
-const folder = process.argv[2] ?? tmpdir();
+const dir = process.argv[2] ?? tmpdir();
 const seconds = Number(process.argv[3] ?? 2);
 
 function counting(disk: Disk, tally: Tally): Disk {
@@ -45,17 +45,17 @@ async function drive(log: Log, { entryBytes, inFlight }: Case): Promise<number> 
   const payload = new Uint8Array(entryBytes).map((_, at) => at * 31 + 7);
   const end = performance.now() + seconds * 1000;
   let next = 1;
-  async function one(): Promise<void> {
+  async function writer(): Promise<void> {
     while (performance.now() < end) {
       await log.append({ entries: [{ index: asIndex(next++), term: asTerm(1), payload }] });
     }
   }
-  await Promise.all(Array.from({ length: inFlight }, one));
+  await Promise.all(Array.from({ length: inFlight }, writer));
   return next - 1;
 }
 
 async function measure(each: Case): Promise<string> {
-  const root = await mkdtemp(join(folder, "tepui-bench-log-"));
+  const root = await mkdtemp(join(dir, "tepui-bench-log-"));
   const tally: Tally = { syncs: 0, bytes: 0 };
   try {
     const limits = { preallocateBytes: each.preallocateBytes };
@@ -87,11 +87,11 @@ async function measure(each: Case): Promise<string> {
 }
 
 /** How file space is preallocated: not at all, as a sparse hole, or by writing zeros. */
-type Ahead = "none" | "hole" | "zeros";
+type Preallocation = "none" | "hole" | "zeros";
 
 /** The disk's baseline: the rate of one writer that syncs after every 4 KiB. */
-async function rawSyncs(ahead: Ahead): Promise<number> {
-  const root = await mkdtemp(join(folder, "tepui-bench-raw-"));
+async function rawSyncs(preallocation: Preallocation): Promise<number> {
+  const root = await mkdtemp(join(dir, "tepui-bench-raw-"));
   try {
     const file = await createNodeDisk(root).open("raw");
     const page = new Uint8Array(4096).fill(1);
@@ -99,8 +99,8 @@ async function rawSyncs(ahead: Ahead): Promise<number> {
     let count = 0;
     for (; performance.now() - start < seconds * 1000; count++) {
       const at = count * page.length;
-      if (at % mebibyte === 0 && ahead === "hole") await file.truncate(at + mebibyte);
-      if (at % mebibyte === 0 && ahead === "zeros") await file.write(at, new Uint8Array(mebibyte));
+      if (at % mebibyte === 0 && preallocation === "hole") await file.truncate(at + mebibyte);
+      if (at % mebibyte === 0 && preallocation === "zeros") await file.write(at, new Uint8Array(mebibyte));
       await file.write(at, page);
       await file.sync();
     }
@@ -121,9 +121,9 @@ function checksumRate(): number {
 }
 
 console.log(`CRC-32C: ${checksumRate().toFixed(0)} MiB/s`);
-for (const ahead of ["none", "hole", "zeros", "none", "hole", "zeros"] as const) {
-  const rate = (await rawSyncs(ahead)).toFixed(0);
-  console.log(`sequential 4 KiB write and fdatasync, preallocation ${ahead}: ${rate}/s`);
+for (const preallocation of ["none", "hole", "zeros", "none", "hole", "zeros"] as const) {
+  const rate = (await rawSyncs(preallocation)).toFixed(0);
+  console.log(`sequential 4 KiB write and fdatasync, preallocation ${preallocation}: ${rate}/s`);
 }
 console.log("    entry in flight  zeros     MiB/s  entries/s  syncs/s     CPU");
 for (const entryBytes of [100, 1000, 4096, 65_536]) {

@@ -7,12 +7,12 @@ import { parseArgs } from "node:util";
 import { encode } from "dns-packet";
 import { encodedTaskInfo } from "../../src/contract/encoded.ts";
 import { encodeStatus } from "../../src/contract/encoded-status.ts";
-import { startNames } from "../../src/host/names.ts";
-import { silentTracer } from "../../src/kernel/ports.ts";
+import { startDns } from "../../src/host/names.ts";
+import { silentLogger } from "../../src/kernel/ports.ts";
 import type { Master } from "../../src/master/types.ts";
 import type { Event } from "../../src/state/events.ts";
 import type { Task } from "../../src/state/model.ts";
-import { noStores } from "../../src/state/stores.ts";
+import { createStores } from "../../src/state/stores.ts";
 
 const { values } = parseArgs({
   options: {
@@ -22,18 +22,18 @@ const { values } = parseArgs({
   },
 });
 const PORT = 20_053;
-const SECONDS_ASKED = 5;
+const QUERY_SECONDS = 5;
 /** Instances per service. */
 const INSTANCES = 10;
 
-interface MadeUp {
+interface FakeMaster {
   readonly master: Master;
   readonly tasks: readonly Task[];
-  tell(event: Event): void;
+  emit(event: Event): void;
 }
 
 /** A fake with only the parts of a master that the DNS server reads. */
-function madeUpMaster(): MadeUp {
+function fakeMaster(): FakeMaster {
   const agents = new Map<string, object>();
   const tasks = new Map<string, Task>();
   for (let a = 0; a < Number(values.agents); a++) {
@@ -41,26 +41,26 @@ function madeUpMaster(): MadeUp {
     const ip = `10.${a >> 16}.${(a >> 8) & 255}.${a & 255}`;
     agents.set(id, { spec: { ip, hostname: id, port: 5051 }, connection: { kind: "connected" } });
     for (let t = 0; t < Number(values.tasks); t++) {
-      const task = madeUpTask(tasks.size, id, ip);
+      const task = fakeTask(tasks.size, id, ip);
       tasks.set(task.id, task);
     }
   }
   const framework = { id: "bench-0000", spec: { name: "marathon", wire: {} }, tasks };
-  const state = { agents, frameworks: new Map([[framework.id, framework]]), stores: noStores() };
-  let tell: (event: Event) => void = () => undefined;
+  const state = { agents, frameworks: new Map([[framework.id, framework]]), stores: createStores() };
+  let emit: (event: Event) => void = () => undefined;
   const master = {
     state: () => state,
     status: () => ({ leader: "m1" }),
     members: () => [{ id: "m1", apiAddress: "127.0.0.1:5050" }],
     watch: (before: (event: Event) => void) => {
-      tell = before;
+      emit = before;
       return () => undefined;
     },
   };
-  return { master: master as unknown as Master, tasks: [...tasks.values()], tell: (event) => tell(event) };
+  return { master: master as unknown as Master, tasks: [...tasks.values()], emit: (event) => emit(event) };
 }
 
-function madeUpTask(number: number, agentId: string, ip: string): Task {
+function fakeTask(number: number, agentId: string, ip: string): Task {
   const id = `service_${number % (Number(values.agents) * 2)}.instance-${crypto.randomUUID()}._app.1`;
   const port = 31_000 + (number % 1_000);
   const info = encodedTaskInfo({
@@ -99,7 +99,7 @@ function madeUpTask(number: number, agentId: string, ip: string): Task {
 }
 
 /** Reports this thread's busy time and longest event-loop delay during the work. */
-async function measured(what: string, work: () => Promise<string>): Promise<void> {
+async function measured(label: string, work: () => Promise<string>): Promise<void> {
   const delay = monitorEventLoopDelay({ resolution: 1 });
   delay.enable();
   const [before, started] = [performance.eventLoopUtilization(), performance.now()];
@@ -108,30 +108,30 @@ async function measured(what: string, work: () => Promise<string>): Promise<void
   const seconds = ((performance.now() - started) / 1_000).toFixed(2);
   const longest = (delay.max / 1e6).toFixed(1);
   console.log(
-    `${what}: ${seconds} s; the state machine thread was busy for ${active.toFixed(0)} ms, at most ${longest} ms at a time${result}`,
+    `${label}: ${seconds} s; the state machine thread was busy for ${active.toFixed(0)} ms, at most ${longest} ms at a time${result}`,
   );
 }
 
-function question(name: string): Buffer {
+function encodeQuery(name: string): Buffer {
   return encode({ type: "query", id: 1, flags: 256, questions: [{ type: "A", name }] });
 }
 
 /** Retries until the name resolves. */
-async function untilAnswered(name: string): Promise<void> {
-  while (!(await answers(question(name)))) await new Promise((resolve) => setTimeout(resolve, 20));
+async function untilResolved(name: string): Promise<void> {
+  while (!(await resolves(encodeQuery(name)))) await new Promise((resolve) => setTimeout(resolve, 20));
 }
 
-function answers(message: Buffer): Promise<boolean> {
+function resolves(message: Buffer): Promise<boolean> {
   const socket = createSocket("udp4");
   return new Promise((resolve) => {
-    const end = (is: boolean): void => {
+    const end = (found: boolean): void => {
       clearTimeout(timer);
       socket.close();
-      resolve(is);
+      resolve(found);
     };
     const timer = setTimeout(end, 1_000, false);
     // ANCOUNT in the DNS header.
-    socket.once("message", (answer) => end(answer.readUInt16BE(6) > 0));
+    socket.once("message", (response) => end(response.readUInt16BE(6) > 0));
     socket.once("error", () => end(false));
     socket.connect(PORT, "127.0.0.1", () => socket.send(message));
   });
@@ -140,21 +140,21 @@ function answers(message: Buffer): Promise<boolean> {
 async function rate(names: readonly string[]): Promise<number> {
   const socket = createSocket("udp4");
   await new Promise<void>((resolve) => void socket.connect(PORT, "127.0.0.1", resolve));
-  let answered = 0;
-  const ask = (): void => socket.send(question(names[answered % names.length] ?? ""));
+  let responses = 0;
+  const query = (): void => socket.send(encodeQuery(names[responses % names.length] ?? ""));
   socket.on("message", () => {
-    answered++;
-    ask();
+    responses++;
+    query();
   });
-  for (let i = 0; i < 50; i++) ask();
-  await new Promise((resolve) => setTimeout(resolve, SECONDS_ASKED * 1_000));
+  for (let i = 0; i < 50; i++) query();
+  await new Promise((resolve) => setTimeout(resolve, QUERY_SECONDS * 1_000));
   socket.removeAllListeners("message").close();
-  return Math.round(answered / SECONDS_ASKED);
+  return Math.round(responses / QUERY_SECONDS);
 }
 
 const megabytes = (): number => Math.round(process.memoryUsage.rss() / 1024 ** 2);
 
-const { master, tasks, tell } = madeUpMaster();
+const { master, tasks, emit } = fakeMaster();
 const settings = {
   ...{ hosts: ["127.0.0.1"], port: PORT, httpPort: null, domain: "mesos", ttl: 5, forwarders: [] },
   ...{ ipSources: ["netinfo", "host"] as const, version: "bench", allowedHosts: [] },
@@ -162,25 +162,25 @@ const settings = {
 const before = megabytes();
 const last = `service-${Math.floor((tasks.length - 1) / INSTANCES)}.marathon.mesos`;
 const logging = { level: "silent", name: "bench", pretty: false } as const;
-const names = startNames({ settings, logging }, master, silentTracer);
+const names = startDns({ settings, logging }, master, silentLogger);
 await measured(`${tasks.length} tasks published`, async () => {
-  await untilAnswered(last);
+  await untilResolved(last);
   return `; ${megabytes() - before} MB more`;
 });
 await measured(`${values.changes} tasks killed`, async () => {
   const changed = tasks.slice(0, Number(values.changes));
   for (const task of changed) {
     Object.assign(task, { state: "TASK_KILLED" });
-    tell({ kind: "TaskStatusUpdated", frameworkId: "bench-0000", taskId: task.id } as unknown as Event);
+    emit({ kind: "TaskStatusUpdated", frameworkId: "bench-0000", taskId: task.id } as unknown as Event);
   }
   const name = `service-${Math.floor((changed.length - 1) / INSTANCES)}.marathon.mesos`;
-  while (await answers(question(name))) await new Promise((resolve) => setTimeout(resolve, 20));
+  while (await resolves(encodeQuery(name))) await new Promise((resolve) => setTimeout(resolve, 20));
   return "";
 });
-const asked = Array.from(
+const queried = Array.from(
   { length: 100 },
   (_, i) => `service-${(tasks.length / INSTANCES) - 1 - i}.marathon.mesos`,
 );
-console.log(`${await rate(asked)} responses per second to one client on this thread`);
+console.log(`${await rate(queried)} responses per second to one client on this thread`);
 await names.stop();
 process.exit();

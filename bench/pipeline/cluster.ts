@@ -15,7 +15,7 @@ const FIRST_PORT = 12_000;
 const LAST_PORT = 16_000;
 const PORTS_NEEDED = 30;
 const POLL_MS = 50;
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const SYNCS = 200;
 const SYNC_BYTES = 4096;
 /** The time unit of /proc/<pid>/stat; the same on every Linux that Node supports. */
@@ -94,16 +94,16 @@ function isTaken(port: number): Promise<boolean> {
 }
 
 async function findLeader(masters: readonly LocalProcess[]): Promise<LocalProcess> {
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (performance.now() < deadline) {
     for (const master of masters) {
-      const answer = await fetch(`http://${master.api}/tepui/v1/status`).catch(() => null);
-      const status = answer === null ? {} : ((await answer.json()) as { readonly ready?: boolean });
+      const response = await fetch(`http://${master.api}/tepui/v1/status`).catch(() => null);
+      const status = response === null ? {} : ((await response.json()) as { readonly ready?: boolean });
       if (status.ready === true) return master;
     }
     await sleep(POLL_MS);
   }
-  throw new Error(`no leader after ${PATIENCE_MS} ms`);
+  throw new Error(`no leader after ${TIMEOUT_MS} ms`);
 }
 
 /** A process's total user and system time in microseconds, with a resolution of 10 ms. */

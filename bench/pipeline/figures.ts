@@ -1,13 +1,13 @@
 // Formats measured rounds as a table.
 import type { Round } from "./rounds.ts";
 
-export interface Figures {
-  readonly way: string;
+export interface WorkloadResult {
+  readonly workload: string;
   readonly inFlight: number;
   readonly rounds: readonly Round[];
 }
 
-const COLUMNS: readonly (readonly [string, (figures: Figures) => string])[] = [
+const COLUMNS: readonly (readonly [string, (result: WorkloadResult) => string])[] = [
   ["in flight", ({ inFlight }) => String(inFlight)],
   ["commands/s", (each) => whole(overRounds(each, ({ commands, seconds }) => commands / seconds))],
   ["events/s", (each) => whole(overRounds(each, ({ events, seconds }) => events / seconds))],
@@ -20,14 +20,14 @@ const COLUMNS: readonly (readonly [string, (figures: Figures) => string])[] = [
 ];
 
 /** The events per second that two cores could sustain if they ran only the three members. */
-export function capacity(each: Figures): number {
+export function capacity(each: WorkloadResult): number {
   return overRounds(each, ({ cpu, events }) => (2e6 * events) / (cpu.leader + cpu.followers));
 }
 
-export function table(rows: readonly Figures[]): string {
+export function table(rows: readonly WorkloadResult[]): string {
   const cells = [
     ["", ...COLUMNS.map(([name]) => name)],
-    ...rows.map((row) => [row.way, ...COLUMNS.map(([, text]) => text(row))]),
+    ...rows.map((row) => [row.workload, ...COLUMNS.map(([, text]) => text(row))]),
   ];
   const widths = (cells[0] ?? []).map((_, i) => Math.max(...cells.map((row) => row[i]?.length ?? 0)));
   return cells
@@ -43,7 +43,7 @@ export function quantile(ascending: ArrayLike<number>, part: number): number {
   return ascending[Math.min(ascending.length - 1, Math.floor(ascending.length * part))] ?? Number.NaN;
 }
 
-function overRounds({ rounds }: Figures, value: (round: Round) => number): number {
+function overRounds({ rounds }: WorkloadResult, value: (round: Round) => number): number {
   return quantile(
     rounds.map(value).toSorted((a, b) => a - b),
     0.5,

@@ -65,8 +65,8 @@ function openStream(api: string, name: string, handlers: FrameworkHandlers): Pro
   return new Promise((resolve) => {
     let streamId = "";
     const stream = new EventSocket(api, schedulerRequest(api, null, body), {
-      onOpen(given) {
-        streamId = given;
+      onOpen(id) {
+        streamId = id;
       },
       onRecord: (record) => take(record, handlers, (id) => resolve({ stream, streamId, id })),
       onFailure: (reason) => handlers.onFailure(`${name}: ${reason}`),
@@ -133,10 +133,10 @@ export class LaunchTemplates {
         filters: { refuse_seconds: 0 },
       },
     });
-    const tasksAt = placesOf(bytes, TASK_PLACEHOLDER);
-    const made = { bytes, offerAt: bytes.indexOf(offerId), tasksAt };
-    this.templates.set(key, made);
-    return made;
+    const tasksAt = offsetsOf(bytes, TASK_PLACEHOLDER);
+    const template = { bytes, offerAt: bytes.indexOf(offerId), tasksAt };
+    this.templates.set(key, template);
+    return template;
   }
 }
 
@@ -152,8 +152,8 @@ function tinyTask(id: string, agentId: string): TaskInfo {
 }
 
 /** Returns the offsets of all occurrences. */
-export function placesOf(bytes: Buffer, text: string | Uint8Array): number[] {
-  const places: number[] = [];
-  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + text.length)) places.push(at);
-  return places;
+export function offsetsOf(bytes: Buffer, text: string | Uint8Array): number[] {
+  const offsets: number[] = [];
+  for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + text.length)) offsets.push(at);
+  return offsets;
 }

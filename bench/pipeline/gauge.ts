@@ -3,23 +3,27 @@ import { loadavg } from "node:os";
 import type { BenchCluster } from "./cluster.ts";
 import { quantile } from "./figures.ts";
 import { measureRounds, type Round } from "./rounds.ts";
-import { type Stage, statusLoop } from "./workloads.ts";
+import { type Fixture, statusLoop } from "./workloads.ts";
 
 const IN_FLIGHT = 16;
 const WARM_UP_SECONDS = 1;
 
-export async function measureCommits(cluster: BenchCluster, stage: Stage, seconds: number): Promise<Round> {
+export async function measureCommits(
+  cluster: BenchCluster,
+  fixture: Fixture,
+  seconds: number,
+): Promise<Round> {
   const options = { cluster, rounds: 1, seconds, warmUpSeconds: WARM_UP_SECONDS };
-  const [round] = await measureRounds(options, (tally) => statusLoop(stage, IN_FLIGHT, tally));
+  const [round] = await measureRounds(options, (tally) => statusLoop(fixture, IN_FLIGHT, tally));
   if (round === undefined) throw new Error("no round was measured");
   return round;
 }
 
 /** Formats one line of results. @param label describes the concurrent workload */
-export function commitsText(what: string, { latencies, commands, seconds, cpu }: Round): string {
+export function commitsText(label: string, { latencies, commands, seconds, cpu }: Round): string {
   const busy = Math.round(cpu.leader / seconds / 10_000);
   const rate = Math.round(commands / seconds);
-  return `${what.padEnd(18)} ${rate} commits/s, ${timesText(latencies)}; leader ${busy} % of a core`;
+  return `${label.padEnd(18)} ${rate} commits/s, ${timesText(latencies)}; leader ${busy} % of a core`;
 }
 
 /** @param times milliseconds, in any order */

@@ -5,17 +5,17 @@
 import { availableParallelism, cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { type BenchCluster, syncLatencies } from "./cluster.ts";
-import { capacity, type Figures, quantile, table } from "./figures.ts";
-import { readProfile, type Spent, spentIn } from "./profile.ts";
+import { capacity, quantile, table, type WorkloadResult } from "./figures.ts";
+import { type ProfileSummary, readProfile, summarizeProfile } from "./profile.ts";
 import { runProgram } from "./program.ts";
 import { measureRounds, type Running, type Tally } from "./rounds.ts";
-import { callLoop, launchLoop, type Stage, setStage, statusLoop } from "./workloads.ts";
+import { callLoop, createFixture, type Fixture, launchLoop, statusLoop } from "./workloads.ts";
 
 const TARGET_EVENTS_PER_SECOND = 50_000;
 const IN_FLIGHT = [1, 64, 1000];
 const WARM_UP_SECONDS = 1;
-const ROOMS_SHOWN_FROM = 0.005;
-const FUNCTIONS_SHOWN = 25;
+const MODULE_SHARE_MIN = 0.005;
+const TOP_FUNCTIONS = 25;
 
 const { values } = parseArgs({
   options: {
@@ -29,31 +29,35 @@ const { values } = parseArgs({
 async function measureAndShow(cluster: BenchCluster): Promise<void> {
   console.log(await machine(cluster));
   const pids = { leader: cluster.leader.pid() ?? 0, follower: cluster.followers[0]?.pid() ?? 0 };
-  const stage = await setStage(cluster.leader.api);
-  const figures = await measureAll(cluster, stage);
-  stage.close();
-  console.log(table(figures));
-  for (const each of figures.slice(-1)) console.log(comparison(each));
+  const fixture = await createFixture(cluster.leader.api);
+  const results = await measureAll(cluster, fixture);
+  fixture.close();
+  console.log(table(results));
+  for (const each of results.slice(-1)) console.log(comparison(each));
   console.log(`load average at the end: ${loads()}`);
-  if (values.profile) await showProfiles(cluster, pids, figures);
+  if (values.profile) await showProfiles(cluster, pids, results);
 }
 
-async function measureAll(cluster: BenchCluster, stage: Stage): Promise<readonly Figures[]> {
-  const figures: Figures[] = [];
-  const measure = async (way: string, inFlight: number, start: (tally: Tally) => Running): Promise<void> => {
-    figures.push({ way, inFlight, rounds: await rounds(cluster, start) });
+async function measureAll(cluster: BenchCluster, fixture: Fixture): Promise<readonly WorkloadResult[]> {
+  const results: WorkloadResult[] = [];
+  const measure = async (
+    workload: string,
+    inFlight: number,
+    start: (tally: Tally) => Running,
+  ): Promise<void> => {
+    results.push({ workload, inFlight, rounds: await rounds(cluster, start) });
   };
-  for (const inFlight of isWanted("statuses") ? IN_FLIGHT : []) {
-    await measure("agent status to UPDATE", inFlight, (tally) => statusLoop(stage, inFlight, tally));
+  for (const inFlight of isSelected("statuses") ? IN_FLIGHT : []) {
+    await measure("agent status to UPDATE", inFlight, (tally) => statusLoop(fixture, inFlight, tally));
   }
-  for (const inFlight of isWanted("calls") ? IN_FLIGHT : []) {
-    await measure("KILL to 202", inFlight, (tally) => callLoop(stage, inFlight, tally));
+  for (const inFlight of isSelected("calls") ? IN_FLIGHT : []) {
+    await measure("KILL to 202", inFlight, (tally) => callLoop(fixture, inFlight, tally));
   }
-  if (isWanted("launches")) {
-    const launching = await launchLoop(stage);
-    await measure("ACCEPT of 100 tasks to 202", stage.agents.length, launching);
+  if (isSelected("launches")) {
+    const launching = await launchLoop(fixture);
+    await measure("ACCEPT of 100 tasks to 202", fixture.agents.length, launching);
   }
-  return figures;
+  return results;
 }
 
 function rounds(cluster: BenchCluster, start: (tally: Tally) => Running) {
@@ -64,7 +68,7 @@ function rounds(cluster: BenchCluster, start: (tally: Tally) => Running) {
   );
 }
 
-function isWanted(name: string): boolean {
+function isSelected(name: string): boolean {
   return values.only === undefined || values.only === name;
 }
 
@@ -77,9 +81,9 @@ async function machine(cluster: BenchCluster): Promise<string> {
   ].join("\n");
 }
 
-function comparison(figures: Figures): string {
-  const part = capacity(figures) / TARGET_EVENTS_PER_SECOND;
-  return `${figures.way}: ${(part * 100).toFixed(0)} % of ${TARGET_EVENTS_PER_SECOND} events/s on two cores`;
+function comparison(results: WorkloadResult): string {
+  const part = capacity(results) / TARGET_EVENTS_PER_SECOND;
+  return `${results.workload}: ${(part * 100).toFixed(0)} % of ${TARGET_EVENTS_PER_SECOND} events/s on two cores`;
 }
 
 function loads(): string {
@@ -91,27 +95,27 @@ function loads(): string {
 async function showProfiles(
   cluster: BenchCluster,
   pids: { readonly leader: number; readonly follower: number },
-  figures: readonly Figures[],
+  results: readonly WorkloadResult[],
 ): Promise<void> {
   await cluster.stopProcesses();
   for (const [member, pid] of Object.entries(pids)) {
     const profile = await readProfile(cluster.profiles, pid);
-    for (const { way, inFlight, rounds } of figures) {
+    for (const { workload, inFlight, rounds } of results) {
       if (inFlight === 1) continue;
-      console.log(`\n${member}, ${way}, ${inFlight} in flight`);
-      console.log(spentText(spentIn(profile, rounds)));
+      console.log(`\n${member}, ${workload}, ${inFlight} in flight`);
+      console.log(spentText(summarizeProfile(profile, rounds)));
     }
   }
 }
 
-function spentText({ rooms, functions, busy }: Spent): string {
+function spentText({ modules, functions, busy }: ProfileSummary): string {
   const line = ([name, part]: readonly [string, number]): string =>
     `${(part * 100).toFixed(1).padStart(6)} %  ${name}`;
   return [
     `busy ${(busy * 100).toFixed(0)} % of the time; of that:`,
-    ...rooms.filter(([, part]) => part >= ROOMS_SHOWN_FROM).map(line),
+    ...modules.filter(([, part]) => part >= MODULE_SHARE_MIN).map(line),
     "  busiest functions:",
-    ...functions.slice(0, FUNCTIONS_SHOWN).map(line),
+    ...functions.slice(0, TOP_FUNCTIONS).map(line),
   ].join("\n");
 }
 

@@ -15,14 +15,14 @@ interface CpuProfile {
   readonly timeDeltas: readonly number[];
 }
 
-export interface Stretch {
+export interface Interval {
   readonly from: number;
   readonly until: number;
 }
 
-export interface Spent {
+export interface ProfileSummary {
   /** Shares of the busy time, largest first. */
-  readonly rooms: readonly (readonly [string, number])[];
+  readonly modules: readonly (readonly [string, number])[];
   readonly functions: readonly (readonly [string, number])[];
   /** Fraction of the time in which the process was not idle. */
   readonly busy: number;
@@ -35,30 +35,30 @@ export async function readProfile(directory: string, pid: number): Promise<CpuPr
   return JSON.parse(await readFile(join(directory, name), "utf8")) as CpuProfile;
 }
 
-export function spentIn(profile: CpuProfile, stretches: readonly Stretch[]): Spent {
+export function summarizeProfile(profile: CpuProfile, intervals: readonly Interval[]): ProfileSummary {
   const selfTimes = new Map<number, number>();
   let now = profile.startTime;
   for (const [i, id] of profile.samples.entries()) {
     const delta = profile.timeDeltas[i] ?? 0;
     now += delta;
-    if (!stretches.some(({ from, until }) => now >= from && now < until)) continue;
+    if (!intervals.some(({ from, until }) => now >= from && now < until)) continue;
     selfTimes.set(id, (selfTimes.get(id) ?? 0) + delta);
   }
-  const rooms = new Map<string, number>();
+  const modules = new Map<string, number>();
   const functions = new Map<string, number>();
   for (const node of profile.nodes) {
     const time = selfTimes.get(node.id) ?? 0;
-    add(rooms, roomOf(node), time);
+    add(modules, moduleOf(node), time);
     add(functions, functionOf(node), time);
   }
-  const idle = rooms.get("idle") ?? 0;
-  rooms.delete("idle");
+  const idle = modules.get("idle") ?? 0;
+  modules.delete("idle");
   functions.delete("(idle)");
-  const busy = [...rooms.values()].reduce((sum, time) => sum + time, 0);
-  return { rooms: shares(rooms, busy), functions: shares(functions, busy), busy: busy / (busy + idle) };
+  const busy = [...modules.values()].reduce((sum, time) => sum + time, 0);
+  return { modules: shares(modules, busy), functions: shares(functions, busy), busy: busy / (busy + idle) };
 }
 
-function roomOf({ callFrame: { url, functionName } }: ProfileNode): string {
+function moduleOf({ callFrame: { url, functionName } }: ProfileNode): string {
   if (functionName === "(idle)") return "idle";
   if (functionName === "(garbage collector)") return "garbage collector";
   if (functionName === "(program)") return "native code and system calls";

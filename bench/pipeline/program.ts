@@ -13,24 +13,24 @@ export interface Program {
 export async function runProgram({ profiled = false, measure, end }: Program): Promise<void> {
   const cluster = await startBenchCluster(profiled);
   let ending = false;
-  const leave = async (): Promise<void> => {
+  const shutDown = async (): Promise<void> => {
     if (ending) return;
     ending = true;
-    await end?.(cluster).catch(note);
-    await cluster.remove().catch(note);
+    await end?.(cluster).catch(reportError);
+    await cluster.remove().catch(reportError);
     process.exit();
   };
-  const giveUp = (reason: unknown): void => {
+  const abort = (reason: unknown): void => {
     // Errors are expected while the masters shut down.
-    if (!ending) note(reason);
-    void leave();
+    if (!ending) reportError(reason);
+    void shutDown();
   };
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, giveUp);
-  process.on("uncaughtException", giveUp);
-  await measure(cluster).then(leave, giveUp);
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, abort);
+  process.on("uncaughtException", abort);
+  await measure(cluster).then(shutDown, abort);
 }
 
-function note(reason: unknown): void {
+function reportError(reason: unknown): void {
   console.error(reason);
   process.exitCode = 1;
 }

@@ -5,7 +5,7 @@ import { STATUSES_PER_FRAME_MAX, type StatusReport } from "../../src/contract/ag
 import type { Offer } from "../../src/contract/types.ts";
 import { type BenchAgent, packFrame, registerAgent } from "./agents.ts";
 import { CallSocket } from "./call-socket.ts";
-import { type BenchFramework, LaunchTemplates, placesOf, subscribe } from "./framework.ts";
+import { type BenchFramework, LaunchTemplates, offsetsOf, subscribe } from "./framework.ts";
 import { closedLoop, type Running, type Tally } from "./rounds.ts";
 
 /** The tasks of the first two workloads are spread over these agents. */
@@ -25,7 +25,7 @@ const UUID_MARK = Buffer.from("tepuiben", "latin1");
 const OTHER_MARK = Buffer.from("tepuioth", "latin1");
 const UUID_BYTES = 16;
 
-export interface Stage {
+export interface Fixture {
   readonly api: string;
   readonly agents: readonly BenchAgent[];
   /** Owns all tasks and has suppressed offers. */
@@ -36,7 +36,7 @@ export interface Stage {
   close(): void;
 }
 
-export interface StageOptions {
+export interface FixtureOptions {
   /** Prefix of each task id. */
   readonly idPrefix?: string;
   readonly tasksPerAgent?: number;
@@ -44,10 +44,10 @@ export interface StageOptions {
 }
 
 /** Registers the agents and a framework, and launches the tasks that the workloads use. */
-export async function setStage(
+export async function createFixture(
   api: string,
-  { idPrefix = "", tasksPerAgent = TASKS_PER_AGENT, agents: count = AGENTS }: StageOptions = {},
-): Promise<Stage> {
+  { idPrefix = "", tasksPerAgent = TASKS_PER_AGENT, agents: count = AGENTS }: FixtureOptions = {},
+): Promise<Fixture> {
   const agents: BenchAgent[] = [];
   while (agents.length < count) {
     const names = Array.from(
@@ -80,11 +80,11 @@ export async function setStage(
   await sleep(LAST_OFFERS_MS);
   await framework.call({ type: "DECLINE", decline: { offer_ids: offerIds } });
   const byId = new Map(agents.map((agent) => [agent.id, agent]));
-  const tasks = launched.flatMap((agentId, turn) => {
+  const tasks = launched.flatMap((agentId, index) => {
     const agent = byId.get(agentId);
     if (agent === undefined) throw new Error(`received an offer for the unknown agent ${agentId}`);
     return Array.from({ length: tasksPerAgent }, (_, i) => ({
-      id: idPrefix + String(turn * tasksPerAgent + i).padStart(9, "0"),
+      id: idPrefix + String(index * tasksPerAgent + i).padStart(9, "0"),
       agent,
     }));
   });
@@ -139,24 +139,24 @@ async function launchOnAll(
  * Sends TASK_RUNNING repeatedly, each time with a new UUID. A command completes when the framework receives the UPDATE.
  * @param data the payload of each status
  */
-export function statusLoop(stage: Stage, inFlight: number, tally: Tally, data?: Uint8Array): Running {
+export function statusLoop(fixture: Fixture, inFlight: number, tally: Tally, data?: Uint8Array): Running {
   const open = new Map<number, () => void>();
   let sent = 0;
-  stage.onUpdate((number) => {
+  fixture.onUpdate((number) => {
     const done = open.get(number);
     if (done === undefined) fail(`received an UPDATE for status ${number}, which is not in flight`);
     open.delete(number);
     done?.();
   });
-  const frames = stage.tasks.map(({ id, agent }) => statusFrame(stage.framework.id, id, agent.id, data));
+  const frames = fixture.tasks.map(({ id, agent }) => statusFrame(fixture.framework.id, id, agent.id, data));
   return closedLoop(inFlight, tally, 1, (slot, done) => {
-    const which = slot % stage.tasks.length;
+    const which = slot % fixture.tasks.length;
     const frame = frames[which];
     if (frame === undefined) throw new Error("there are no tasks");
     const number = sent++;
     frame.bytes.writeDoubleBE(number, frame.numberAt);
     open.set(number, done);
-    stage.tasks[which]?.agent.send(frame.bytes);
+    fixture.tasks[which]?.agent.send(frame.bytes);
   });
 }
 
@@ -194,17 +194,17 @@ function statusReport(
  * Sends frames with one status per task, with one frame in flight per agent. A frame completes when the framework
  * receives the UPDATE for its last status. The fixture must have exactly one frame's worth of tasks per agent.
  */
-export function statusesLoop(stage: Stage, tally: Tally): Running {
+export function statusesLoop(fixture: Fixture, tally: Tally): Running {
   const open = new Map<number, () => void>();
   let sent = 0;
-  stage.onUpdate((number) => {
+  fixture.onUpdate((number) => {
     open.get(number)?.();
     open.delete(number);
   });
-  const frames = stage.agents.map(({ id }) => {
-    const tasks = stage.tasks.filter(({ agent }) => agent.id === id);
+  const frames = fixture.agents.map(({ id }) => {
+    const tasks = fixture.tasks.filter(({ agent }) => agent.id === id);
     return statusesFrame(
-      stage.framework.id,
+      fixture.framework.id,
       tasks.map((task) => task.id),
       id,
     );
@@ -215,7 +215,7 @@ export function statusesLoop(stage: Stage, tally: Tally): Running {
     const number = sent++;
     for (const at of frame.numbersAt) frame.bytes.writeDoubleBE(number, at);
     open.set(number, done);
-    stage.agents[slot]?.send(frame.bytes);
+    fixture.agents[slot]?.send(frame.bytes);
   });
 }
 
@@ -225,7 +225,7 @@ function statusesFrame(frameworkId: string, taskIds: readonly string[], agentId:
     statusReport(frameworkId, id, agentId, i < taskIds.length - 1 ? OTHER_MARK : UUID_MARK),
   );
   const bytes = Buffer.from(packFrame({ kind: "statuses", statuses }));
-  const marksAt = [...placesOf(bytes, OTHER_MARK), ...placesOf(bytes, UUID_MARK)];
+  const marksAt = [...offsetsOf(bytes, OTHER_MARK), ...offsetsOf(bytes, UUID_MARK)];
   return { bytes, numbersAt: marksAt.map((at) => at + UUID_MARK.length) };
 }
 
@@ -233,11 +233,11 @@ function statusesFrame(frameworkId: string, taskIds: readonly string[], agentId:
  * Sends KILL for running tasks. Each produces one event, which the agent ignores, and completes on the 202.
  * @param callsPerConnection pipelining depth
  */
-export function callLoop(stage: Stage, inFlight: number, tally: Tally, callsPerConnection = 1): Running {
+export function callLoop(fixture: Fixture, inFlight: number, tally: Tally, callsPerConnection = 1): Running {
   const count = Math.ceil(inFlight / callsPerConnection);
-  const sockets = Array.from({ length: count }, () => new CallSocket(stage.api, fail, callsPerConnection));
-  const requests = stage.tasks.map(({ id }) =>
-    stage.framework.request({ type: "KILL", kill: { task_id: { value: id } } }),
+  const sockets = Array.from({ length: count }, () => new CallSocket(fixture.api, fail, callsPerConnection));
+  const requests = fixture.tasks.map(({ id }) =>
+    fixture.framework.request({ type: "KILL", kill: { task_id: { value: id } } }),
   );
   const loop = closedLoop(inFlight, tally, 1, (slot, done) => {
     const request = requests[slot % requests.length];
@@ -252,10 +252,10 @@ export function callLoop(stage: Stage, inFlight: number, tally: Tally, callsPerC
 }
 
 /** Sends ACCEPTs of 100 tasks as fast as offers arrive. Each completes on the 202. */
-export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Running> {
+export async function launchLoop(fixture: Fixture): Promise<(tally: Tally) => Running> {
   const offers: Offer[] = [];
   let onOffers: () => void = () => undefined;
-  const framework = await subscribe(stage.api, "launches", {
+  const framework = await subscribe(fixture.api, "launches", {
     onRecord: () => undefined,
     onOffers(more) {
       offers.push(...more);
@@ -264,8 +264,8 @@ export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Runnin
     onFailure: fail,
   });
   const templates = new LaunchTemplates(framework, TASKS_PER_ACCEPT);
-  const sockets = stage.agents.map(() => new CallSocket(stage.api, fail));
-  const reviver = new CallSocket(stage.api, fail);
+  const sockets = fixture.agents.map(() => new CallSocket(fixture.api, fail));
+  const reviver = new CallSocket(fixture.api, fail);
   const revive = framework.request({ type: "REVIVE" });
   return (tally) => {
     let open = 0;
@@ -281,12 +281,12 @@ export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Runnin
           tally.count(startedAt, TASKS_PER_ACCEPT + 1);
           sockets.push(socket);
           open--;
-          answered();
+          onResponse();
         });
       }
     };
     /** Revives early, so that the unused resources are offered again before the pipeline runs dry. */
-    const answered = (): void => {
+    const onResponse = (): void => {
       if (stopping !== null) {
         if (open === 0 && !reviving) stopping();
       } else if (offers.length > 0) send();
@@ -294,7 +294,7 @@ export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Runnin
         reviving = true;
         reviver.send(revive, () => {
           reviving = false;
-          if (stopping !== null || (open === 0 && offers.length === 0)) answered();
+          if (stopping !== null || (open === 0 && offers.length === 0)) onResponse();
         });
       }
     };
@@ -304,7 +304,7 @@ export async function launchLoop(stage: Stage): Promise<(tally: Tally) => Runnin
       async stop() {
         await new Promise<void>((resolve) => {
           stopping = resolve;
-          answered();
+          onResponse();
         });
         for (const socket of [...sockets, reviver]) socket.close();
         framework.close();

@@ -5,13 +5,13 @@ import type { Cleanup } from "./cleanup.ts";
 
 const ATTEMPTS_MAX = 4;
 /** Time for the close events of a removed cluster's connections to arrive. */
-const AFTERMATH_MS = 500;
+const SETTLE_MS = 500;
 
 export interface Attempts {
   /** Runs the action. If it fails, cleans up and retries. */
   run<Result>(action: () => Promise<Result>): Promise<Result>;
   /** Handles an uncaught error. @returns true if it belongs to the current attempt or an earlier one */
-  take(error: unknown): boolean;
+  handleError(error: unknown): boolean;
 }
 
 export function createAttempts(cleanup: Cleanup, progress: (text: string) => void): Attempts {
@@ -29,7 +29,7 @@ export function createAttempts(cleanup: Cleanup, progress: (text: string) => voi
         } catch (error) {
           onError = () => undefined;
           await cleanup.run();
-          await sleep(AFTERMATH_MS);
+          await sleep(SETTLE_MS);
           if (attempt === ATTEMPTS_MAX) throw error;
           progress(`retrying after: ${error instanceof Error ? error.message : String(error)}`);
         } finally {
@@ -37,7 +37,7 @@ export function createAttempts(cleanup: Cleanup, progress: (text: string) => voi
         }
       }
     },
-    take(error) {
+    handleError(error) {
       onError?.(error);
       return onError !== null;
     },

@@ -18,7 +18,7 @@ const PEER_PORT_OFFSET = 1;
 /** The default quota of 2 GB would end a long run, because nothing is compacted. */
 const QUOTA_BYTES = 8 * 1024 ** 3;
 const POLL_MS = 100;
-const PATIENCE_MS = 20_000;
+const TIMEOUT_MS = 20_000;
 
 export interface EtcdCluster {
   readonly version: string;
@@ -26,7 +26,7 @@ export interface EtcdCluster {
   readonly leader: Address;
   readonly pids: readonly number[];
   /** Runs etcdctl against the leader and returns its output. */
-  ctl(words: readonly string[]): Promise<string>;
+  ctl(args: readonly string[]): Promise<string>;
   /** Stops the members and deletes their data. */
   remove(): Promise<void>;
 }
@@ -48,7 +48,7 @@ export async function startEtcd(cleanup: Cleanup): Promise<EtcdCluster> {
   const members = Array.from({ length: MEMBERS }, (_, i) => memberAt(i, base));
   const children = members.map((member) => start(member, members, directory));
   const remove = cleanup.add(async () => {
-    await Promise.all(children.map(end));
+    await Promise.all(children.map(kill));
     await rm(directory, { recursive: true, force: true });
   });
   const leader = await findLeader(members);
@@ -56,7 +56,7 @@ export async function startEtcd(cleanup: Cleanup): Promise<EtcdCluster> {
     version: await versionOf(),
     leader,
     pids: children.map(({ pid }) => pid ?? 0),
-    ctl: (words) => etcdctl([leader], words),
+    ctl: (args) => etcdctl([leader], args),
     remove,
   };
 }
@@ -76,21 +76,21 @@ function start(
   directory: string,
 ): ChildProcess {
   const clientUrl = `http://${client.host}:${client.port}`;
-  const words = [
+  const args = [
     ...["--name", name, "--data-dir", join(directory, name)],
     ...["--listen-peer-urls", peerUrl, "--initial-advertise-peer-urls", peerUrl],
     ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
     ...["--initial-cluster", members.map((each) => `${each.name}=${each.peerUrl}`).join(",")],
     ...["--initial-cluster-token", "bench", "--quota-backend-bytes", String(QUOTA_BYTES)],
   ];
-  const child = spawn("etcd", words, { stdio: ["ignore", "pipe", "pipe"] });
+  const child = spawn("etcd", args, { stdio: ["ignore", "pipe", "pipe"] });
   const file = createWriteStream(join(directory, `${name}.log`));
   child.stdout?.pipe(file, { end: false });
   child.stderr?.pipe(file, { end: false });
   return child;
 }
 
-async function end(child: ChildProcess): Promise<void> {
+async function kill(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const ended = once(child, "exit");
   child.kill("SIGKILL");
@@ -99,7 +99,7 @@ async function end(child: ChildProcess): Promise<void> {
 
 async function findLeader(members: readonly Member[]): Promise<Address> {
   const all = members.map(({ client }) => client);
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (performance.now() < deadline) {
     const text = await etcdctl(all, ["endpoint", "status", "-w", "json"]).catch(() => "[]");
     const statuses = JSON.parse(text) as readonly EndpointStatus[];
@@ -108,13 +108,13 @@ async function findLeader(members: readonly Member[]): Promise<Address> {
     if (statuses.length === MEMBERS && leader !== undefined) return leader;
     await sleep(POLL_MS);
   }
-  throw new Error(`etcd has no leader after ${PATIENCE_MS} ms`);
+  throw new Error(`etcd has no leader after ${TIMEOUT_MS} ms`);
 }
 
-async function etcdctl(endpoints: readonly Address[], words: readonly string[]): Promise<string> {
+async function etcdctl(endpoints: readonly Address[], args: readonly string[]): Promise<string> {
   const list = endpoints.map(({ host, port }) => `${host}:${port}`).join(",");
   const env = { ...process.env, ETCDCTL_API: "3" };
-  const { stdout } = await promisify(execFile)("etcdctl", ["--endpoints", list, ...words], { env });
+  const { stdout } = await promisify(execFile)("etcdctl", ["--endpoints", list, ...args], { env });
   return stdout;
 }
 

@@ -4,11 +4,11 @@ import { STATUSES_PER_FRAME_MAX } from "../../src/contract/agent-protocol.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
 import { capacity } from "../pipeline/figures.ts";
 import { measureRounds, type Round } from "../pipeline/rounds.ts";
-import { launchLoop, setStage, statusesLoop } from "../pipeline/workloads.ts";
+import { createFixture, launchLoop, statusesLoop } from "../pipeline/workloads.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { median } from "./level.ts";
 
-export interface EventsFigures {
+export interface EventsResult {
   readonly way: string;
   /** Median of the rounds. */
   readonly eventsPerSecond: number;
@@ -23,18 +23,18 @@ export interface EventsFigures {
 export async function measureEvents(
   timing: { readonly rounds: number; readonly seconds: number; readonly warmUpSeconds: number },
   cleanup: Cleanup,
-): Promise<readonly EventsFigures[]> {
+): Promise<readonly EventsResult[]> {
   const cluster = await startBenchCluster(false);
   const remove = cleanup.add(cluster.remove);
-  const stage = await setStage(cluster.leader.api, { tasksPerAgent: STATUSES_PER_FRAME_MAX });
-  const statuses = await measureRounds({ cluster, ...timing }, (tally) => statusesLoop(stage, tally));
-  const launches = await measureRounds({ cluster, ...timing }, await launchLoop(stage));
-  stage.close();
+  const fixture = await createFixture(cluster.leader.api, { tasksPerAgent: STATUSES_PER_FRAME_MAX });
+  const statuses = await measureRounds({ cluster, ...timing }, (tally) => statusesLoop(fixture, tally));
+  const launches = await measureRounds({ cluster, ...timing }, await launchLoop(fixture));
+  fixture.close();
   await remove();
-  return [figuresOf("frames of 100 statuses", statuses), figuresOf("ACCEPTs of 100 tasks", launches)];
+  return [summarize("frames of 100 statuses", statuses), summarize("ACCEPTs of 100 tasks", launches)];
 }
 
-function figuresOf(way: string, rounds: readonly Round[]): EventsFigures {
+function summarize(way: string, rounds: readonly Round[]): EventsResult {
   const micros = (part: "leader" | "followers" | "client"): number =>
     median(rounds.map(({ cpu, events }) => cpu[part] / events));
   return {
@@ -43,6 +43,6 @@ function figuresOf(way: string, rounds: readonly Round[]): EventsFigures {
     leaderMicros: micros("leader"),
     followerMicros: micros("followers") / 2,
     clientMicros: micros("client"),
-    twoCores: capacity({ way: "", inFlight: 0, rounds }),
+    twoCores: capacity({ workload: "", inFlight: 0, rounds }),
   };
 }

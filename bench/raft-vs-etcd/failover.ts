@@ -12,13 +12,13 @@ import type { Cleanup } from "./cleanup.ts";
 /** Retry interval per member, which bounds the measurement error. */
 const RETRY_MS = 3;
 const POLL_MS = 20;
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 /** A random delay, so that kills are spread over the heartbeat interval. */
-const CALM_MS_MIN = 200;
-const CALM_MS_SPREAD = 100;
+const DELAY_MS_MIN = 200;
+const DELAY_MS_SPREAD = 100;
 const PROTOBUF = "application/x-protobuf";
 
-export interface FailoverFigures {
+export interface FailoverResult {
   readonly kills: number;
   /** Milliseconds. */
   readonly median: number;
@@ -33,14 +33,14 @@ interface Status {
   readonly appliedIndex: number;
 }
 
-export async function measureFailover(kills: number, cleanup: Cleanup): Promise<FailoverFigures> {
+export async function measureFailover(kills: number, cleanup: Cleanup): Promise<FailoverResult> {
   const cluster = await startBenchCluster(false);
   const remove = cleanup.add(cluster.remove);
   const masters = [cluster.leader, ...cluster.followers];
   const times: number[] = [];
   for (let i = 0; i < kills; i++) {
-    await allInStep(masters);
-    await sleep(CALM_MS_MIN + Math.random() * CALM_MS_SPREAD);
+    await waitUntilCaughtUp(masters);
+    await sleep(DELAY_MS_MIN + Math.random() * DELAY_MS_SPREAD);
     times.push(await killLeader(masters));
   }
   await remove();
@@ -58,7 +58,7 @@ async function killLeader(masters: readonly LocalProcess[]): Promise<number> {
   const leader = await leaderOf(masters);
   const others = masters.filter((each) => each !== leader);
   const killedAt = performance.now();
-  const gone = leader.end("SIGKILL");
+  const gone = leader.stop("SIGKILL");
   const stop = new AbortController();
   const committedAt = await Promise.any(others.map((each) => firstCommit(each, stop.signal)));
   stop.abort();
@@ -74,7 +74,7 @@ async function firstCommit(master: LocalProcess, stop: AbortSignal): Promise<num
     subscribe: { framework_info: { user: "nobody", name: "failover" } },
   });
   const headers = { "Content-Type": PROTOBUF, Accept: PROTOBUF };
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + TIMEOUT_MS;
   while (performance.now() < deadline) {
     const request = {
       method: "POST",
@@ -83,13 +83,13 @@ async function firstCommit(master: LocalProcess, stop: AbortSignal): Promise<num
       redirect: "manual",
       signal: stop,
     } as const;
-    const answer = await fetch(`http://${master.api}/api/v1/scheduler`, request);
-    const answeredAt = performance.now();
-    await answer.body?.cancel();
-    if (answer.status === 200) return answeredAt;
+    const response = await fetch(`http://${master.api}/api/v1/scheduler`, request);
+    const respondedAt = performance.now();
+    await response.body?.cancel();
+    if (response.status === 200) return respondedAt;
     await sleep(RETRY_MS);
   }
-  throw new Error(`no master accepted a write within ${PATIENCE_MS} ms`);
+  throw new Error(`no master accepted a write within ${TIMEOUT_MS} ms`);
 }
 
 async function leaderOf(masters: readonly LocalProcess[]): Promise<LocalProcess> {
@@ -98,8 +98,8 @@ async function leaderOf(masters: readonly LocalProcess[]): Promise<LocalProcess>
 }
 
 /** Waits until all masters are running and have applied the leader's committed entries. */
-async function allInStep(masters: readonly LocalProcess[]): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+async function waitUntilCaughtUp(masters: readonly LocalProcess[]): Promise<void> {
+  const deadline = performance.now() + TIMEOUT_MS;
   while (performance.now() < deadline) {
     const statuses = await Promise.all(masters.map(statusOf));
     const leader = statuses.find((status) => status?.ready === true);
@@ -107,7 +107,7 @@ async function allInStep(masters: readonly LocalProcess[]): Promise<void> {
     if (statuses.every((status) => status !== null && status.appliedIndex >= commit)) return;
     await sleep(POLL_MS);
   }
-  throw new Error(`a master that was killed has not caught up after ${PATIENCE_MS} ms`);
+  throw new Error(`a master that was killed has not caught up after ${TIMEOUT_MS} ms`);
 }
 
 async function statusOf(master: LocalProcess): Promise<Status | null> {

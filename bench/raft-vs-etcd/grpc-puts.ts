@@ -10,10 +10,10 @@ import {
   FRAME_HEAD_BYTES,
   type Frame,
   frame,
-  frameCutter,
+  frameSplitter,
+  INITIAL_WINDOW_BYTES,
   literalHeader,
   PREFACE,
-  WINDOW_BYTES_AT_FIRST,
   WINDOW_BYTES_MAX,
   windowUpdate,
 } from "./http2-frames.ts";
@@ -50,7 +50,7 @@ export class PutConnection {
   private waiting: Waiting[] = [];
   private nextStream = 1;
   /** The flow-control window: bytes of DATA that etcd currently accepts. */
-  private window = WINDOW_BYTES_AT_FIRST;
+  private window = INITIAL_WINDOW_BYTES;
   private received = 0;
   private gathering = false;
   private closed = false;
@@ -61,11 +61,11 @@ export class PutConnection {
     this.head = requestHead(address);
     this.socket = connect({ ...address, noDelay: true });
     this.socket.write(
-      Buffer.concat([PREFACE, clientSettings(), windowUpdate(WINDOW_BYTES_MAX - WINDOW_BYTES_AT_FIRST)]),
+      Buffer.concat([PREFACE, clientSettings(), windowUpdate(WINDOW_BYTES_MAX - INITIAL_WINDOW_BYTES)]),
     );
     this.socket.on(
       "data",
-      frameCutter((each) => this.take(each)),
+      frameSplitter((each) => this.take(each)),
     );
     this.socket.on("error", (error) => this.fail(error.message));
     this.socket.on("close", () => this.fail("etcd closed the connection"));
@@ -129,7 +129,7 @@ export class PutConnection {
     const open = this.open.get(stream);
     if (open !== undefined && payload.length >= GRPC_HEAD_BYTES) open.hasMessage = true;
     this.received += payload.length;
-    if (this.received < WINDOW_BYTES_AT_FIRST) return;
+    if (this.received < INITIAL_WINDOW_BYTES) return;
     this.socket.write(windowUpdate(this.received));
     this.received = 0;
   }

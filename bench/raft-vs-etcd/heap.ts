@@ -32,15 +32,15 @@ export async function readHeap(log: string): Promise<HeapReader> {
     waiting.delete(id);
   });
   let last = 0;
-  const ask = (method: string): Promise<unknown> =>
+  const call = (method: string): Promise<unknown> =>
     new Promise((resolve) => {
       waiting.set(++last, resolve);
       socket.send(JSON.stringify({ id: last, method }));
     });
   return {
     async liveBytes() {
-      await ask("HeapProfiler.collectGarbage");
-      const { usedSize, backingStorageSize } = (await ask("Runtime.getHeapUsage")) as HeapUsage;
+      await call("HeapProfiler.collectGarbage");
+      const { usedSize, backingStorageSize } = (await call("Runtime.getHeapUsage")) as HeapUsage;
       return usedSize + backingStorageSize;
     },
     close: () => socket.close(),

@@ -15,7 +15,7 @@ export const FLAG_END = 1;
 export const FLAG_END_HEADERS = 4;
 export const PREFACE = Buffer.from("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "latin1");
 /** A connection's initial flow-control window. */
-export const WINDOW_BYTES_AT_FIRST = 65_535;
+export const INITIAL_WINDOW_BYTES = 65_535;
 export const WINDOW_BYTES_MAX = 2 ** 31 - 1;
 export const FRAME_HEAD_BYTES = 9;
 
@@ -82,7 +82,7 @@ function text(value: string): Buffer {
 }
 
 /** Splits a byte stream into frames. */
-export function frameCutter(onFrame: (frame: Frame) => void): (bytes: Buffer) => void {
+export function frameSplitter(onFrame: (frame: Frame) => void): (bytes: Buffer) => void {
   let rest: Buffer = Buffer.alloc(0);
   return (bytes) => {
     const all = rest.length === 0 ? bytes : Buffer.concat([rest, bytes]);

@@ -12,7 +12,7 @@ import { type Cleanup, createCleanup } from "./cleanup.ts";
 import { measureEvents } from "./events.ts";
 import { measureFailover } from "./failover.ts";
 import { measureMemory } from "./memory.ts";
-import { isMet, type Results, targetsOf, textOf } from "./report.ts";
+import { formatResults, isMet, type Results, targetsOf } from "./report.ts";
 import { measureWrites } from "./writes.ts";
 
 const PARTS = ["writes", "events", "failover", "memory"] as const;
@@ -39,35 +39,35 @@ async function main(): Promise<void> {
     await cleanup.run();
     process.exit(code);
   };
-  const giveUp = (reason: unknown): void => {
+  const abort = (reason: unknown): void => {
     if (!ending) console.error(reason);
     void end(1);
   };
-  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, giveUp);
+  for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, abort);
   const attempts = createAttempts(cleanup, progress);
   process.on("uncaughtException", (error) => {
-    if (!attempts.take(error)) giveUp(error);
+    if (!attempts.handleError(error)) abort(error);
   });
   try {
     const results = await measure(cleanup, attempts);
     const targets = targetsOf(results).map((target) => ({ ...target, met: isMet(target) }));
-    console.log(values.json ? JSON.stringify({ ...results, targets }, null, 2) : textOf(results));
+    console.log(values.json ? JSON.stringify({ ...results, targets }, null, 2) : formatResults(results));
     await end(0);
   } catch (error) {
-    giveUp(error);
+    abort(error);
   }
 }
 
 async function measure(cleanup: Cleanup, attempts: Attempts): Promise<Results> {
-  const wanted = values.only.split(",");
-  const unknown = wanted.find((each) => !PARTS.some((part) => part === each));
+  const selected = values.only.split(",");
+  const unknown = selected.find((each) => !PARTS.some((part) => part === each));
   if (unknown !== undefined)
     throw new Error(`unknown part '${unknown}'; expected one of: ${PARTS.join(", ")}`);
   const rounds = Number(values.rounds);
   const timing = { rounds, seconds: Number(values.seconds), warmUpSeconds: WARM_UP_SECONDS };
   const before = await machine();
   const part = async <Figures>(name: string, run: () => Promise<Figures>): Promise<Figures | null> => {
-    if (!wanted.includes(name)) return null;
+    if (!selected.includes(name)) return null;
     progress(`${name} (load average ${loads()})`);
     return await run();
   };

@@ -32,7 +32,7 @@ export interface MemorySample {
   readonly liveMiB: number;
 }
 
-export interface MemoryFigures {
+export interface MemoryResult {
   readonly samples: readonly MemorySample[];
   readonly seconds: number;
 }
@@ -41,7 +41,7 @@ export async function measureMemory(
   events: number,
   cleanup: Cleanup,
   progress: (sample: MemorySample) => void,
-): Promise<MemoryFigures> {
+): Promise<MemoryResult> {
   const cluster = await startBenchCluster(false, INSPECTED);
   const remove = cleanup.add(cluster.remove);
   const masters = [cluster.leader, ...cluster.followers];
@@ -152,8 +152,8 @@ function finished({ framework, task }: RunTask, agentId: string): FromAgent {
 }
 
 async function eventsOf({ api }: LocalProcess): Promise<number> {
-  const answer = await fetch(`http://${api}/tepui/v1/status`);
-  return ((await answer.json()) as { readonly events: number }).events;
+  const response = await fetch(`http://${api}/tepui/v1/status`);
+  return ((await response.json()) as { readonly events: number }).events;
 }
 
 async function residentBytes(process: LocalProcess): Promise<number> {

@@ -1,16 +1,16 @@
 // Formats the results, their ratios to etcd, and whether they meet the targets.
-import type { EventsFigures } from "./events.ts";
-import type { FailoverFigures } from "./failover.ts";
+import type { EventsResult } from "./events.ts";
+import type { FailoverResult } from "./failover.ts";
 import { median } from "./level.ts";
-import type { MemoryFigures } from "./memory.ts";
-import type { Way, Writes, WritesRow } from "./writes.ts";
+import type { MemoryResult } from "./memory.ts";
+import type { WritePath, Writes, WritesRow } from "./writes.ts";
 
 export interface Results {
   readonly machine: string;
   readonly writes: Writes | null;
-  readonly events: readonly EventsFigures[] | null;
-  readonly failover: FailoverFigures | null;
-  readonly memory: MemoryFigures | null;
+  readonly events: readonly EventsResult[] | null;
+  readonly failover: FailoverResult | null;
+  readonly memory: MemoryResult | null;
 }
 
 export interface Target {
@@ -41,7 +41,7 @@ export function targetsOf(results: Results): readonly Target[] {
 }
 
 function writeTargets(writes: Writes): readonly Target[] {
-  const level = (way: Way, writers: number) =>
+  const level = (way: WritePath, writers: number) =>
     writes.rows.find((row) => row.way === way && row.writers === writers)?.level;
   const etcd = (writers: number) => level("etcd, our client", writers);
   const agents = (writers: number) => level("Tepui, agents' connections", writers);
@@ -83,7 +83,7 @@ function writeTargets(writes: Writes): readonly Target[] {
   ];
 }
 
-function eventsTarget({ way, eventsPerSecond }: EventsFigures): Target {
+function eventsTarget({ way, eventsPerSecond }: EventsResult): Target {
   return {
     what: `${way}: events/s`,
     figure: eventsPerSecond,
@@ -93,7 +93,7 @@ function eventsTarget({ way, eventsPerSecond }: EventsFigures): Target {
   };
 }
 
-function failoverTarget({ kills, median: figure }: FailoverFigures): Target {
+function failoverTarget({ kills, median: figure }: FailoverResult): Target {
   return {
     what: `SIGKILL of the leader to the next commit, median of ${kills}`,
     figure,
@@ -103,7 +103,7 @@ function failoverTarget({ kills, median: figure }: FailoverFigures): Target {
   };
 }
 
-function memoryTarget({ samples }: MemoryFigures): Target {
+function memoryTarget({ samples }: MemoryResult): Target {
   const quarter = Math.max(1, Math.floor(samples.length / 4));
   const live = samples.map(({ liveMiB }) => liveMiB);
   const events = samples.at(-1)?.events ?? 0;
@@ -116,7 +116,7 @@ function memoryTarget({ samples }: MemoryFigures): Target {
   };
 }
 
-export function textOf(results: Results): string {
+export function formatResults(results: Results): string {
   const parts = [results.machine];
   if (results.writes !== null) parts.push(writesText(results.writes));
   if (results.events !== null) parts.push(...results.events.map(eventsText));
@@ -125,8 +125,8 @@ export function textOf(results: Results): string {
   const targets = targetsOf(results).map((target) => [
     isMet(target) ? "met" : "MISSED",
     target.what,
-    `${shown(target.figure)} ${target.unit}`,
-    `${target.kind} ${shown(target.bound)}`,
+    `${formatNumber(target.figure)} ${target.unit}`,
+    `${target.kind} ${formatNumber(target.bound)}`,
   ]);
   parts.push(table([["", "target", "measured", "wanted"], ...targets]));
   return parts.join("\n\n");
@@ -147,12 +147,12 @@ function writesText({ etcdVersion, rows, checkPerf }: Writes): string {
     .map(({ way, writers, level }) => [
       way,
       String(writers),
-      shown(level.writesPerSecond),
+      formatNumber(level.writesPerSecond),
       ...[level.p50, level.p99, level.memberCores, level.clientCores].map((value) => value.toFixed(2)),
     ]);
   const perf = checkPerf.map(
     ({ writesPerSecond, slowestSeconds }) =>
-      `${shown(writesPerSecond)} writes/s, slowest ${slowestSeconds} s`,
+      `${formatNumber(writesPerSecond)} writes/s, slowest ${slowestSeconds} s`,
   );
   const own = `etcd ${etcdVersion} by its own check perf, load xl: ${perf.length === 0 ? "no result" : perf.join("; ")}`;
   return `${table([head, ...body])}\n${own}\n${ratiosText(rows)}`;
@@ -169,21 +169,21 @@ function ratiosText(rows: readonly WritesRow[]): string {
   return table([["as ratios to etcd, our client", "writers", "writes/s", "p50", "p99"], ...lines]);
 }
 
-function eventsText(events: EventsFigures): string {
+function eventsText(events: EventsResult): string {
   const { leaderMicros, followerMicros, clientMicros } = events;
   const micros = [leaderMicros, followerMicros, clientMicros].map((value) => value.toFixed(1));
   return [
-    `${events.way}: ${shown(events.eventsPerSecond)} events/s`,
+    `${events.way}: ${formatNumber(events.eventsPerSecond)} events/s`,
     `CPU time per event in µs: leader ${micros[0]}, each follower ${micros[1]}, client ${micros[2]}`,
-    `by CPU time, two cores for the members alone: ${shown(events.twoCores)} events/s`,
+    `by CPU time, two cores for the members alone: ${formatNumber(events.twoCores)} events/s`,
   ].join("\n");
 }
 
-function failoverText({ kills, median: middle, p99, shortest }: FailoverFigures): string {
-  return `${kills} leaders killed; ms to the next commit: median ${shown(middle)}, p99 ${shown(p99)}, shortest ${shown(shortest)}`;
+function failoverText({ kills, median: middle, p99, shortest }: FailoverResult): string {
+  return `${kills} leaders killed; ms to the next commit: median ${formatNumber(middle)}, p99 ${formatNumber(p99)}, shortest ${formatNumber(shortest)}`;
 }
 
-function memoryText({ samples, seconds }: MemoryFigures): string {
+function memoryText({ samples, seconds }: MemoryResult): string {
   const rows = samples.map(({ events, residentMiB, liveMiB }) => [
     events.toLocaleString("en"),
     residentMiB.toFixed(0),
@@ -204,6 +204,6 @@ function table(cells: readonly (readonly string[])[]): string {
 }
 
 /** Rounds to three significant digits, or to an integer from 100. */
-function shown(value: number): string {
+function formatNumber(value: number): string {
   return value >= 100 ? Math.round(value).toLocaleString("en") : value.toPrecision(3);
 }

@@ -2,7 +2,7 @@
 import type { BenchCluster } from "../pipeline/cluster.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
 import { closedLoop, type Running, type Tally } from "../pipeline/rounds.ts";
-import { callLoop, fail, setStage, statusLoop } from "../pipeline/workloads.ts";
+import { callLoop, createFixture, fail, statusLoop } from "../pipeline/workloads.ts";
 import type { Attempts } from "./attempts.ts";
 import { type CheckPerf, checkPerf } from "./check-perf.ts";
 import type { Cleanup } from "./cleanup.ts";
@@ -11,7 +11,7 @@ import { PutConnection, putRequest } from "./grpc-puts.ts";
 import { type Level, measureLevel, median } from "./level.ts";
 
 export const WRITERS = [1, 64, 1000] as const;
-export type Way =
+export type WritePath =
   | "etcd, our client"
   | "Tepui, agents' connections"
   | "Tepui, HTTP calls"
@@ -37,7 +37,7 @@ export interface WritesOptions {
 }
 
 export interface WritesRow {
-  readonly way: Way;
+  readonly way: WritePath;
   readonly writers: number;
   /** Medians of the rounds. */
   readonly level: Level;
@@ -52,7 +52,7 @@ export interface Writes {
 
 /** One measurement of a system and protocol at a concurrency level. */
 interface Measured {
-  readonly way: Way;
+  readonly way: WritePath;
   readonly writers: number;
   readonly level: Level;
 }
@@ -123,7 +123,7 @@ async function tepuiLevels(tepui: BenchCluster, options: WritesOptions): Promise
   const measured: Measured[] = [];
   const pids = [tepui.leader, ...tepui.followers].map((each) => each.pid() ?? 0);
   const data = Buffer.alloc(VALUE_BYTES, "v");
-  const agents = await setStage(tepui.leader.api);
+  const agents = await createFixture(tepui.leader.api);
   for (const writers of WRITERS) {
     const level = await measureLevel({ ...options, pids }, (tally) =>
       statusLoop(agents, writers, tally, data),
@@ -131,7 +131,7 @@ async function tepuiLevels(tepui: BenchCluster, options: WritesOptions): Promise
     measured.push({ way: "Tepui, agents' connections", writers, level });
   }
   agents.close();
-  const http = await setStage(tepui.leader.api, { idPrefix: LONG_ID_PREFIX });
+  const http = await createFixture(tepui.leader.api, { idPrefix: LONG_ID_PREFIX });
   for (const writers of WRITERS) {
     const calls = (perConnection: number) =>
       measureLevel({ ...options, pids }, (tally) => callLoop(http, writers, tally, perConnection));
@@ -145,11 +145,11 @@ async function tepuiLevels(tepui: BenchCluster, options: WritesOptions): Promise
 
 function medians(measured: readonly Measured[]): readonly WritesRow[] {
   const groups = new Map<string, Measured[]>();
-  for (const one of measured) {
-    const key = `${one.way}, ${one.writers}`;
+  for (const measurement of measured) {
+    const key = `${measurement.way}, ${measurement.writers}`;
     const same = groups.get(key);
-    if (same === undefined) groups.set(key, [one]);
-    else same.push(one);
+    if (same === undefined) groups.set(key, [measurement]);
+    else same.push(measurement);
   }
   return [...groups.values()].flatMap((same) => {
     const levels = same.map(({ level }) => level);

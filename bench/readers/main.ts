@@ -13,9 +13,9 @@ import { parseArgs } from "node:util";
 import { type BenchCluster, megabytesOf } from "../pipeline/cluster.ts";
 import { commitsText, measureCommits } from "../pipeline/gauge.ts";
 import { runProgram } from "../pipeline/program.ts";
-import { type Stage, setStage } from "../pipeline/workloads.ts";
+import { createFixture, type Fixture } from "../pipeline/workloads.ts";
 import { startDeclining, watchCycles } from "./cycles.ts";
-import type { Reading } from "./read-process.ts";
+import type { ReaderOptions } from "./read-process.ts";
 
 const { values } = parseArgs({
   options: {
@@ -39,7 +39,7 @@ const READS = ["/state", "GET_STATE json", "GET_STATE protobuf"];
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const started = performance.now();
   const [agents, tasksPerAgent] = [Number(values.agents), Number(values.tasks)];
-  const stage = await setStage(cluster.leader.api, { agents, tasksPerAgent });
+  const fixture = await createFixture(cluster.leader.api, { agents, tasksPerAgent });
   const tookS = ((performance.now() - started) / 1_000).toFixed(0);
   console.log(
     `${agents} agents, ${agents * tasksPerAgent} tasks after ${tookS} s; ${values.readers} readers`,
@@ -47,17 +47,17 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
   const declining = values.offers ? await startDeclining(cluster.leader.api) : null;
   const before = await termOf(cluster);
   for (let i = 0; i < Number(values.rounds); i++) {
-    console.log(`${await measured(cluster, stage, "no readers")}; ${await memoryOf(cluster)}`);
-    for (const read of READS) console.log(await withReaders(cluster, stage, read));
+    console.log(`${await measured(cluster, fixture, "no readers")}; ${await memoryOf(cluster)}`);
+    for (const read of READS) console.log(await withReaders(cluster, fixture, read));
   }
   const after = await termOf(cluster);
   console.log(before === after ? "no leader change" : `${after - before} elections`);
   await declining?.stop();
-  stage.close();
+  fixture.close();
 }
 
-async function withReaders(cluster: BenchCluster, stage: Stage, read: string): Promise<string> {
-  const reading: Reading = {
+async function withReaders(cluster: BenchCluster, fixture: Fixture, read: string): Promise<string> {
+  const reading: ReaderOptions = {
     apis: (values.followers ? cluster.followers : [cluster.leader]).map(({ api }) => api),
     query: values.followers ? "?from=here" : "",
     what: read,
@@ -67,19 +67,19 @@ async function withReaders(cluster: BenchCluster, stage: Stage, read: string): P
   };
   const readers = fork(join(import.meta.dirname, "read-process.ts"), [JSON.stringify(reading)]);
   await once(readers, "message");
-  const meanwhile = await measured(cluster, stage, read);
+  const meanwhile = await measured(cluster, fixture, read);
   readers.send("end");
-  const [said] = (await once(readers, "message")) as [string];
-  return `${meanwhile}; ${said}; ${await memoryOf(cluster)}`;
+  const [summary] = (await once(readers, "message")) as [string];
+  return `${meanwhile}; ${summary}; ${await memoryOf(cluster)}`;
 }
 
 /** @param label describes the concurrent workload */
-async function measured(cluster: BenchCluster, stage: Stage, what: string): Promise<string> {
+async function measured(cluster: BenchCluster, fixture: Fixture, label: string): Promise<string> {
   const seconds = Number(values.seconds);
   const cycles = values.offers ? await watchCycles(cluster.leader.api) : null;
   const commits = values.idle
-    ? await setTimeout(seconds * 1_000, what)
-    : commitsText(what, await measureCommits(cluster, stage, seconds));
+    ? await setTimeout(seconds * 1_000, label)
+    : commitsText(label, await measureCommits(cluster, fixture, seconds));
   return cycles === null ? commits : `${commits}; ${await cycles()}`;
 }
 

@@ -5,7 +5,7 @@ import { Agent, type IncomingMessage, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { timesText } from "../pipeline/gauge.ts";
 
-export interface Reading {
+export interface ReaderOptions {
   /** `host:port` of the masters over which the readers are spread. */
   readonly apis: readonly string[];
   /** `GET_STATE json`, `GET_STATE protobuf`, or a path. */
@@ -18,7 +18,7 @@ export interface Reading {
   readonly gzip: boolean;
 }
 
-const { apis, what, query, readers, everyMs, gzip } = JSON.parse(process.argv[2] ?? "{}") as Reading;
+const { apis, what, query, readers, everyMs, gzip } = JSON.parse(process.argv[2] ?? "{}") as ReaderOptions;
 const [call = "", format = ""] = what.split(" ");
 const agent = new Agent({ keepAlive: true });
 
@@ -26,7 +26,7 @@ let times: number[] = [];
 let bytes = 0;
 let startedAt = performance.now();
 
-function ask(api: string): Promise<IncomingMessage> {
+function sendRequest(api: string): Promise<IncomingMessage> {
   const [host = "", port = ""] = api.split(":");
   const isCall = format !== "";
   const accept = format === "protobuf" ? "application/x-protobuf" : "application/json";
@@ -37,22 +37,22 @@ function ask(api: string): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const path = (isCall ? "/api/v1" : call) + query;
     const method = isCall ? "POST" : "GET";
-    const asked = request({ host, port, path, method, headers, agent }, resolve);
-    asked.on("error", reject);
-    asked.end(isCall ? JSON.stringify({ type: call }) : undefined);
+    const outgoing = request({ host, port, path, method, headers, agent }, resolve);
+    outgoing.on("error", reject);
+    outgoing.end(isCall ? JSON.stringify({ type: call }) : undefined);
   });
 }
 
 async function readOne(api: string): Promise<void> {
-  const askedAt = performance.now();
-  const answer = await ask(api);
-  if (answer.statusCode !== 200) throw new Error(`${what}: ${answer.statusCode}`);
-  for await (const piece of answer) bytes += (piece as Buffer).length;
-  times.push(performance.now() - askedAt);
+  const sentAt = performance.now();
+  const response = await sendRequest(api);
+  if (response.statusCode !== 200) throw new Error(`${what}: ${response.statusCode}`);
+  for await (const piece of response) bytes += (piece as Buffer).length;
+  times.push(performance.now() - sentAt);
 }
 
 /** With an interval, the readers' start times are staggered. */
-async function readOn(reader: number): Promise<never> {
+async function readForever(reader: number): Promise<never> {
   const api = apis[reader % apis.length] ?? "";
   let next = performance.now() + (reader / readers) * everyMs;
   for (;;) {
@@ -74,4 +74,4 @@ times = [];
 bytes = 0;
 startedAt = performance.now();
 process.send?.("begun");
-await Promise.all(all.map(readOn));
+await Promise.all(all.map(readForever));

@@ -23,11 +23,11 @@ export interface FleetCounts {
 /** Registers the given number of agents with the leader. */
 export async function startFleet(api: string, agents: number, counts: FleetCounts): Promise<void> {
   await Promise.all(
-    Array.from({ length: agents }, (_, i) => new IdleAgent(`bench-${i}`, counts).connect(api)),
+    Array.from({ length: agents }, (_, i) => new FakeAgent(`bench-${i}`, counts).connect(api)),
   );
 }
 
-class IdleAgent {
+class FakeAgent {
   readonly #hostname: string;
   readonly #counts: FleetCounts;
   #connection: Connection | undefined;
@@ -45,13 +45,13 @@ class IdleAgent {
     return new Promise((resolve, reject) => {
       this.#connection = createUpgradeDialer().dial(api, {
         onOpen: () => this.#send(this.#registration()),
-        onFrame: (bytes) => this.#take(bytes, resolve),
+        onFrame: (bytes) => this.#onFrame(bytes, resolve),
         onClose: (reason) => reject(new Error(reason)),
       });
     });
   }
 
-  #take(bytes: Uint8Array, onRegistered: () => void): void {
+  #onFrame(bytes: Uint8Array, onRegistered: () => void): void {
     const frame = unpackToAgent(bytes);
     if (!frame.ok) throw new Error(frame.error);
     const { value } = frame;
@@ -62,24 +62,24 @@ class IdleAgent {
     } else if (value.kind === "run") this.#run(value.framework.id?.value, value.task.task_id.value);
     else if (value.kind === "run-tasks") {
       for (const { task_id } of value.tasks) this.#run(value.framework.id?.value, task_id.value);
-    } else if (value.kind === "kill") this.#tell(value.frameworkId, value.taskId, "TASK_KILLED");
+    } else if (value.kind === "kill") this.#report(value.frameworkId, value.taskId, "TASK_KILLED");
     else if (value.kind === "acknowledge") this.#acknowledged(value.frameworkId, value.taskId);
   }
 
   #run(frameworkId = "", taskId: string): void {
     if (this.#states.has(taskId)) return;
     this.#counts.launched++;
-    this.#tell(frameworkId, taskId, "TASK_STARTING");
+    this.#report(frameworkId, taskId, "TASK_STARTING");
   }
 
   #acknowledged(frameworkId: string, taskId: string): void {
     const state = this.#states.get(taskId);
-    if (state === "TASK_STARTING") this.#tell(frameworkId, taskId, "TASK_RUNNING");
+    if (state === "TASK_STARTING") this.#report(frameworkId, taskId, "TASK_RUNNING");
     else if (state === "TASK_RUNNING") this.#counts.running++;
     else this.#states.delete(taskId);
   }
 
-  #tell(frameworkId: string, taskId: string, state: TaskState): void {
+  #report(frameworkId: string, taskId: string, state: TaskState): void {
     if (state === "TASK_KILLED") this.#counts.running--;
     this.#states.set(taskId, state);
     const status = {

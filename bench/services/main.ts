@@ -11,7 +11,7 @@ import { type FleetCounts, startFleet } from "./agents.ts";
 import { ServicesProcess } from "./process.ts";
 
 const POLL_MS = 5;
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 const LISTS = 5;
 const CORES = 2;
 /** Length of the idle period. */
@@ -44,48 +44,49 @@ async function measure({ leader, followers }: BenchCluster): Promise<void> {
   const port = (await freePort()) + 1;
   const active = start({ masters, port, ...profile });
   await active.ready();
-  const wanted = Number(values.apps) * Number(values.instances);
-  say(`${values.apps} apps, ${wanted} instances, ${values.agents} agents; load average ${loads()}`);
+  const total = Number(values.apps) * Number(values.instances);
+  print(`${values.apps} apps, ${total} instances, ${values.agents} agents; load average ${loads()}`);
 
   /** Total CPU seconds of the masters, the services process and this process, which hosts the agents. */
   const cpuOfAll = async (): Promise<number> => {
     const masterTimes = await Promise.all([leader, ...followers].map(cpuMicros));
     const { user, system } = process.cpuUsage();
     const sum = masterTimes.reduce((all, each) => all + each, user + system);
-    return sum / 1e6 + (await active.used()).cpuMs / 1_000;
+    return sum / 1e6 + (await active.usage()).cpuMs / 1_000;
   };
-  const before = await active.used();
+  const before = await active.usage();
   const [leaderBefore, allBefore] = [await cpuMicros(leader), await cpuOfAll()];
   const startedAt = performance.now();
   await active.call("PUT", "/v2/groups/bench", { apps: apps() });
-  say(`response after ${since(startedAt)}`);
-  await until("all instances to run", () => counts.running === wanted);
+  print(`response after ${since(startedAt)}`);
+  await until("all instances to run", () => counts.running === total);
   const seconds = (performance.now() - startedAt) / 1_000;
-  say(`all running after ${since(startedAt)}: ${(wanted / seconds).toFixed(0)} per second`);
+  print(`all running after ${since(startedAt)}: ${(total / seconds).toFixed(0)} per second`);
   const busyS = (await cpuOfAll()) - allBefore;
-  say(
-    `${((wanted * CORES) / busyS).toFixed(0)} per second by total CPU time on ${CORES} cores, including the agents`,
+  print(
+    `${((total * CORES) / busyS).toFixed(0)} per second by total CPU time on ${CORES} cores, including the agents`,
   );
   await until("the deployment to finish", async () => (await active.call("GET", "/v2/deployments")) === "[]");
-  say(`deployment finished after ${since(startedAt)}`);
-  const after = await active.used();
+  print(`deployment finished after ${since(startedAt)}`);
+  const after = await active.usage();
   const leaderS = ((await cpuMicros(leader)) - leaderBefore) / 1e6;
-  say(
+  print(
     `CPU time ${((after.cpuMs - before.cpuMs) / 1_000).toFixed(1)} s, leading master's ${leaderS.toFixed(1)} s`,
   );
-  say(`memory ${after.memoryMb.toFixed(0)} MB`);
+  print(`memory ${after.memoryMb.toFixed(0)} MB`);
 
   await sleep(REST_MS);
-  const rested = await active.used();
+  const rested = await active.usage();
   await sleep(REST_MS);
-  const { cpuMs } = await active.used();
-  say(`idle: ${(((cpuMs - rested.cpuMs) / REST_MS) * 100).toFixed(1)} % of a core`);
-  for (const path of ["/v2/apps", "/v2/apps?embed=apps.tasks", "/v2/tasks"]) say(await listed(active, path));
-  await takeOver(active, { masters, port: port + 1, ...profile }, counts);
+  const { cpuMs } = await active.usage();
+  print(`idle: ${(((cpuMs - rested.cpuMs) / REST_MS) * 100).toFixed(1)} % of a core`);
+  for (const path of ["/v2/apps", "/v2/apps?embed=apps.tasks", "/v2/tasks"])
+    print(await measureList(active, path));
+  await measureFailover(active, { masters, port: port + 1, ...profile }, counts);
 }
 
 /** Starts a standby process and kills the active one. */
-async function takeOver(
+async function measureFailover(
   active: ServicesProcess,
   options: ConstructorParameters<typeof ServicesProcess>[0],
   counts: FleetCounts,
@@ -102,10 +103,10 @@ async function takeOver(
       () => false,
     ),
   );
-  say(`failover: the standby accepted a change after ${since(startedAt)}`);
+  print(`failover: the standby accepted a change after ${since(startedAt)}`);
   await until("one more instance", () => counts.launched > launched);
   await sleep(REST_MS);
-  say(`launches since the failover: ${counts.launched - launched} (expected 1)`);
+  print(`launches since the failover: ${counts.launched - launched} (expected 1)`);
   await next.end("SIGTERM");
 }
 
@@ -125,7 +126,7 @@ function apps(): readonly object[] {
   }));
 }
 
-async function listed(active: ServicesProcess, path: string): Promise<string> {
+async function measureList(active: ServicesProcess, path: string): Promise<string> {
   const times: number[] = [];
   let size = 0;
   for (let i = 0; i < LISTS; i++) {
@@ -137,11 +138,11 @@ async function listed(active: ServicesProcess, path: string): Promise<string> {
   return `GET ${path}: ${median.toFixed(0)} ms, ${(size / 1e6).toFixed(1)} MB`;
 }
 
-async function until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + PATIENCE_MS;
+async function until(label: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+  const deadline = performance.now() + TIMEOUT_MS;
   while (!(await condition())) {
     if (performance.now() > deadline)
-      throw new Error(`timed out after ${PATIENCE_MS} ms waiting for ${what}`);
+      throw new Error(`timed out after ${TIMEOUT_MS} ms waiting for ${label}`);
     await sleep(POLL_MS);
   }
 }
@@ -156,7 +157,7 @@ function loads(): string {
     .join(" ");
 }
 
-function say(line: string): void {
+function print(line: string): void {
   console.log(line);
 }
 

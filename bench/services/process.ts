@@ -21,9 +21,9 @@ export class ServicesProcess {
   constructor({ masters, port, profiles }: ServicesOptions) {
     this.api = `http://127.0.0.1:${port}`;
     const flags = profiles === undefined ? [] : ["--cpu-prof", `--cpu-prof-dir=${profiles}`];
-    const [program = "", ...words] = launcherCommand(flags);
-    const asked = ["services", "--master", masters.join(","), "--port", String(port), "--log-level", "warn"];
-    this.#child = spawn(program, [...words, ...asked], { stdio: ["ignore", "ignore", "inherit"] });
+    const [program = "", ...launcherArgs] = launcherCommand(flags);
+    const args = ["services", "--master", masters.join(","), "--port", String(port), "--log-level", "warn"];
+    this.#child = spawn(program, [...launcherArgs, ...args], { stdio: ["ignore", "ignore", "inherit"] });
   }
 
   pid(): number | undefined {
@@ -31,28 +31,28 @@ export class ServicesProcess {
   }
 
   async call(method: string, path: string, body?: unknown): Promise<string> {
-    const answer = await fetch(`${this.api}${path}`, {
+    const response = await fetch(`${this.api}${path}`, {
       method,
       headers: { "Content-Type": "application/json" },
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });
-    const text = await answer.text();
-    if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status} ${text.slice(0, 1_000)}`);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${method} ${path}: ${response.status} ${text.slice(0, 1_000)}`);
     return text;
   }
 
   /** Waits until the process responds, directly or by proxying to the active one. */
   async ready(): Promise<void> {
     for (;;) {
-      const answer = await fetch(`${this.api}/v2/info`).catch(() => undefined);
-      await answer?.arrayBuffer();
-      if (answer?.ok === true) return;
+      const response = await fetch(`${this.api}/v2/info`).catch(() => undefined);
+      await response?.arrayBuffer();
+      if (response?.ok === true) return;
       await sleep(POLL_MS);
     }
   }
 
   /** Returns the total CPU time and the resident memory. */
-  async used(): Promise<{ readonly cpuMs: number; readonly memoryMb: number }> {
+  async usage(): Promise<{ readonly cpuMs: number; readonly memoryMb: number }> {
     const [micros, memoryMb] = await Promise.all([cpuMicros(this), megabytesOf(this)]);
     return { cpuMs: micros / 1_000, memoryMb };
   }

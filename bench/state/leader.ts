@@ -61,11 +61,11 @@ export class Leader {
       this.effects += effectsOf(event, this.state).length;
       this.#batch.push(event);
     }
-    if (this.#batch.length >= this.#options.eventsPerEntry) this.cut();
+    if (this.#batch.length >= this.#options.eventsPerEntry) this.closeEntry();
   }
 
   /** Closes the current entry. */
-  cut(): void {
+  closeEntry(): void {
     if (this.#batch.length > 0) this.#options.onEntry({ time: NOW, wall: context.wall, events: this.#batch });
     this.#batch = [];
   }
@@ -75,7 +75,7 @@ export class Leader {
     for (let before = -1; this.state.offers.size > before; ) {
       before = this.state.offers.size;
       this.run({ kind: "allocate" });
-      this.cut();
+      this.closeEntry();
     }
     for (const offer of [...this.state.offers.values()]) this.accept(offer, count);
   }
@@ -105,7 +105,7 @@ export class Leader {
     this.run({ kind: "lead", memberId: asId("m1"), term: asTerm(1) });
     for (let i = 0; i < this.#options.frameworks; i++) this.#subscribe(i);
     for (let i = 0; i < this.#options.agents; i++) this.#register(i);
-    this.cut();
+    this.closeEntry();
   }
 
   #subscribe(i: number): void {
@@ -123,11 +123,11 @@ export class Leader {
   }
 
   #register(i: number): void {
-    const room = this.#options.tasksPerAgent;
+    const capacity = this.#options.tasksPerAgent;
     const spec = {
       hostname: `h${i}`,
       port: 5051,
-      resources: scalars(100 * room, 32_000 * room),
+      resources: scalars(100 * capacity, 32_000 * capacity),
       attributes: {},
       version: "1",
       wire: { hostname: `h${i}` },

@@ -21,7 +21,7 @@ function churn(leader: Leader): void {
     if (ending !== undefined) leader.update(ending, "TASK_FINISHED");
   }
   for (let round = 0; round < 3; round++) leader.fill(2);
-  leader.cut();
+  leader.closeEntry();
 }
 
 /** Measures CPU seconds, including garbage collector threads, so the result does not depend on machine load. */
@@ -36,10 +36,10 @@ function count(entries: readonly Entry[]): number {
   return entries.reduce((sum, { events }) => sum + events.length, 0);
 }
 
-function rate(what: string, events: number, seconds: number): void {
+function rate(label: string, events: number, seconds: number): void {
   const perSecond = Math.round(events / seconds).toLocaleString("en");
   console.log(
-    `${what.padEnd(34)} ${perSecond.padStart(12)} events/s  (${events} in ${seconds.toFixed(2)} s)`,
+    `${label.padEnd(34)} ${perSecond.padStart(12)} events/s  (${events} in ${seconds.toFixed(2)} s)`,
   );
 }
 
@@ -54,7 +54,7 @@ function lead() {
     onEntry: (entry) => void entries.push(entry),
   });
   leader.fill(TASKS_PER_AGENT);
-  leader.cut();
+  leader.closeEntry();
   console.log(`${leader.state.agents.size} agents, ${leader.tasks().length} tasks`);
   const snapshot = timed(() => encodeSnapshot(leader.state));
   entries.length = 0;

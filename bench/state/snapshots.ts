@@ -18,7 +18,7 @@ import { openLog } from "../../src/log/index.ts";
 import { Checkpoints } from "../../src/master/checkpoints.ts";
 import { LogStorage } from "../../src/master/log-storage.ts";
 import { createReplica, type Replica } from "../../src/master/replica.ts";
-import { stateFrom } from "../../src/master/restoring.ts";
+import { restoreState } from "../../src/master/restoring.ts";
 import type { Entry } from "../../src/raft/index.ts";
 import { votersOnly } from "../../src/raft/membership/membership.ts";
 
@@ -40,8 +40,8 @@ function seconds(since: number): number {
   return (performance.now() - since) / 1_000;
 }
 
-function say(what: string, figure: string): void {
-  console.log(`${what.padEnd(46)} ${figure}`);
+function report(label: string, figure: string): void {
+  console.log(`${label.padEnd(46)} ${figure}`);
 }
 
 function megabytes(bytes: number): string {
@@ -63,7 +63,7 @@ function threadMs(): number {
  * Measures the event loop during the work: the wall-clock lateness of a 1 ms timer, and the thread's CPU time between
  * two firings, which does not depend on machine load.
  */
-async function watched<Value>(work: () => Promise<Value>): Promise<{ value: Value; delay: string }> {
+async function measureEventLoop<Value>(work: () => Promise<Value>): Promise<{ value: Value; delay: string }> {
   const clock = monitorEventLoopDelay({ resolution: 1 });
   const spent = createHistogram();
   const pauses = createHistogram();
@@ -74,7 +74,7 @@ async function watched<Value>(work: () => Promise<Value>): Promise<{ value: Valu
     before = now;
   }, 1);
   clock.enable();
-  await turn(5);
+  await sleep(5);
   clock.reset();
   spent.reset();
   const collected = new PerformanceObserver((list) => {
@@ -82,7 +82,7 @@ async function watched<Value>(work: () => Promise<Value>): Promise<{ value: Valu
   });
   collected.observe({ entryTypes: ["gc"] });
   const value = await work();
-  await turn(5);
+  await sleep(5);
   clock.disable();
   collected.disconnect();
   clearInterval(probe);
@@ -90,7 +90,7 @@ async function watched<Value>(work: () => Promise<Value>): Promise<{ value: Valu
   return { value, delay: `CPU time per tick ${delays(spent)}; timer delay ${delays(clock)}; ${gc}` };
 }
 
-function turn(ms: number): Promise<void> {
+function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => void setTimeout(resolve, ms));
 }
 
@@ -117,7 +117,7 @@ async function paced(replica: Replica, entries: readonly Entry[], until: () => b
   while (!until()) {
     const due = Math.floor((seconds(started) * Number(values.rate)) / EVENTS_PER_ENTRY);
     for (; at < due && at < entries.length; at++) apply(replica, entries.slice(at, at + 1));
-    await turn(1);
+    await sleep(1);
   }
   return at;
 }
@@ -155,21 +155,21 @@ async function checkpoint(replica: Replica, storage: LogStorage, entries: readon
     },
     asIndex(0),
   );
-  const { value: applied, delay } = await watched(() => {
-    const began = threadMs();
-    checkpoints.due(true);
-    say("checkpoint started in", `${(threadMs() - began).toFixed(1)} ms of CPU`);
+  const { value: applied, delay } = await measureEventLoop(() => {
+    const startCpu = threadMs();
+    checkpoints.onDue(true);
+    report("checkpoint started in", `${(threadMs() - startCpu).toFixed(1)} ms of CPU`);
     checkpoints.onCommitted(replica.index());
     return paced(replica, entries, () => ended !== null);
   });
   await saved;
-  say(
+  report(
     "checkpoint under load",
     `${(ended ?? Number.NaN).toFixed(1)} s, ${megabytes(bytes)}, ${applied} entries meanwhile`,
   );
-  say("largest chunk", megabytes(longestChunk));
-  say("checkpoint slices", `${slices.count}, CPU time ${delays(slices)}`);
-  say("event loop during checkpoint", delay);
+  report("largest chunk", megabytes(longestChunk));
+  report("checkpoint slices", `${slices.count}, CPU time ${delays(slices)}`);
+  report("event loop during checkpoint", delay);
   return applied;
 }
 
@@ -195,40 +195,40 @@ function timed(replica: Replica, slices: Histogram & { record(value: number): vo
 /**
  * Returns a temporary data directory, because opening the log and taking a snapshot modify it. The caller removes it.
  */
-async function dataFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-bench-state-"));
-  const kept = values.folder ?? folder;
-  if (!existsSync(join(kept, "log"))) {
+async function dataDir(): Promise<string> {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-bench-state-"));
+  const cacheDir = values.folder ?? dir;
+  if (!existsSync(join(cacheDir, "log"))) {
     const script = new URL("write-log.ts", import.meta.url).pathname;
-    const arguments_ = ["--max-old-space-size=12000", script, kept, values.tasks, values.entry];
+    const arguments_ = ["--max-old-space-size=12000", script, cacheDir, values.tasks, values.entry];
     execFileSync(process.execPath, arguments_, { stdio: "inherit" });
   }
-  if (kept !== folder) await cp(kept, folder, { recursive: true });
-  return folder;
+  if (cacheDir !== dir) await cp(cacheDir, dir, { recursive: true });
+  return dir;
 }
 
 async function main(): Promise<void> {
-  say("V8 flags", process.execArgv.join(" "));
-  const folder = await dataFolder();
+  report("V8 flags", process.execArgv.join(" "));
+  const dir = await dataDir();
   let started = performance.now();
   let cpuStarted = threadMs();
-  const opened = await openLog({ disk: createNodeDisk(folder), directory: "log" });
+  const opened = await openLog({ disk: createNodeDisk(dir), directory: "log" });
   const storage = await LogStorage.open(opened);
   const reading = seconds(started);
   const readingCpu = (threadMs() - cpuStarted) / 1_000;
   const { entries } = storage.recovered;
-  say(
+  report(
     "log opened and read",
     `${reading.toFixed(2)} s, ${entries.length} entries, snapshot ${megabytes(opened.snapshot?.bytes ?? 0)}`,
   );
   started = performance.now();
   cpuStarted = threadMs();
-  const { value: state, delay } = await watched(() => stateFrom(bytesOf(storage), nodeClock));
-  say(
+  const { value: state, delay } = await measureEventLoop(() => restoreState(bytesOf(storage), nodeClock));
+  report(
     "state restored",
     `${seconds(started).toFixed(2)} s, ${((threadMs() - cpuStarted) / 1_000).toFixed(2)} s of CPU`,
   );
-  say("event loop during restore", delay);
+  report("event loop during restore", delay);
   const replica = createReplica(
     nodeClock,
     (index) => {
@@ -237,7 +237,7 @@ async function main(): Promise<void> {
     { intervalEntries: Number.MAX_SAFE_INTEGER, newHash: nodeHash },
   );
   replica.reset(asIndex(1), state);
-  say(
+  report(
     "memory",
     `${megabytes(process.memoryUsage().heapUsed)} heap used, ${megabytes(process.memoryUsage().rss)} resident`,
   );
@@ -249,29 +249,29 @@ async function main(): Promise<void> {
   const replaying = seconds(started);
   const replayCpu = (threadMs() - cpuStarted) / 1_000;
   const share = half / rest.length;
-  say(
+  report(
     "replay (decode and evolve)",
     `${Math.round(events / replaying)} events/s (${events} in ${replaying.toFixed(2)} s); ${Math.round(events / replayCpu)} per CPU second`,
   );
   const whole = Math.round(events / (replaying + reading * share));
   const wholeCpu = Math.round(events / (replayCpu + readingCpu * share));
-  say("including the time to open the log", `${whole} events/s; ${wholeCpu} per CPU second`);
+  report("including the time to open the log", `${whole} events/s; ${wholeCpu} per CPU second`);
   const quietEntries = Math.ceil((QUIET_MS / 1_000) * (Number(values.rate) / EVENTS_PER_ENTRY));
-  const quiet = await watched(() => {
+  const quiet = await measureEventLoop(() => {
     const end = performance.now() + QUIET_MS;
     return paced(replica, rest.slice(half, half + quietEntries), () => performance.now() > end);
   });
-  say("event loop without a checkpoint", quiet.delay);
+  report("event loop without a checkpoint", quiet.delay);
   let applied = half + quiet.value;
   for (let i = 0; i < Number(values.checkpoints); i++) {
     applied += await checkpoint(replica, storage, rest.slice(applied));
-    say(
+    report(
       "memory",
       `${megabytes(process.memoryUsage().heapUsed)} heap used, ${megabytes(process.memoryUsage().rss)} resident`,
     );
   }
   await storage.close();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 }
 
 await main();

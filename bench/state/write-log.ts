@@ -7,17 +7,17 @@ import { openLog } from "../../src/log/index.ts";
 import { LogStorage } from "../../src/master/log-storage.ts";
 import type { Entry as LogEntry } from "../../src/raft/index.ts";
 import { votersOnly } from "../../src/raft/membership/membership.ts";
-import { beginWalk } from "../../src/state/checkpoint/walk.ts";
+import { startSnapshotWalk } from "../../src/state/checkpoint/walk.ts";
 import { type Entry, encodeEntry } from "../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../src/state/migrations/index.ts";
 import type { TaskStateName } from "../../src/state/model.ts";
 import { Leader } from "./leader.ts";
 
-const [folder = "", tasks = "1000000", eventsPerEntry = "100"] = process.argv.slice(2);
+const [dir = "", tasks = "1000000", eventsPerEntry = "100"] = process.argv.slice(2);
 const TASKS_PER_AGENT = 100;
 const FRAMEWORKS = 100;
 /** Tasks that launch and finish on each agent per round. */
-const TASKS_A_ROUND = 10;
+const TASKS_PER_ROUND = 10;
 const ROUNDS = 2;
 const APPENDED_AT_ONCE = 1_000;
 const STATES: readonly TaskStateName[] = ["TASK_STARTING", "TASK_RUNNING", "TASK_FINISHED"];
@@ -25,50 +25,53 @@ const STATES: readonly TaskStateName[] = ["TASK_STARTING", "TASK_RUNNING", "TASK
 const term = asTerm(1);
 const membership = votersOnly([asId("m1")]);
 
-function* chunksOf(walk: ReturnType<typeof beginWalk>): Generator<Uint8Array> {
+function* chunksOf(walk: ReturnType<typeof startSnapshotWalk>): Generator<Uint8Array> {
   for (let chunk = walk.next(); chunk !== null; chunk = walk.next()) yield chunk;
 }
 
 /** Launches on every agent and takes the tasks through their states. */
 function round(leader: Leader): void {
-  leader.fill(TASKS_A_ROUND);
+  leader.fill(TASKS_PER_ROUND);
   const launched = leader.tasks().filter(({ state }) => state === "TASK_STAGING");
   for (const state of STATES) for (const task of launched) leader.update(task, state);
-  leader.cut();
+  leader.closeEntry();
 }
 
 async function main(): Promise<void> {
-  const storage = await LogStorage.open(await openLog({ disk: createNodeDisk(folder), directory: "log" }));
-  let made: Entry[] = [];
+  const storage = await LogStorage.open(await openLog({ disk: createNodeDisk(dir), directory: "log" }));
+  let pending: Entry[] = [];
   const leader = new Leader({
     agents: Number(tasks) / TASKS_PER_AGENT,
     frameworks: FRAMEWORKS,
-    tasksPerAgent: TASKS_PER_AGENT + TASKS_A_ROUND,
+    tasksPerAgent: TASKS_PER_AGENT + TASKS_PER_ROUND,
     eventsPerEntry: Number(eventsPerEntry),
-    onEntry: (entry) => void made.push(entry),
+    onEntry: (entry) => void pending.push(entry),
   });
   leader.fill(TASKS_PER_AGENT);
   for (const task of leader.tasks()) {
     leader.update(task, "TASK_RUNNING");
-    made = [];
+    pending = [];
   }
-  leader.cut();
-  made = [];
+  leader.closeEntry();
+  pending = [];
 
   await storage.append({ entries: [{ index: asIndex(1), term, payload: new Uint8Array() }] });
-  await storage.writeSnapshot({ index: asIndex(1), term, membership }, chunksOf(beginWalk(leader.state)));
+  await storage.writeSnapshot(
+    { index: asIndex(1), term, membership },
+    chunksOf(startSnapshotWalk(leader.state)),
+  );
   let next: LogIndex = asIndex(2);
   for (let i = 0; i < ROUNDS; i++) {
     round(leader);
-    for (let at = 0; at < made.length; at += APPENDED_AT_ONCE) {
-      const entries: LogEntry[] = made.slice(at, at + APPENDED_AT_ONCE).map((entry) => {
+    for (let at = 0; at < pending.length; at += APPENDED_AT_ONCE) {
+      const entries: LogEntry[] = pending.slice(at, at + APPENDED_AT_ONCE).map((entry) => {
         const packed = { index: next, term, payload: encodeEntry(entry, FORMAT_VERSION) };
         next = asIndex(next + 1);
         return packed;
       });
       await storage.append({ entries });
     }
-    made = [];
+    pending = [];
   }
   await storage.close();
 }

@@ -3,16 +3,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { assert } from "../../src/kernel/assert.ts";
 
-const VIEWS = 5;
+const PAGE_LOADS = 5;
 /** The delay between two keystrokes or pointer moves. */
-const HAND_MS = 100;
+const INPUT_DELAY_MS = 100;
 const DRAG_STEPS = 25;
 /** Where each drag stops, as a fraction of the timeline. Every drag starts at the right end. */
-const DRAGS_TO = [0.7, 0.4, 0.1];
-const WORDS = ["bench-123", "bench-456", "bench-789"];
+const DRAG_TARGETS = [0.7, 0.4, 0.1];
+const SEARCH_TERMS = ["bench-123", "bench-456", "bench-789"];
 
 /** Returns the latencies in milliseconds, by interaction. */
-export async function inBrowser(api: string): Promise<ReadonlyMap<string, readonly number[]>> {
+export async function measureBrowserLatency(api: string): Promise<ReadonlyMap<string, readonly number[]>> {
   const browser = await chromium.launch({
     executablePath: "/usr/bin/chromium",
     args: [
@@ -23,47 +23,50 @@ export async function inBrowser(api: string): Promise<ReadonlyMap<string, readon
     ],
   });
   try {
-    const views = await inTurn([...Array(VIEWS).keys()], () => firstView(browser, api));
+    const pageLoads = await measureEach([...Array(PAGE_LOADS).keys()], () => measurePageLoad(browser, api));
     const page = await browser.newPage();
     await page.goto(`http://${api}/ui/tasks`);
     await page.locator("tbody tr").first().waitFor();
-    const [titles, filter] = [await page.locator("th button").all(), page.getByLabel("Search tasks")];
-    const type = (word: string) =>
-      filter.clear().then(() => filter.pressSequentially(word, { delay: HAND_MS }));
+    const [headers, filter] = [await page.locator("th button").all(), page.getByLabel("Search tasks")];
+    const type = (term: string) =>
+      filter.clear().then(() => filter.pressSequentially(term, { delay: INPUT_DELAY_MS }));
     return new Map([
-      ["first view", views],
-      ["tasks sorted", await inTurn(titles, (title) => after(page, title.click()))],
-      ["tasks filtered", await inTurn(WORDS, (word) => after(page, type(word)))],
-      ["slider dragged", await inTurn(DRAGS_TO, (part) => after(page, drag(page, part)))],
+      ["first view", pageLoads],
+      ["tasks sorted", await measureEach(headers, (header) => measureUpdate(page, header.click()))],
+      ["tasks filtered", await measureEach(SEARCH_TERMS, (term) => measureUpdate(page, type(term)))],
+      [
+        "slider dragged",
+        await measureEach(DRAG_TARGETS, (fraction) => measureUpdate(page, drag(page, fraction))),
+      ],
     ]);
   } finally {
     await browser.close();
   }
 }
 
-async function inTurn<Each>(
-  all: readonly Each[],
-  time: (each: Each) => Promise<number>,
+async function measureEach<Item>(
+  items: readonly Item[],
+  measure: (item: Item) => Promise<number>,
 ): Promise<readonly number[]> {
-  const took: number[] = [];
-  for (const each of all) took.push(await time(each));
-  return took;
+  const latency: number[] = [];
+  for (const item of items) latency.push(await measure(item));
+  return latency;
 }
 
 /** The time until the overview shows the agent count. */
-async function firstView(browser: Browser, api: string): Promise<number> {
+async function measurePageLoad(browser: Browser, api: string): Promise<number> {
   const page = await browser.newPage();
   const started = performance.now();
   await page.goto(`http://${api}/ui/`);
   await page.getByText("connected").first().waitFor();
-  const took = performance.now() - started;
+  const latency = performance.now() - started;
   await page.close();
-  return took;
+  return latency;
 }
 
 /** The time from the end of the interaction until the page shows the result. */
-async function after(page: Page, done: Promise<void>): Promise<number> {
-  await done;
+async function measureUpdate(page: Page, interaction: Promise<void>): Promise<number> {
+  await interaction;
   const started = performance.now();
   // Waits one frame, so that the page has started its request.
   await page.evaluate("new Promise(requestAnimationFrame)");
@@ -71,15 +74,15 @@ async function after(page: Page, done: Promise<void>): Promise<number> {
   return performance.now() - started;
 }
 
-async function drag(page: Page, part: number): Promise<void> {
+async function drag(page: Page, fraction: number): Promise<void> {
   const box = await page.getByRole("slider").boundingBox();
   assert(box !== null, "the slider is visible");
   const { x, y, width, height } = box;
   await page.mouse.move(x + width - 1, y + height / 2);
   await page.mouse.down();
   for (let step = 1; step <= DRAG_STEPS; step++) {
-    await pause(HAND_MS);
-    await page.mouse.move(x + width * (1 - ((1 - part) * step) / DRAG_STEPS), y + height / 2);
+    await pause(INPUT_DELAY_MS);
+    await page.mouse.move(x + width * (1 - ((1 - fraction) * step) / DRAG_STEPS), y + height / 2);
   }
   await page.mouse.up();
 }

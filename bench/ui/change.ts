@@ -1,33 +1,33 @@
 // Measures the time from the commit of a change until an open web UI client has a response that includes it.
 import { setTimeout as pause } from "node:timers/promises";
-import { newsOf } from "./news.ts";
+import { subscribeToChanges } from "./news.ts";
 
 /** Long enough that change notifications are not rate limited. */
 const PAUSE_MS = 1_100;
 
-export async function changesUntilSeen(api: string, count: number): Promise<readonly number[]> {
-  const over = new AbortController();
-  const took: number[] = [];
-  let seen: () => void = () => undefined;
-  let wanted = 0;
-  void newsOf(api, over.signal, async () => {
-    const answer = await fetch(`http://${api}/tepui/v1/history/roles?search=bench`);
-    const { rows } = (await answer.json()) as { readonly rows: readonly { readonly weight: number }[] };
-    if (rows[0]?.weight === wanted) seen();
+export async function measureUpdateLatency(api: string, count: number): Promise<readonly number[]> {
+  const abort = new AbortController();
+  const latencies: number[] = [];
+  let onVisible: () => void = () => undefined;
+  let expectedWeight = 0;
+  void subscribeToChanges(api, abort.signal, async () => {
+    const response = await fetch(`http://${api}/tepui/v1/history/roles?search=bench`);
+    const { rows } = (await response.json()) as { readonly rows: readonly { readonly weight: number }[] };
+    if (rows[0]?.weight === expectedWeight) onVisible();
   });
   for (let i = 1; i <= count; i++) {
     await pause(PAUSE_MS);
-    wanted = i;
-    const isSeen = new Promise<void>((resolve) => {
-      seen = resolve;
+    expectedWeight = i;
+    const visible = new Promise<void>((resolve) => {
+      onVisible = resolve;
     });
     const body = JSON.stringify([{ role: "bench", weight: i }]);
-    const answer = await fetch(`http://${api}/weights`, { method: "PUT", body });
-    if (!answer.ok) throw new Error(await answer.text());
+    const response = await fetch(`http://${api}/weights`, { method: "PUT", body });
+    if (!response.ok) throw new Error(await response.text());
     const committed = performance.now();
-    await isSeen;
-    took.push(performance.now() - committed);
+    await visible;
+    latencies.push(performance.now() - committed);
   }
-  over.abort();
-  return took;
+  abort.abort();
+  return latencies;
 }

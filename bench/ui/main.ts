@@ -9,9 +9,9 @@ import type { BenchCluster } from "../pipeline/cluster.ts";
 import { commitsText, measureCommits, timesText } from "../pipeline/gauge.ts";
 import { runProgram } from "../pipeline/program.ts";
 import type { Round } from "../pipeline/rounds.ts";
-import { type Stage, setStage } from "../pipeline/workloads.ts";
-import { inBrowser } from "./browser.ts";
-import { changesUntilSeen } from "./change.ts";
+import { createFixture, type Fixture } from "../pipeline/workloads.ts";
+import { measureBrowserLatency } from "./browser.ts";
+import { measureUpdateLatency } from "./change.ts";
 
 const CHANGES = 20;
 
@@ -27,28 +27,28 @@ const { values } = parseArgs({
 
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const [agents, tasksPerAgent] = [Number(values.agents), Number(values.tasks)];
-  const stage = await setStage(cluster.leader.api, { agents, tasksPerAgent });
+  const stage = await createFixture(cluster.leader.api, { agents, tasksPerAgent });
   console.log(`${agents} agents, ${agents * tasksPerAgent} tasks`);
-  for (const [what, times] of await inBrowser(cluster.leader.api))
-    console.log(`${what}: ${timesText(times)}`);
-  console.log(`from commit to page: ${timesText(await changesUntilSeen(cluster.leader.api, CHANGES))}`);
+  for (const [interaction, times] of await measureBrowserLatency(cluster.leader.api))
+    console.log(`${interaction}: ${timesText(times)}`);
+  console.log(`from commit to page: ${timesText(await measureUpdateLatency(cluster.leader.api, CHANGES))}`);
   for (let i = 0; i < Number(values.rounds); i++) {
-    console.log(commitsText("no page", await measured(cluster, stage)));
-    console.log(await withPages(cluster, stage));
+    console.log(commitsText("no page", await measureRound(cluster, stage)));
+    console.log(await measureWithPages(cluster, stage));
   }
   stage.close();
 }
 
-async function withPages(cluster: BenchCluster, stage: Stage): Promise<string> {
+async function measureWithPages(cluster: BenchCluster, stage: Fixture): Promise<string> {
   const pages = fork(join(import.meta.dirname, "pages-process.ts"), [cluster.leader.api, values.pages]);
   await once(pages, "message");
-  const round = await measured(cluster, stage);
+  const round = await measureRound(cluster, stage);
   pages.send("end");
-  const [said] = (await once(pages, "message")) as [string];
-  return `${commitsText(`${values.pages} pages`, round)}; ${said}`;
+  const [summary] = (await once(pages, "message")) as [string];
+  return `${commitsText(`${values.pages} pages`, round)}; ${summary}`;
 }
 
-function measured(cluster: BenchCluster, stage: Stage): Promise<Round> {
+function measureRound(cluster: BenchCluster, stage: Fixture): Promise<Round> {
   return measureCommits(cluster, stage, Number(values.seconds));
 }
 

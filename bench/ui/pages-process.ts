@@ -1,7 +1,7 @@
 // Simulates open overview pages without a browser, in a separate process. Each page subscribes to change notifications
 // and refetches the affected views, with the limits of web/src/api/refetch-limiter.ts.
 // Arguments: the master's host:port, and the number of pages.
-import { type News, newsOf } from "./news.ts";
+import { type ChangeNotification, subscribeToChanges } from "./news.ts";
 
 const [api = "", count = "50"] = process.argv.slice(2);
 /** Each view with the parts of the cluster state that it depends on. */
@@ -12,39 +12,43 @@ const VIEWS = {
   "marks?limit=100&newest=true": ["marks"],
   "marks?limit=200": ["marks"],
 };
-const ASKED_AT_ONCE_MAX = 3;
-const ASKED_WITHIN_MS = 3_000;
-const WORK_PART = 0.2;
+const BURST_MAX = 3;
+const WINDOW_MS = 3_000;
+const DUTY_CYCLE_MAX = 0.2;
 
-let answers = 0;
+let responses = 0;
 
-function view([path, shown]: readonly [string, readonly string[]]): (news: News) => Promise<void> {
-  let asked: number[] = [];
-  let restUntil = 0;
-  let isAsking = false;
+function createViewClient([path, dependencies]: readonly [string, readonly string[]]): (
+  notification: ChangeNotification,
+) => Promise<void> {
+  let startTimes: number[] = [];
+  let idleUntil = 0;
+  let isFetching = false;
   return async ({ index = 0, touched = [] }) => {
     const now = performance.now();
-    asked = asked.filter((at) => at > now - ASKED_WITHIN_MS);
-    if (isAsking || now < restUntil || asked.length >= ASKED_AT_ONCE_MAX) return;
-    if (!touched.some((part) => shown.includes(part))) return;
-    isAsking = true;
-    asked.push(now);
+    startTimes = startTimes.filter((at) => at > now - WINDOW_MS);
+    if (isFetching || now < idleUntil || startTimes.length >= BURST_MAX) return;
+    if (!touched.some((part) => dependencies.includes(part))) return;
+    isFetching = true;
+    startTimes.push(now);
     const headers = { "Tepui-As-Of": String(index) };
     await (await fetch(`http://${api}/tepui/v1/history/${path}`, { headers })).arrayBuffer();
     const ended = performance.now();
-    restUntil = ended + ((ended - now) * (1 - WORK_PART)) / WORK_PART;
-    isAsking = false;
-    answers += 1;
+    idleUntil = ended + ((ended - now) * (1 - DUTY_CYCLE_MAX)) / DUTY_CYCLE_MAX;
+    isFetching = false;
+    responses += 1;
   };
 }
 
 const started = performance.now();
 for (let i = 0; i < Number(count); i++) {
-  const views = Object.entries(VIEWS).map(view);
-  void newsOf(api, new AbortController().signal, (news) => Promise.all(views.map((ask) => ask(news))));
+  const views = Object.entries(VIEWS).map(createViewClient);
+  void subscribeToChanges(api, new AbortController().signal, (notification) =>
+    Promise.all(views.map((refetch) => refetch(notification))),
+  );
 }
 process.on("message", () => {
   const seconds = (performance.now() - started) / 1_000;
-  process.send?.(`${(answers / seconds).toFixed(0)} responses/s`, () => process.exit());
+  process.send?.(`${(responses / seconds).toFixed(0)} responses/s`, () => process.exit());
 });
 process.send?.("begun");

@@ -1,9 +1,9 @@
 // Checks that an acknowledged command is in the log at the time of the response. committed-log.ts checks that it stays
 // there.
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 import type { TaskLedger } from "./task-ledger.ts";
 
-const check: Check = checkOf("acknowledged");
+const check: Check = createCheck("acknowledged");
 
 /** After a 202 response to a launch, the log must record each task as launched or rejected. */
 export function checkAccepted(ledger: TaskLedger, frameworkId: string, taskIds: readonly string[]): void {

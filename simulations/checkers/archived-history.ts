@@ -1,18 +1,18 @@
 // Checks that a member's log and archive form one history: every entry matches the committed one, there are no gaps,
 // and nothing is corrupt unless disk faults were injected.
 import type { Disk } from "../../src/kernel/ports.ts";
-import { LogDamage, type LogRecord, readLog } from "../../src/log/index.ts";
+import { LogCorruptionError, type LogRecord, readLog } from "../../src/log/index.ts";
 import { ECHO } from "../../src/simulation/virtual/echo-compressor.ts";
 import type { SimOptions } from "../options.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 import type { CommittedLog } from "./committed-log.ts";
 
-const check: Check = checkOf("archived-history");
+const check: Check = createCheck("archived-history");
 /** Archive limits that no run reaches. */
-const BYTES_ENOUGH = 1_000_000_000;
-const AGE_MS_ENOUGH = 3_600_000;
+const UNLIMITED_BYTES = 1_000_000_000;
+const UNLIMITED_AGE_MS = 3_600_000;
 
-export interface HistoryParts {
+export interface HistoryCheckOptions {
   readonly self: string;
   /** Must not be written to during the check. */
   readonly disk: Disk;
@@ -26,14 +26,14 @@ export interface HistoryParts {
 type Entry = Extract<LogRecord, { readonly kind: "entry" }>["entry"];
 
 /** The readable entries, without those that were overwritten or discarded for a snapshot. */
-class Told {
+class ReadableHistory {
   readonly entries = new Map<number, Entry>();
   first = 0;
   last = 0;
   wasReset = false;
   damage: string | null = null;
 
-  take(record: LogRecord): void {
+  add(record: LogRecord): void {
     if (record.kind === "entry") this.#entry(record.entry);
     else if (record.kind === "damage") this.damage ??= `${record.file} ${record.offset}: ${record.why}`;
     else if (record.kind === "reset") {
@@ -55,35 +55,38 @@ class Told {
   }
 }
 
-export async function checkHistory(parts: HistoryParts): Promise<void> {
+export async function checkHistory(parts: HistoryCheckOptions): Promise<void> {
   const { self, archive, hasFailed } = parts;
-  const told = await historyOf(parts);
-  check(told.damage === null || hasFailed, "the history is corrupt", () => ({ self, damage: told.damage }));
-  for (const entry of told.entries.values()) checkEntry(parts, entry);
+  const history = await readHistory(parts);
+  check(history.damage === null || hasFailed, "the history is corrupt", () => ({
+    self,
+    damage: history.damage,
+  }));
+  for (const entry of history.entries.values()) checkEntry(parts, entry);
   if (hasFailed) return;
-  const { first, last, wasReset, entries } = told;
+  const { first, last, wasReset, entries } = history;
   check(entries.size === 0 || entries.size === last - first + 1, "the history has a gap", () => ({
     self,
     first,
     last,
     entries: entries.size,
   }));
-  if (archive === null || archive.bytesMax < BYTES_ENOUGH || archive.ageMsMax < AGE_MS_ENOUGH) return;
+  if (archive === null || archive.bytesMax < UNLIMITED_BYTES || archive.ageMsMax < UNLIMITED_AGE_MS) return;
   check(wasReset || first === 1, "the archive is missing the first entries", () => ({ self, first, last }));
 }
 
-async function historyOf({ disk, directory }: HistoryParts): Promise<Told> {
-  const told = new Told();
+async function readHistory({ disk, directory }: HistoryCheckOptions): Promise<ReadableHistory> {
+  const history = new ReadableHistory();
   try {
-    for await (const record of readLog({ disk, directory, compressors: [ECHO] })) told.take(record);
+    for await (const record of readLog({ disk, directory, compressors: [ECHO] })) history.add(record);
   } catch (error) {
-    if (!(error instanceof LogDamage)) throw error;
-    told.damage ??= error.message;
+    if (!(error instanceof LogCorruptionError)) throw error;
+    history.damage ??= error.message;
   }
-  return told;
+  return history;
 }
 
-function checkEntry({ self, log }: HistoryParts, { index, term, payload }: Entry): void {
+function checkEntry({ self, log }: HistoryCheckOptions, { index, term, payload }: Entry): void {
   const known = log.at(index);
   if (known === undefined) return;
   const same = known.term === term && Buffer.compare(known.payload, payload) === 0;

@@ -2,13 +2,13 @@
 
 export class CheckFailure extends Error {
   readonly checker: string;
-  readonly facts: Readonly<Record<string, unknown>>;
+  readonly details: Readonly<Record<string, unknown>>;
 
-  constructor(checker: string, message: string, facts: Readonly<Record<string, unknown>>) {
+  constructor(checker: string, message: string, details: Readonly<Record<string, unknown>>) {
     super(message);
     this.name = "CheckFailure";
     this.checker = checker;
-    this.facts = facts;
+    this.details = details;
   }
 }
 
@@ -16,11 +16,11 @@ export class CheckFailure extends Error {
 export type Check = (
   condition: boolean,
   message: string,
-  facts: () => Readonly<Record<string, unknown>>,
+  details: () => Readonly<Record<string, unknown>>,
 ) => asserts condition;
 
-export function checkOf(checker: string): Check {
-  return (condition, message, facts) => {
-    if (!condition) throw new CheckFailure(checker, message, facts());
+export function createCheck(checker: string): Check {
+  return (condition, message, details) => {
+    if (!condition) throw new CheckFailure(checker, message, details());
   };
 }

@@ -2,15 +2,15 @@
 // as committed, and compares every member with it.
 import type { LogIndex } from "../../src/kernel/ids.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
-import { type Entry, isOwn, type RaftNode } from "../../src/raft/index.ts";
-import type { Life } from "../../src/simulation/virtual/event-loop.ts";
+import { type Entry, isInternalEntry, type RaftNode } from "../../src/raft/index.ts";
+import type { Incarnation } from "../../src/simulation/virtual/event-loop.ts";
 import { decodeEntry } from "../../src/state/codec.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("committed-log");
+const check: Check = createCheck("committed-log");
 
 interface Seen {
-  readonly life: Life;
+  readonly life: Incarnation;
   commitIndex: number;
 }
 
@@ -27,7 +27,7 @@ export class CommittedLog {
   }
 
   /** Checks the member's newly committed entries. */
-  observe(member: string, life: Life, node: Pick<RaftNode, "readCommitted">): void {
+  observe(member: string, life: Incarnation, node: Pick<RaftNode, "readCommitted">): void {
     const seen = this.#seenBy(member, life);
     const entries = node.readCommitted((seen.commitIndex + 1) as LogIndex);
     if (entries.length === 0) return;
@@ -41,7 +41,7 @@ export class CommittedLog {
     return this.#entries.get(index);
   }
 
-  #seenBy(member: string, life: Life): Seen {
+  #seenBy(member: string, life: Incarnation): Seen {
     const before = this.#seen.get(member);
     if (before?.life === life) return before;
     const fresh = { life, commitIndex: 0 };
@@ -60,7 +60,7 @@ export class CommittedLog {
         highest: this.highest,
       }));
       this.#entries.set(index, { term, payload: payload.slice() });
-      if (!isOwn(entry)) this.#onCommitted(decoded(entry));
+      if (!isInternalEntry(entry)) this.#onCommitted(decoded(entry));
       return;
     }
     const same = known.term === term && Buffer.compare(known.payload, payload) === 0;

@@ -1,8 +1,8 @@
 // Checks CheckQuorum: a leader that cannot reach a majority steps down, even if it never learns of its successor.
 import type { RaftStatus } from "../../src/raft/index.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("deposed-leaders");
+const check: Check = createCheck("deposed-leaders");
 
 export class DeposedLeaders {
   readonly #since = new Map<string, number>();
@@ -14,7 +14,7 @@ export class DeposedLeaders {
   }
 
   /** @param members the status of every running member */
-  look(tick: number, members: readonly RaftStatus[]): void {
+  observe(tick: number, members: readonly RaftStatus[]): void {
     const leaders = members.filter(({ role }) => role === "leader");
     const newest = Math.max(...leaders.map(({ term }) => term));
     const deposed = leaders.filter(({ term }) => term < newest);

@@ -2,18 +2,18 @@
 import type { HistoryEntry } from "../../src/master/types.ts";
 import { isDown } from "../../src/state/machines.ts";
 import type { ClusterState } from "../../src/state/model.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("kept-out");
+const check: Check = createCheck("kept-out");
 
 /** @param state the state after the entry */
-export function checkKeptOut(state: ClusterState, { index, events }: HistoryEntry): void {
+export function checkInactiveAgents(state: ClusterState, { index, events }: HistoryEntry): void {
   for (const event of events) {
     if (event.kind !== "OffersMade") continue;
     for (const { id, agentId } of event.offers) {
       const agent = state.agents.get(agentId);
-      const isOut = agent === undefined || agent.deactivation !== undefined || isDown(state, agent.spec);
-      check(!isOut || !state.offers.has(id), "an agent that is deactivated or down was offered", () => ({
+      const isInactive = agent === undefined || agent.deactivation !== undefined || isDown(state, agent.spec);
+      check(!isInactive || !state.offers.has(id), "an agent that is deactivated or down was offered", () => ({
         index,
         id,
         agentId,

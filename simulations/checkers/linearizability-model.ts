@@ -9,10 +9,10 @@ export interface Operation<In, Out> {
   /** In any unit, from a clock shared by all clients. Equal times count as overlapping. */
   readonly callAt: number;
   /** Null if there was no response: the operation may take effect at any time after its call, or never. */
-  readonly answer: Answer<Out> | null;
+  readonly response: OperationResponse<Out> | null;
 }
 
-export interface Answer<Out> {
+export interface OperationResponse<Out> {
   readonly output: Out;
   readonly returnAt: number;
 }
@@ -24,18 +24,22 @@ export interface Model<State, In, Out> {
    * Returns the state after the operation, or null if the response is impossible in this state. Without a response, any
    * output is valid.
    */
-  readonly step: (state: State, input: In, answer: Answer<Out> | null) => { readonly state: State } | null;
+  readonly step: (
+    state: State,
+    input: In,
+    response: OperationResponse<Out> | null,
+  ) => { readonly state: State } | null;
   /** True if the operation never changes the state. */
   readonly isRead: (input: In) => boolean;
   /** Equal if and only if the states are equal. */
   readonly stateKey: (state: State) => string;
   /** Formats an operation. `output` is null if there was no response. */
-  readonly show: (input: In, output: Out | null) => string;
+  readonly format: (input: In, output: Out | null) => string;
   /**
    * True if removing this write keeps a linearizable history linearizable, for example because no read observed it.
    * `others` may include the write itself. This only speeds up the search and shrinks witnesses; false is always safe.
    */
-  readonly canBeLeftOut?: (write: Operation<In, Out>, others: readonly Operation<In, Out>[]) => boolean;
+  readonly canOmit?: (write: Operation<In, Out>, others: readonly Operation<In, Out>[]) => boolean;
 }
 
 /** The smallest non-linearizable subhistory found, sorted by call time. */

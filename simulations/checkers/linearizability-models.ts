@@ -13,17 +13,17 @@ export function registerModel(
 ): Model<RegisterValue, RegisterInput<RegisterValue>, RegisterValue> {
   return {
     initial,
-    step: (state, input, answer) => {
+    step: (state, input, response) => {
       if (input.kind === "write") return { state: input.value };
-      return answer === null || answer.output === state ? { state } : null;
+      return response === null || response.output === state ? { state } : null;
     },
     isRead: ({ kind }) => kind === "read",
     stateKey: (state) => JSON.stringify(state),
-    show: (input, output) => {
+    format: (input, output) => {
       if (input.kind === "write") return `write ${JSON.stringify(input.value)}`;
       return `read ${JSON.stringify(output)}`;
     },
-    canBeLeftOut: (write, others) => !others.some((other) => hasRead(other, write)),
+    canOmit: (write, others) => !others.some((other) => hasRead(other, write)),
   };
 }
 
@@ -32,14 +32,14 @@ export function registerModel(
  * write.
  */
 function hasRead(
-  { input, answer }: Operation<RegisterInput<RegisterValue>, RegisterValue>,
+  { input, response }: Operation<RegisterInput<RegisterValue>, RegisterValue>,
   write: Operation<RegisterInput<RegisterValue>, RegisterValue>,
 ): boolean {
   return (
     input.kind === "read" &&
     write.input.kind === "write" &&
-    answer !== null &&
-    answer.output === write.input.value
+    response !== null &&
+    response.output === write.input.value
   );
 }
 
@@ -53,25 +53,25 @@ export type FlagsInput =
 /** A set of names that is read atomically, such as the frameworks or a framework's tasks. */
 export const flagsModel: Model<ReadonlySet<string>, FlagsInput, readonly string[] | null> = {
   initial: new Set(),
-  step: (state, input, answer) => {
+  step: (state, input, response) => {
     if (input.kind === "set")
       return { state: state.has(input.flag) ? state : new Set(state).add(input.flag) };
     if (input.kind === "clear") return { state: without(state, input.flag) };
-    if (answer === null) return { state };
-    const told = answer.output ?? [];
-    const isRight =
-      input.kind === "list" ? isSame(state, told) : told.includes(input.flag) === state.has(input.flag);
-    return isRight ? { state } : null;
+    if (response === null) return { state };
+    const listed = response.output ?? [];
+    const isValid =
+      input.kind === "list" ? isSame(state, listed) : listed.includes(input.flag) === state.has(input.flag);
+    return isValid ? { state } : null;
   },
   isRead: ({ kind }) => kind === "list" || kind === "has",
   stateKey: (state) => JSON.stringify([...state].sort()),
-  show: (input, output) => {
+  format: (input, output) => {
     if (input.kind === "list") return `list ${JSON.stringify(output === null ? null : output.toSorted())}`;
     if (input.kind === "has")
       return `has ${input.flag}: ${output === null ? "?" : output.includes(input.flag)}`;
     return `${input.kind} ${input.flag}`;
   },
-  canBeLeftOut: ({ input }, others) => {
+  canOmit: ({ input }, others) => {
     if (input.kind !== "set" && input.kind !== "clear") return false;
     return !others.some((other) => hasSeen(other, input.flag, input.kind === "set"));
   },
@@ -79,33 +79,33 @@ export const flagsModel: Model<ReadonlySet<string>, FlagsInput, readonly string[
 
 /** Whether the operation observed the flag in the given state. */
 function hasSeen(
-  { input, answer }: Operation<FlagsInput, readonly string[] | null>,
+  { input, response }: Operation<FlagsInput, readonly string[] | null>,
   flag: string,
   isSet: boolean,
 ): boolean {
-  if (answer === null || input.kind === "set" || input.kind === "clear") return false;
+  if (response === null || input.kind === "set" || input.kind === "clear") return false;
   if (input.kind === "has" && input.flag !== flag) return false;
-  return answer.output?.includes(flag) === isSet;
+  return response.output?.includes(flag) === isSet;
 }
 
 /**
  * Splits the history into one register per flag; each list becomes a read of every flag in the history. This is cheaper
  * to check but weaker: it misses inconsistencies between flags.
  */
-export function flagByFlag(
+export function splitByFlag(
   history: readonly Operation<FlagsInput, readonly string[] | null>[],
 ): Operation<RegisterInput<RegisterValue>, RegisterValue>[] {
-  const flags = new Set(history.flatMap(({ input, answer }) => namedIn(input, answer?.output ?? null)));
-  return history.flatMap(({ client, key, input, callAt, answer }) => {
-    const asked = input.kind === "list" ? [...flags] : [input.flag];
-    return asked.map((flag) => {
-      const output = answer?.output?.includes(flag) === true ? 1 : null;
+  const flags = new Set(history.flatMap(({ input, response }) => namedIn(input, response?.output ?? null)));
+  return history.flatMap(({ client, key, input, callAt, response }) => {
+    const affected = input.kind === "list" ? [...flags] : [input.flag];
+    return affected.map((flag) => {
+      const output = response?.output?.includes(flag) === true ? 1 : null;
       return {
         client,
         key: `${key}/${flag}`,
         input: flagInput(input),
         callAt,
-        answer: answer === null ? null : { returnAt: answer.returnAt, output },
+        response: response === null ? null : { returnAt: response.returnAt, output },
       };
     });
   });

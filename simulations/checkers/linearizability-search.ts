@@ -2,7 +2,7 @@
 // operation sets and states already visited (Lowe 2017).
 import type { Model, Operation } from "./linearizability-model.ts";
 
-export type Found =
+export type SearchResult =
   /** Indexes in linearization order. Operations without a response may be missing. */
   | { readonly kind: "order"; readonly order: readonly number[] }
   | { readonly kind: "none"; readonly longestOrder: readonly number[] }
@@ -15,11 +15,11 @@ interface Frame<State> {
 }
 
 /** @param operations sorted by call time */
-export function findOrder<State, In, Out>(
+export function findLinearization<State, In, Out>(
   model: Model<State, In, Out>,
   operations: readonly Operation<In, Out>[],
   stepsMax: number,
-): Found {
+): SearchResult {
   const unplaced = unplacedOf(operations, model.isRead);
   const tried = triedStates(operations.length);
   const frames: Frame<State>[] = [{ state: model.initial, candidates: unplaced.candidates(), next: 0 }];
@@ -38,8 +38,8 @@ export function findOrder<State, In, Out>(
       continue;
     }
     if (steps++ >= stepsMax) return { kind: "given-up", steps: stepsMax };
-    const { input, answer } = operations[index] as Operation<In, Out>;
-    const after = model.step(frame.state, input, answer);
+    const { input, response } = operations[index] as Operation<In, Out>;
+    const after = model.step(frame.state, input, response);
     if (after === null) continue;
     // A read that is valid now can be linearized now, since nothing depends on its position.
     if (model.isRead(input)) frame.next = frame.candidates.length;
@@ -74,7 +74,7 @@ function unplacedOf<In, Out>(
   const end = operations.length;
   const next = Int32Array.from({ length: end + 1 }, (_, i) => (i === end ? 0 : i + 1));
   const before = Int32Array.from({ length: end + 1 }, (_, i) => (i === 0 ? end : i - 1));
-  let answered = operations.filter(({ answer }) => answer !== null).length;
+  let answered = operations.filter(({ response }) => response !== null).length;
   const first = () => next[end] as number;
 
   function unlink(index: number): void {
@@ -83,7 +83,8 @@ function unplacedOf<In, Out>(
   }
 
   next[end] = 0;
-  for (const [i, { input, answer }] of operations.entries()) if (answer === null && isRead(input)) unlink(i);
+  for (const [i, { input, response }] of operations.entries())
+    if (response === null && isRead(input)) unlink(i);
 
   return {
     candidates() {
@@ -91,24 +92,24 @@ function unplacedOf<In, Out>(
       const possible: number[] = [];
       let firstReturn = Number.POSITIVE_INFINITY;
       for (let i = first(); i !== end; i = next[i] as number) {
-        const { callAt, answer } = operations[i] as Operation<In, Out>;
+        const { callAt, response } = operations[i] as Operation<In, Out>;
         if (callAt > firstReturn) break;
-        if (answer === null) possible.push(i);
+        if (response === null) possible.push(i);
         else {
           certain.push(i);
-          firstReturn = Math.min(firstReturn, answer.returnAt);
+          firstReturn = Math.min(firstReturn, response.returnAt);
         }
       }
       return [...certain, ...possible];
     },
     take(index) {
       unlink(index);
-      if (operations[index]?.answer !== null) answered--;
+      if (operations[index]?.response !== null) answered--;
     },
     putBack(index) {
       next[before[index] as number] = index;
       before[next[index] as number] = index;
-      if (operations[index]?.answer !== null) answered++;
+      if (operations[index]?.response !== null) answered++;
     },
     answered: () => answered,
   };
@@ -129,7 +130,7 @@ function triedStates(operations: number): TriedStates {
   return {
     flip(index) {
       placed[index >>> 5] = ((placed[index >>> 5] as number) ^ (1 << (index & 31))) >>> 0;
-      hash ^= scattered(index + 1);
+      hash ^= mixBits(index + 1);
     },
     isNew(stateKey) {
       const where = `${hash} ${stateKey}`;
@@ -142,7 +143,7 @@ function triedStates(operations: number): TriedStates {
 }
 
 /** Spreads small numbers over 32 bits (the finalizer of MurmurHash3). */
-function scattered(value: number): number {
+function mixBits(value: number): number {
   const a = Math.imul(value ^ (value >>> 16), 0x85ebca6b);
   const b = Math.imul(a ^ (a >>> 13), 0xc2b2ae35);
   return b ^ (b >>> 16);

@@ -1,7 +1,7 @@
 // Shrinks a non-linearizable history and draws it as a timeline. Every reduction is sound: if the smaller history is
 // not linearizable, neither is the original.
 import type { Model, Operation, Witness } from "./linearizability-model.ts";
-import { findOrder } from "./linearizability-search.ts";
+import { findLinearization } from "./linearizability-search.ts";
 
 /** Maximum number of reductions to try. Each costs one search. */
 const ATTEMPTS_MAX = 1_000;
@@ -11,7 +11,7 @@ const BAR_COLUMNS_MAX = 60;
 type Operations<In, Out> = readonly Operation<In, Out>[];
 
 /** @param operations a non-linearizable history of one key, sorted by call time */
-export function shrunk<State, In, Out>(
+export function shrinkWitness<State, In, Out>(
   model: Model<State, In, Out>,
   key: string,
   operations: Operations<In, Out>,
@@ -19,11 +19,11 @@ export function shrunk<State, In, Out>(
 ): Witness<In, Out> {
   let attempts = 0;
   const fails = (part: Operations<In, Out>) =>
-    attempts++ < ATTEMPTS_MAX && findOrder(model, part, stepsMax).kind === "none";
+    attempts++ < ATTEMPTS_MAX && findLinearization(model, part, stepsMax).kind === "none";
   const shortest = shortestPrefix(operations, fails);
-  const few = withoutNeedless(model, withoutNeedless(model, shortest, fails), fails);
-  const found = findOrder(model, few, stepsMax);
-  return { key, operations: few, longestOrder: found.kind === "none" ? found.longestOrder : [] };
+  const minimal = removeIrrelevant(model, removeIrrelevant(model, shortest, fails), fails);
+  const found = findLinearization(model, minimal, stepsMax);
+  return { key, operations: minimal, longestOrder: found.kind === "none" ? found.longestOrder : [] };
 }
 
 /** Returns the history up to the earliest response that makes it non-linearizable. */
@@ -31,48 +31,50 @@ function shortestPrefix<In, Out>(
   operations: Operations<In, Out>,
   fails: (part: Operations<In, Out>) => boolean,
 ): Operations<In, Out> {
-  const returns = operations.flatMap(({ answer }) => (answer === null ? [] : [answer.returnAt]));
+  const returns = operations.flatMap(({ response }) => (response === null ? [] : [response.returnAt]));
   const times = [...new Set(returns)].sort((a, b) => a - b);
   let low = 0;
   let high = times.length - 1;
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (fails(until(operations, times[middle] as number))) high = middle;
+    if (fails(truncateAt(operations, times[middle] as number))) high = middle;
     else low = middle + 1;
   }
-  const prefix = until(operations, times[high] as number);
+  const prefix = truncateAt(operations, times[high] as number);
   return fails(prefix) ? prefix : operations;
 }
 
 /** Truncates the history at `time`. Later responses are removed. */
-function until<In, Out>(operations: Operations<In, Out>, time: number): Operations<In, Out> {
+function truncateAt<In, Out>(operations: Operations<In, Out>, time: number): Operations<In, Out> {
   return operations
     .filter(({ callAt }) => callAt <= time)
-    .map((each) => (each.answer !== null && each.answer.returnAt > time ? { ...each, answer: null } : each));
+    .map((each) =>
+      each.response !== null && each.response.returnAt > time ? { ...each, response: null } : each,
+    );
 }
 
 /** Removes reads, and writes that the model allows to omit, one at a time. */
-function withoutNeedless<State, In, Out>(
+function removeIrrelevant<State, In, Out>(
   model: Model<State, In, Out>,
   operations: Operations<In, Out>,
   fails: (part: Operations<In, Out>) => boolean,
 ): Operations<In, Out> {
-  let kept = operations;
+  let remaining = operations;
   for (const operation of operations.toReversed()) {
-    const others = kept.filter((each) => each !== operation);
-    const allowed = model.isRead(operation.input) || model.canBeLeftOut?.(operation, others) === true;
-    if (allowed && fails(others)) kept = others;
+    const others = remaining.filter((each) => each !== operation);
+    const allowed = model.isRead(operation.input) || model.canOmit?.(operation, others) === true;
+    if (allowed && fails(others)) remaining = others;
   }
-  return kept;
+  return remaining;
 }
 
 /** Draws one line per operation (client, interval, operation), followed by the longest partial linearization. */
-export function showWitness<State, In, Out>(
+export function formatWitness<State, In, Out>(
   model: Model<State, In, Out>,
   { key, operations, longestOrder }: Witness<In, Out>,
 ): string {
-  const times = operations.flatMap(({ callAt, answer }) =>
-    answer === null ? [callAt] : [callAt, answer.returnAt],
+  const times = operations.flatMap(({ callAt, response }) =>
+    response === null ? [callAt] : [callAt, response.returnAt],
   );
   const columns = new Map([...new Set(times)].sort((a, b) => a - b).map((time, i) => [time, i]));
   const scale = Math.min(3, (BAR_COLUMNS_MAX - 1) / Math.max(1, columns.size - 1));
@@ -80,11 +82,13 @@ export function showWitness<State, In, Out>(
   const width = Math.round((columns.size - 1) * scale) + 1;
   const nameWidth = Math.max(...operations.map(({ client }) => client.length));
   const lines = operations.map((each, i) => {
-    const { client, input, answer, callAt } = each;
+    const { client, input, response, callAt } = each;
     const bar =
-      answer === null ? openBar(column(callAt), width) : closedBar(column(callAt), column(answer.returnAt));
-    const what = model.show(input, answer?.output ?? null);
-    return `  ${String(i + 1).padStart(3)}  ${client.padEnd(nameWidth)}  ${bar.padEnd(width)}  ${what}`;
+      response === null
+        ? openBar(column(callAt), width)
+        : closedBar(column(callAt), column(response.returnAt));
+    const label = model.format(input, response?.output ?? null);
+    return `  ${String(i + 1).padStart(3)}  ${client.padEnd(nameWidth)}  ${bar.padEnd(width)}  ${label}`;
   });
   const order = longestOrder.map((i) => i + 1).join(", ");
   return [

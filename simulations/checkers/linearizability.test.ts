@@ -6,24 +6,24 @@ import { History } from "../history.ts";
 import { checkLinearizable, type Model, type Operation } from "./linearizability.ts";
 import {
   type FlagsInput,
-  flagByFlag,
   flagsModel,
   type RegisterInput,
   registerModel,
+  splitByFlag,
 } from "./linearizability-models.ts";
-import { showWitness } from "./linearizability-witness.ts";
+import { formatWitness } from "./linearizability-witness.ts";
 
 type RegisterOperation = Operation<RegisterInput<string | number | null>, string | number | null>;
 
 const register = registerModel(0);
 
 function write(client: string, value: number, callAt: number, returnAt: number | null): RegisterOperation {
-  const answer = returnAt === null ? null : { output: null, returnAt };
-  return { client, key: "x", input: { kind: "write", value }, callAt, answer };
+  const response = returnAt === null ? null : { output: null, returnAt };
+  return { client, key: "x", input: { kind: "write", value }, callAt, response };
 }
 
 function read(client: string, output: number, callAt: number, returnAt: number): RegisterOperation {
-  return { client, key: "x", input: { kind: "read" }, callAt, answer: { output, returnAt } };
+  return { client, key: "x", input: { kind: "read" }, callAt, response: { output, returnAt } };
 }
 
 describe("linearizable histories", () => {
@@ -69,12 +69,12 @@ type FlagHistory = History<FlagsInput, readonly string[] | null>;
 
 test("flags: rejects a list that misses an earlier write", () => {
   const history: FlagHistory = new History();
-  history.call("a", "all", { kind: "set", flag: "first" }).answered(null);
+  history.call("a", "all", { kind: "set", flag: "first" }).completed(null);
   const second = history.call("a", "all", { kind: "set", flag: "second" });
-  history.call("b", "all", { kind: "list" }).answered(["second"]);
-  second.answered(null);
+  history.call("b", "all", { kind: "list" }).completed(["second"]);
+  second.completed(null);
   expect(checkLinearizable(flagsModel, history.operations()).ok).toBe(false);
-  expect(checkLinearizable(registerModel(), flagByFlag(history.operations())).ok).toBe(false);
+  expect(checkLinearizable(registerModel(), splitByFlag(history.operations())).ok).toBe(false);
 });
 
 test("flags: only the atomic model rejects two lists that see two writes in different orders", () => {
@@ -84,12 +84,12 @@ test("flags: only the atomic model rejects two lists that see two writes in diff
   history.call("c", "all", { kind: "list" });
   const one = history.call("d", "all", { kind: "list" });
   const other = history.call("e", "all", { kind: "list" });
-  one.answered(["first"]);
-  other.answered(["second"]);
-  first.answered(null);
-  second.answered(null);
+  one.completed(["first"]);
+  other.completed(["second"]);
+  first.completed(null);
+  second.completed(null);
   expect(checkLinearizable(flagsModel, history.operations()).ok).toBe(false);
-  expect(checkLinearizable(registerModel(), flagByFlag(history.operations())).ok).toBe(true);
+  expect(checkLinearizable(registerModel(), splitByFlag(history.operations())).ok).toBe(true);
 });
 
 test("a history omits rejected calls and retains calls without a response", () => {
@@ -97,12 +97,12 @@ test("a history omits rejected calls and retains calls without a response", () =
   const refused = history.call("a", "x", { kind: "write", value: 1 });
   history.call("b", "x", { kind: "write", value: 2 });
   const third = history.call("c", "x", { kind: "read" });
-  refused.refused();
-  refused.answered(null);
-  third.answered(2);
+  refused.rejected();
+  refused.completed(null);
+  third.completed(2);
   expect(history.operations()).toEqual([
-    { client: "b", key: "x", input: { kind: "write", value: 2 }, callAt: 2, answer: null },
-    { client: "c", key: "x", input: { kind: "read" }, callAt: 3, answer: { output: 2, returnAt: 4 } },
+    { client: "b", key: "x", input: { kind: "write", value: 2 }, callAt: 2, response: null },
+    { client: "c", key: "x", input: { kind: "read" }, callAt: 3, response: { output: 2, returnAt: 4 } },
   ]);
 });
 
@@ -120,7 +120,7 @@ test("shrinks and formats the witness", () => {
   ]);
   if (verdict.ok !== false) throw new Error("expected a non-linearizable history");
   expect(verdict.witness.operations).toHaveLength(3);
-  expect(`\n${showWitness(register, verdict.witness)}\n`).toBe(`
+  expect(`\n${formatWitness(register, verdict.witness)}\n`).toBe(`
 No order of these 3 operations on "x" explains their answers:
     1  alice  |--|              write 1
     2  bob          |--|        write 2
@@ -171,12 +171,12 @@ const operation = fc
     ),
   })
   .map(
-    ({ client, input, callAt, answer }): RegisterOperation => ({
+    ({ client, input, callAt, answer: response }): RegisterOperation => ({
       client,
       key: "x",
       input,
       callAt,
-      answer: answer === null ? null : { output: answer.output, returnAt: callAt + answer.took },
+      response: response === null ? null : { output: response.output, returnAt: callAt + response.took },
     }),
   );
 
@@ -209,7 +209,7 @@ const flagOperation = fc
     key: "all",
     input,
     callAt,
-    answer: took === null ? null : { output, returnAt: callAt + took },
+    response: took === null ? null : { output, returnAt: callAt + took },
   }));
 
 test("agrees with brute force on flag sets, and the per-flag check has no false positives", () => {
@@ -217,7 +217,7 @@ test("agrees with brute force on flag sets, and the per-flag check has no false 
     fc.property(fc.array(flagOperation, { maxLength: 5 }), (history) => {
       const verdict = checkLinearizable(flagsModel, history);
       expect(verdict.ok).toBe(bruteForce(flagsModel, history));
-      if (verdict.ok === true) expect(checkLinearizable(registerModel(), flagByFlag(history)).ok).toBe(true);
+      if (verdict.ok === true) expect(checkLinearizable(registerModel(), splitByFlag(history)).ok).toBe(true);
     }),
     { numRuns: 500 },
   );
@@ -228,28 +228,30 @@ function bruteForce<State, In, Out>(
   model: Model<State, In, Out>,
   history: readonly Operation<In, Out>[],
 ): boolean {
-  const answered = history.filter(({ answer }) => answer !== null);
-  const unanswered = history.filter(({ answer }) => answer === null);
+  const answered = history.filter(({ response }) => response !== null);
+  const unanswered = history.filter(({ response }) => response === null);
   return subsets(unanswered).some((some) =>
-    permutations([...answered, ...some]).some((order) => keepsTime(order) && isPlayable(model, order)),
+    permutations([...answered, ...some]).some(
+      (order) => respectsRealTime(order) && isValidSequence(model, order),
+    ),
   );
 }
 
-function isPlayable<State, In, Out>(
+function isValidSequence<State, In, Out>(
   model: Model<State, In, Out>,
   order: readonly Operation<In, Out>[],
 ): boolean {
   let state = model.initial;
-  return order.every(({ input, answer }) => {
-    const after = model.step(state, input, answer);
+  return order.every(({ input, response }) => {
+    const after = model.step(state, input, response);
     if (after !== null) state = after.state;
     return after !== null;
   });
 }
 
-function keepsTime<In, Out>(order: readonly Operation<In, Out>[]): boolean {
+function respectsRealTime<In, Out>(order: readonly Operation<In, Out>[]): boolean {
   return order.every((later, i) =>
-    order.slice(0, i).every(({ callAt }) => later.answer === null || later.answer.returnAt >= callAt),
+    order.slice(0, i).every(({ callAt }) => later.response === null || later.response.returnAt >= callAt),
   );
 }
 

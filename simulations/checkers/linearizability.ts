@@ -2,10 +2,10 @@
 // response (Herlihy and Wing 1990). Linearizability is local, so each key is searched separately. Pure; the models are
 // in models.ts.
 import type { Model, Operation, Witness } from "./linearizability-model.ts";
-import { findOrder } from "./linearizability-search.ts";
-import { shrunk } from "./linearizability-witness.ts";
+import { findLinearization } from "./linearizability-search.ts";
+import { shrinkWitness } from "./linearizability-witness.ts";
 
-export type { Answer, Model, Operation, Witness } from "./linearizability-model.ts";
+export type { Model, Operation, OperationResponse, Witness } from "./linearizability-model.ts";
 
 export type Verdict<In, Out> =
   | { readonly ok: true; readonly operations: number; readonly keys: number }
@@ -23,24 +23,24 @@ export function checkLinearizable<State, In, Out>(
   stepsMax: number = SEARCH_STEPS_MAX,
 ): Verdict<In, Out> {
   const keys = byKey(history);
-  let givenUp: Verdict<In, Out> | null = null;
+  let unknown: Verdict<In, Out> | null = null;
   for (const [key, all] of keys) {
-    const operations = withoutIdle(model, all);
-    const found = findOrder(model, operations, stepsMax);
-    if (found.kind === "none") return { ok: false, witness: shrunk(model, key, operations, stepsMax) };
-    if (found.kind === "given-up") givenUp ??= { ok: "unknown", key, steps: found.steps };
+    const operations = withoutUnobservedWrites(model, all);
+    const found = findLinearization(model, operations, stepsMax);
+    if (found.kind === "none") return { ok: false, witness: shrinkWitness(model, key, operations, stepsMax) };
+    if (found.kind === "given-up") unknown ??= { ok: "unknown", key, steps: found.steps };
   }
-  return givenUp ?? { ok: true, operations: history.length, keys: keys.size };
+  return unknown ?? { ok: true, operations: history.length, keys: keys.size };
 }
 
 /** Removes unobserved writes without a response, because each would double the search. */
-function withoutIdle<State, In, Out>(
+function withoutUnobservedWrites<State, In, Out>(
   model: Model<State, In, Out>,
   operations: readonly Operation<In, Out>[],
 ): readonly Operation<In, Out>[] {
-  const { canBeLeftOut } = model;
-  if (canBeLeftOut === undefined) return operations;
-  return operations.filter((each) => each.answer !== null || !canBeLeftOut(each, operations));
+  const { canOmit } = model;
+  if (canOmit === undefined) return operations;
+  return operations.filter((each) => each.response !== null || !canOmit(each, operations));
 }
 
 function byKey<In, Out>(history: readonly Operation<In, Out>[]): Map<string, Operation<In, Out>[]> {

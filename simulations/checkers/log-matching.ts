@@ -2,9 +2,9 @@
 // Inspects the appends that leaders send.
 import type { MemberId } from "../../src/kernel/ids.ts";
 import { decodeMessage } from "../../src/raft/peers/codec.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("log-matching");
+const check: Check = createCheck("log-matching");
 
 /** Wire type of an append (see the Raft message codec). */
 const APPEND = 20;

@@ -1,30 +1,27 @@
 // Invariant 4: no client request can crash the master. A process may exit only because of a disk error, and there are
 // no uncaught exceptions or unhandled rejections.
 import type { Machine } from "../../src/simulation/machines/machine.ts";
-import { type Check, CheckFailure, checkOf } from "./check.ts";
+import { type Check, CheckFailure, createCheck } from "./check.ts";
 
-const check: Check = checkOf("masters-stay-up");
+const check: Check = createCheck("masters-stay-up");
 
 /** Matches injected disk errors. */
 const DISK_ERROR = /EIO|ENOSPC/;
 
 /** Checks the reason for which a process exited without being killed. */
-export function endedByItself(
-  { name, diskFails }: Pick<Machine, "name" | "diskFails">,
-  reason: string,
-): void {
+export function checkExit({ name, diskFails }: Pick<Machine, "name" | "diskFails">, reason: string): void {
   check(diskFails && DISK_ERROR.test(reason), "a process exited unexpectedly", () => ({ who: name, reason }));
 }
 
 /** Converts an uncaught error to a check failure. */
-export function threw(who: string, error: unknown): CheckFailure {
+export function toCheckFailure(who: string, error: unknown): CheckFailure {
   if (error instanceof CheckFailure) return error;
   const stack = error instanceof Error ? error.stack : String(error);
   return new CheckFailure("masters-stay-up", "uncaught error", { who, error: stack });
 }
 
 /** Checks that a response has one of the expected status codes. */
-export function answered(call: string, status: number, body: string): void {
+export function checkResponse(call: string, status: number, body: string): void {
   check(EXPECTED_STATUSES.has(status), "unexpected response status", () => ({ call, status, body }));
 }
 

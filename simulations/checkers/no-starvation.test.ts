@@ -5,12 +5,12 @@ import { asId, type FrameworkId } from "../../src/kernel/ids.ts";
 import { Cluster, scalars, taskSpec } from "../../test/unit/state/cluster.ts";
 import { NoStarvation } from "./no-starvation.ts";
 
-const PATIENCE_MS = 2_000;
+const OPTIMISTIC_AFTER_MS = 2_000;
 
 /** The first framework holds an offer for the only agent while the second one waits. No further allocation runs. */
 function starving(): { cluster: Cluster; waiting: FrameworkId; checker: NoStarvation } {
   const cluster = new Cluster();
-  cluster.setPolicy({ optimisticAfterMs: PATIENCE_MS });
+  cluster.setPolicy({ optimisticAfterMs: OPTIMISTIC_AFTER_MS });
   const agentId = cluster.agent(scalars({ cpus: 2, mem: 512 }));
   cluster.subscribe();
   const [held] = cluster.allocate();
@@ -26,35 +26,43 @@ function note(checker: NoStarvation, cluster: Cluster, atMs: number): void {
   checker.committed(cluster.state, { events: [] } as never, atMs);
 }
 
-function lookFor(checker: NoStarvation, cluster: Cluster, fromMs: number, toMs: number, isLed = true): void {
-  for (let atMs = fromMs; atMs <= toMs; atMs += 500) checker.look(cluster.state, atMs, isLed);
+function observeBetween(
+  checker: NoStarvation,
+  cluster: Cluster,
+  fromMs: number,
+  toMs: number,
+  hasLeader = true,
+): void {
+  for (let atMs = fromMs; atMs <= toMs; atMs += 500) checker.observe(cluster.state, atMs, hasLeader);
 }
 
 test("reports a framework that waits longer than the threshold plus a few cycles", () => {
   const { cluster, checker } = starving();
-  lookFor(checker, cluster, 500, 8_000);
-  expect(() => lookFor(checker, cluster, 8_500, 10_000)).toThrow("a framework is starved");
+  observeBetween(checker, cluster, 500, 8_000);
+  expect(() => observeBetween(checker, cluster, 8_500, 10_000)).toThrow("a framework is starved");
 });
 
 test("reports nothing without a leader, when the resources are in use, or after an intervening offer", () => {
-  const unled = starving();
-  lookFor(unled.checker, unled.cluster, 500, 60_000, false);
+  const leaderless = starving();
+  observeBetween(leaderless.checker, leaderless.cluster, 500, 60_000, false);
 
   const used = starving();
   const [held] = used.cluster.state.offers.values();
   if (held === undefined) throw new Error("expected an offer");
   used.cluster.accept([held], [{ ...taskSpec("all", held.agentId), resources: held.resources }]);
   note(used.checker, used.cluster, 500);
-  lookFor(used.checker, used.cluster, 1_000, 60_000);
+  observeBetween(used.checker, used.cluster, 1_000, 60_000);
 
   const served = starving();
-  lookFor(served.checker, served.cluster, 500, 7_000);
-  served.cluster.wait(PATIENCE_MS);
-  const [shown] = served.cluster.allocate();
-  if (shown === undefined) throw new Error("expected an optimistic offer");
+  observeBetween(served.checker, served.cluster, 500, 7_000);
+  served.cluster.wait(OPTIMISTIC_AFTER_MS);
+  const [offer] = served.cluster.allocate();
+  if (offer === undefined) throw new Error("expected an optimistic offer");
   note(served.checker, served.cluster, 7_500);
-  served.cluster.decline(served.waiting, [shown.id], 0);
+  served.cluster.decline(served.waiting, [offer.id], 0);
   note(served.checker, served.cluster, 7_501);
-  lookFor(served.checker, served.cluster, 8_000, 15_500);
-  expect(() => lookFor(served.checker, served.cluster, 16_000, 18_000)).toThrow("a framework is starved");
+  observeBetween(served.checker, served.cluster, 8_000, 15_500);
+  expect(() => observeBetween(served.checker, served.cluster, 16_000, 18_000)).toThrow(
+    "a framework is starved",
+  );
 });

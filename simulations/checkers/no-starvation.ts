@@ -5,9 +5,9 @@ import { type Resources, scalarOf, sum, without } from "../../src/allocator/inde
 import type { AgentId, FrameworkId, RoleName } from "../../src/kernel/ids.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
 import type { Agent, ClusterState, Framework } from "../../src/state/model.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("no-starvation");
+const check: Check = createCheck("no-starvation");
 
 /** Slack for pauses between allocation cycles and for clock drift. */
 const LATE_MS = 6_000;
@@ -46,36 +46,36 @@ export class WaitingList {
 export class NoStarvation {
   readonly #list = new WaitingList();
   /** For each waiting client, since when usable resources have been idle. Null while the checker is inactive. */
-  #couldHave: Map<string, number> | null = null;
+  #idleSince: Map<string, number> | null = null;
   /** Number of checks of a waiting client for which resources were idle. */
-  looks = 0;
+  checks = 0;
 
   watch(): void {
-    this.#couldHave = new Map();
+    this.#idleSince = new Map();
   }
 
   /** @param atMs virtual time */
   committed(state: ClusterState, { events }: HistoryEntry, atMs: number): void {
     this.#list.note(state, atMs);
-    if (this.#couldHave === null) return;
+    if (this.#idleSince === null) return;
     const isNew = events.some(({ kind }) => kind === "LeaderElected" || kind === "PolicyChanged");
-    if (isNew) this.#couldHave = new Map();
-    this.look(state, atMs, true);
+    if (isNew) this.#idleSince = new Map();
+    this.observe(state, atMs, true);
   }
 
   /** @param hasLeader whether there is a leader that has committed all of this state */
-  look(state: ClusterState, atMs: number, isLed: boolean): void {
+  observe(state: ClusterState, atMs: number, hasLeader: boolean): void {
     const { optimisticAfterMs: afterMs } = state.policy;
-    const before = this.#couldHave;
+    const before = this.#idleSince;
     if (before === null) return;
-    this.#couldHave = new Map();
-    if (!isLed || afterMs === null) return;
+    this.#idleSince = new Map();
+    if (!hasLeader || afterMs === null) return;
     for (const client of this.#list.clients) {
-      if (!couldHaveSomething(state, client, 0)) continue;
-      this.looks++;
+      if (!hasIdleResources(state, client, 0)) continue;
+      this.checks++;
       const key = `${client.frameworkId} ${client.role}`;
       const from = before.get(key) ?? atMs;
-      this.#couldHave.set(key, from);
+      this.#idleSince.set(key, from);
       const due = Math.max(client.since + 1.1 * afterMs, from) + LATE_MS;
       check(atMs <= due, "a framework is starved", () => ({ atMs, from, afterMs, ...client }));
     }
@@ -90,7 +90,7 @@ export function hasOffer(state: ClusterState, client: Pick<Waiting, "frameworkId
 }
 
 /** Conservative: returns false if a quota, a constraint or a filter might apply. */
-export function couldHaveSomething(
+export function hasIdleResources(
   state: ClusterState,
   { frameworkId, role }: Pick<Waiting, "frameworkId" | "role">,
   now: number,
@@ -102,11 +102,11 @@ export function couldHaveSomething(
   const minimum = framework.spec.minimums?.find((each) => each.role === role)?.minimum ?? policy.minimum;
   return [...state.agents.values()].some(
     (agent) =>
-      isOpenTo(state, framework, role, agent, now) && reaches(unusedFor(state, framework, agent), minimum),
+      isEligible(state, framework, role, agent, now) && reaches(unusedFor(state, framework, agent), minimum),
   );
 }
 
-function isOpenTo(
+function isEligible(
   { policy, allocator }: ClusterState,
   { id, spec }: Framework,
   role: RoleName,
@@ -127,8 +127,8 @@ function isOpenTo(
 function unusedFor(state: ClusterState, { id }: Framework, agent: Agent): Resources {
   const total = (state.allocator.agents.get(agent.id)?.total ?? []).filter(({ meta }) => meta === "");
   const own = [...agent.offers.keys()].flatMap((offerId) => state.offers.get(offerId) ?? []);
-  const shown = own.filter(({ frameworkId }) => frameworkId === id).map(({ resources }) => resources);
-  return without(total, sum([...usedOn(state, agent.id), ...shown]));
+  const offered = own.filter(({ frameworkId }) => frameworkId === id).map(({ resources }) => resources);
+  return without(total, sum([...usedOn(state, agent.id), ...offered]));
 }
 
 function* usedOn(state: ClusterState, agentId: AgentId): Generator<Resources> {

@@ -7,10 +7,10 @@ import type { TaskLaunched, TaskStatusUpdated } from "../../src/state/events.ts"
 import type { ClusterState } from "../../src/state/model.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
 import { launchesOf } from "../../src/state/task-groups.ts";
-import { type Check, CheckFailure, checkOf } from "./check.ts";
-import type { TaskFacts, TaskLedger } from "./task-ledger.ts";
+import { type Check, CheckFailure, createCheck } from "./check.ts";
+import type { TaskLedger, TaskRecord } from "./task-ledger.ts";
 
-const check: Check = checkOf("nothing-twice");
+const check: Check = createCheck("nothing-twice");
 
 export interface MachineSize {
   readonly cpuMillis: number;
@@ -39,8 +39,11 @@ function checkUpdate(ledger: TaskLedger, index: number, event: TaskStatusUpdated
   const { frameworkId, taskId, status } = event;
   const { updates, hasEnded } = ledger.of(frameworkId, taskId);
   const isKnown = status.uuid !== null && updates.has(status.uuid);
-  const isNews = isTerminal(event.latestState) && !hasEnded;
-  check(!isKnown || isNews, "a status update is recorded twice in the log", () => ({ ...event, index }));
+  const isNewlyTerminal = isTerminal(event.latestState) && !hasEnded;
+  check(!isKnown || isNewlyTerminal, "a status update is recorded twice in the log", () => ({
+    ...event,
+    index,
+  }));
 }
 
 /** Checks that the cluster state offers or uses no resource twice. */
@@ -62,27 +65,27 @@ export function checkStart(
   size: MachineSize,
 ): void {
   const { frameworkId, taskId, machine } = container;
-  const facts = ledger.of(frameworkId, taskId);
-  const where = () => ({
+  const task = ledger.of(frameworkId, taskId);
+  const details = () => ({
     taskId,
     frameworkId,
     machine,
-    before: facts.containers.map((each) => each.machine),
+    before: task.containers.map((each) => each.machine),
   });
-  check(facts.launchedAt !== null, "a task started before its launch was committed", where);
-  check(facts.containers.length === 0, "a task is started twice", where);
-  facts.containers.push(container);
-  checkRoom(ledger, runtime, size, machine);
+  check(task.launchedAt !== null, "a task started before its launch was committed", details);
+  check(task.containers.length === 0, "a task is started twice", details);
+  task.containers.push(container);
+  checkCapacity(ledger, runtime, size, machine);
 }
 
 /** Ignores removed frameworks: their resources are released while their containers are still in the grace period. */
-function checkRoom(ledger: TaskLedger, runtime: SimRuntime, size: MachineSize, machine: string): void {
+function checkCapacity(ledger: TaskLedger, runtime: SimRuntime, size: MachineSize, machine: string): void {
   const running = runtime.running().filter(({ frameworkId }) => !ledger.isRemoved(frameworkId));
   const cpuMillis = running.reduce((all, { spec }) => all + spec.limits.cpuMillis, 0);
   // A task in a group may exceed its own allocation by using the group's shared memory.
-  const givenBytes = ({ limits }: SimContainer["spec"]): number =>
+  const allocatedBytes = ({ limits }: SimContainer["spec"]): number =>
     limits.softMemoryBytes ?? limits.memoryBytes;
-  const memoryBytes = running.reduce((all, { spec }) => all + givenBytes(spec), 0);
+  const memoryBytes = running.reduce((all, { spec }) => all + allocatedBytes(spec), 0);
   check(
     cpuMillis <= size.cpuMillis && memoryBytes <= size.memoryBytes,
     "tasks exceed their machine's capacity",
@@ -95,15 +98,15 @@ function checkRoom(ledger: TaskLedger, runtime: SimRuntime, size: MachineSize, m
  * @param stranded permanently unreachable tasks, exempt if they never ran
  */
 export function checkNoneLost(ledger: TaskLedger, stranded: ReadonlySet<string>): void {
-  for (const facts of ledger.tasks.values()) {
-    if (facts.launchedAt === null || ledger.isRemoved(facts.frameworkId)) continue;
-    if (stranded.has(facts.taskId) && facts.containers.length === 0) continue;
-    check(facts.ended !== null, "a task was lost", () => summaryOf(facts));
+  for (const task of ledger.tasks.values()) {
+    if (task.launchedAt === null || ledger.isRemoved(task.frameworkId)) continue;
+    if (stranded.has(task.taskId) && task.containers.length === 0) continue;
+    check(task.ended !== null, "a task was lost", () => summaryOf(task));
   }
 }
 
-export function summaryOf(facts: TaskFacts): Readonly<Record<string, unknown>> {
-  const { containers, updates, received, group, ...rest } = facts;
+export function summaryOf(task: TaskRecord): Readonly<Record<string, unknown>> {
+  const { containers, updates, received, group, ...rest } = task;
   return {
     ...rest,
     group: group.map(({ taskId }) => taskId),

@@ -1,13 +1,13 @@
 // Checks Election Safety and Leader Completeness (Raft paper, figure 3).
 import type { MasterStatus } from "../../src/master/types.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("one-leader");
+const check: Check = createCheck("one-leader");
 
 interface Leader {
   readonly member: string;
   /** The highest committed index when this leader was first observed. */
-  readonly committedThen: number;
+  readonly committedAtElection: number;
   complete: boolean;
 }
 
@@ -27,17 +27,21 @@ export class OneLeader {
     if (role !== "leader") return;
     const known = this.#leaders.get(term);
     if (known === undefined) {
-      this.#leaders.set(term, { member: self, committedThen: committed, complete: false });
+      this.#leaders.set(term, { member: self, committedAtElection: committed, complete: false });
       return;
     }
     check(known.member === self, "two leaders in one term", () => ({ term, one: known.member, two: self }));
     if (known.complete || !ready) return;
     known.complete = true;
-    check(commitIndex >= known.committedThen, "a leader is missing previously committed entries", () => ({
-      term,
-      self,
-      commitIndex,
-      committedThen: known.committedThen,
-    }));
+    check(
+      commitIndex >= known.committedAtElection,
+      "a leader is missing previously committed entries",
+      () => ({
+        term,
+        self,
+        commitIndex,
+        committedAtElection: known.committedAtElection,
+      }),
+    );
   }
 }

@@ -2,25 +2,25 @@
 // Machine Safety, and that committed entries never change.
 import type { LogIndex } from "../../src/kernel/ids.ts";
 import type { Entry, RaftNode, RaftStatus } from "../../src/raft/index.ts";
-import type { Life } from "../../src/simulation/virtual/event-loop.ts";
-import { type Check, checkOf } from "./check.ts";
+import type { Incarnation } from "../../src/simulation/virtual/event-loop.ts";
+import { type Check, createCheck } from "./check.ts";
 import { RaftQuorum } from "./raft-quorum.ts";
 
-const checkCommitted: Check = checkOf("committed-log");
-const checkLeader: Check = checkOf("one-leader-a-term");
-const checkMatching: Check = checkOf("log-matching");
-const checkState: Check = checkOf("same-state");
-const checkBound: Check = checkOf("bounded");
+const checkCommitted: Check = createCheck("committed-log");
+const checkLeader: Check = createCheck("one-leader-a-term");
+const checkMatching: Check = createCheck("log-matching");
+const checkState: Check = createCheck("same-state");
+const checkBound: Check = createCheck("bounded");
 
 interface Leader {
   readonly member: string;
-  readonly life: Life;
+  readonly life: Incarnation;
   /** The highest committed index when this leader was first observed. */
-  readonly committedThen: number;
+  readonly committedAtElection: number;
 }
 
 interface Seen {
-  readonly life: Life;
+  readonly life: Incarnation;
   commit: number;
   /** The term that it was leading at the last observation. */
   ledTerm: number | null;
@@ -55,7 +55,7 @@ export class RaftLog {
   }
 
   /** Checks a member after an event. */
-  observe(life: Life, node: RaftNode): void {
+  observe(life: Incarnation, node: RaftNode): void {
     const status = node.status();
     if (status.role === "leader") {
       this.#lead(life, status);
@@ -153,7 +153,7 @@ export class RaftLog {
     }));
   }
 
-  #seenBy(life: Life): Seen {
+  #seenBy(life: Incarnation): Seen {
     const before = this.#seen.get(life.name);
     if (before?.life === life) return before;
     const fresh: Seen = { life, commit: 0, ledTerm: null };
@@ -161,14 +161,14 @@ export class RaftLog {
     return fresh;
   }
 
-  #lead(life: Life, { self, term, last }: RaftStatus): void {
+  #lead(life: Incarnation, { self, term, last }: RaftStatus): void {
     const known = this.#leaders.get(term);
     if (known !== undefined) {
       const same = known.member === self && known.life === life;
       checkLeader(same, "two leaders in one term", () => ({ term, one: known.member, two: self }));
       return;
     }
-    this.#leaders.set(term, { member: self, life, committedThen: this.highest });
+    this.#leaders.set(term, { member: self, life, committedAtElection: this.highest });
     checkLeader(last >= this.highest, "a leader is missing previously committed entries", () => ({
       term,
       self,

@@ -1,13 +1,13 @@
 // Checks that committed entries are durable on a majority (on both majorities during joint consensus), and that the log
 // alone determines the membership. Durability is observed at the disks, not taken from the members.
 import type { Entry, Membership, RaftStatus } from "../../src/raft/index.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const checkHeld: Check = checkOf("held-by-a-quorum");
-const checkSame: Check = checkOf("same-membership");
+const checkHeld: Check = createCheck("held-by-a-quorum");
+const checkSame: Check = createCheck("same-membership");
 
 /** The durable log of one member. */
-interface Held {
+interface DurableLog {
   /** The last index covered by a snapshot. */
   base: number;
   last: number;
@@ -15,7 +15,7 @@ interface Held {
 }
 
 export class RaftQuorum {
-  readonly #held = new Map<string, Held>();
+  readonly #held = new Map<string, DurableLog>();
   readonly #memberships = new Map<number, string>();
   #checked = 0;
 
@@ -55,7 +55,7 @@ export class RaftQuorum {
   /** Checks the membership of a member whose whole log is committed. A joining member has none yet. */
   settled({ self, commit, membership }: RaftStatus): void {
     if (membership.voters.length === 0) return;
-    const text = textOf(membership);
+    const text = formatMembership(membership);
     const known = this.#memberships.get(commit) ?? text;
     this.#memberships.set(commit, known);
     checkSame(known === text, "two members have different memberships at the same index", () => ({
@@ -71,15 +71,15 @@ export class RaftQuorum {
     return index <= base || (index <= last && terms.get(index) === term);
   }
 
-  #of(member: string): Held {
+  #of(member: string): DurableLog {
     const known = this.#held.get(member);
     if (known !== undefined) return known;
-    const fresh: Held = { base: 0, last: 0, terms: new Map() };
+    const fresh: DurableLog = { base: 0, last: 0, terms: new Map() };
     this.#held.set(member, fresh);
     return fresh;
   }
 }
 
-function textOf({ voters, outgoing, learners }: Membership): string {
+function formatMembership({ voters, outgoing, learners }: Membership): string {
   return [voters, outgoing, learners].map((group) => group.toSorted().join(" ")).join(" | ");
 }

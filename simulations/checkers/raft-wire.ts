@@ -2,10 +2,10 @@
 // limit.
 import type { MemberId } from "../../src/kernel/ids.ts";
 import { decodeMessage } from "../../src/raft/peers/codec.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const checkVote: Check = checkOf("one-vote-a-term");
-const checkSize: Check = checkOf("bounded");
+const checkVote: Check = createCheck("one-vote-a-term");
+const checkSize: Check = createCheck("bounded");
 
 /** Wire type of a vote response (see the Raft message codec). */
 const VOTE_REPLY = 19;

@@ -18,18 +18,18 @@ interface Group {
   isRead: boolean;
 }
 
-export interface Disorder {
+export interface Violation {
   readonly why: string;
   readonly operations: readonly RegisterOperation[];
 }
 
 /** Returns null if every key's history is linearizable. The writes to one key must have unique values. */
-export function findDisorder(history: readonly RegisterOperation[]): Disorder | null {
+export function findViolation(history: readonly RegisterOperation[]): Violation | null {
   const byKey = new Map<string, Map<number | null, Group>>();
   for (const operation of history)
     if (operation.input.kind === "write") addWrite(groupsOf(byKey, operation), operation);
   for (const operation of history) {
-    if (operation.input.kind !== "read" || operation.answer === null) continue;
+    if (operation.input.kind !== "read" || operation.response === null) continue;
     const why = addRead(groupsOf(byKey, operation), operation);
     if (why !== null) return { why, operations: [operation] };
   }
@@ -37,7 +37,7 @@ export function findDisorder(history: readonly RegisterOperation[]): Disorder | 
     const pair = conflict(
       [...groups.values()].filter(({ firstReturn, isRead }) => isRead || firstReturn < Infinity),
     );
-    if (pair !== null) return disorderOf(history, pair);
+    if (pair !== null) return toViolation(history, pair);
   }
   return null;
 }
@@ -56,23 +56,23 @@ function groupsOf(
 
 function addWrite(
   groups: Map<number | null, Group>,
-  { key, input, callAt, answer }: RegisterOperation,
+  { key, input, callAt, response }: RegisterOperation,
 ): void {
   if (input.kind !== "write") return;
   const { value } = input;
-  const firstReturn = answer?.returnAt ?? Number.POSITIVE_INFINITY;
+  const firstReturn = response?.returnAt ?? Number.POSITIVE_INFINITY;
   groups.set(value, { key, value, callAt, firstReturn, lastCall: callAt, isRead: false });
 }
 
 /** @returns the reason if the read is invalid by itself */
-function addRead(groups: Map<number | null, Group>, { callAt, answer }: RegisterOperation): string | null {
-  if (answer === null) return null;
-  const group = groups.get(answer.output);
+function addRead(groups: Map<number | null, Group>, { callAt, response }: RegisterOperation): string | null {
+  if (response === null) return null;
+  const group = groups.get(response.output);
   if (group === undefined)
     return "a read returned a value that was never written or whose write was rejected";
-  if (answer.returnAt < group.callAt) return "a value is read before it is written";
+  if (response.returnAt < group.callAt) return "a value is read before it is written";
   group.isRead = true;
-  group.firstReturn = Math.min(group.firstReturn, answer.returnAt);
+  group.firstReturn = Math.min(group.firstReturn, response.returnAt);
   group.lastCall = Math.max(group.lastCall, callAt);
   return null;
 }
@@ -98,11 +98,11 @@ function conflict(groups: readonly Group[]): readonly [Group, Group] | null {
   return null;
 }
 
-function disorderOf(history: readonly RegisterOperation[], pair: readonly [Group, Group]): Disorder {
+function toViolation(history: readonly RegisterOperation[], pair: readonly [Group, Group]): Violation {
   const values = pair.map(({ value }) => value);
-  const operations = history.filter(({ key, input, answer }) => {
+  const operations = history.filter(({ key, input, response }) => {
     if (key !== pair[0].key) return false;
-    return values.includes(input.kind === "write" ? input.value : (answer?.output ?? null));
+    return values.includes(input.kind === "write" ? input.value : (response?.output ?? null));
   });
   return { why: "the operations on two values cannot be linearized", operations };
 }

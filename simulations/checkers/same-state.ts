@@ -4,9 +4,9 @@ import type { HistoryEntry, Master } from "../../src/master/types.ts";
 import { evolve } from "../../src/state/evolve.ts";
 import type { ClusterState } from "../../src/state/model.ts";
 import { createClusterState, digest } from "../../src/state/snapshot.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("same-state");
+const check: Check = createCheck("same-state");
 
 export class SameState {
   readonly state: ClusterState = createClusterState();
@@ -26,7 +26,7 @@ export class SameState {
   }
 
   committed({ index, time, wall, events }: HistoryEntry): void {
-    this.#keepDigest(index);
+    this.#saveDigest(index);
     this.index = index;
     for (const event of events) {
       evolve(this.state, event, time, wall);
@@ -62,7 +62,7 @@ export class SameState {
   }
 
   /** Saves the digest before the state moves past a snapshot index. */
-  #keepDigest(next: number): void {
+  #saveDigest(next: number): void {
     const boundary = Math.floor((next - 1) / this.#interval) * this.#interval;
     if (boundary > 0 && boundary >= this.index && !this.#digests.has(boundary)) {
       this.#digests.set(boundary, this.digest());
@@ -108,9 +108,9 @@ type Fields = Readonly<Record<string, unknown>>;
 function sameFields(a: Fields, b: Fields): boolean {
   let fields = 0;
   for (const name in a) {
-    const one = a[name];
-    const two = b[name];
-    if (!isSame(one, two) || (two === undefined && !(name in b))) return false;
+    const left = a[name];
+    const right = b[name];
+    if (!isSame(left, right) || (right === undefined && !(name in b))) return false;
     fields += 1;
   }
   for (const _ in b) fields -= 1;
@@ -148,12 +148,12 @@ function sameItems(a: ReadonlyMap<unknown, unknown>, b: ReadonlyMap<unknown, unk
 /** Lists the paths of the innermost differences, with both values. */
 function differences(a: unknown, b: unknown, path = ""): readonly string[] {
   if (isSame(a, b)) return [];
-  const one = partsOf(a);
-  const two = partsOf(b);
-  if (one === null || two === null || [...one.keys()].sort().join() !== [...two.keys()].sort().join()) {
+  const left = partsOf(a);
+  const right = partsOf(b);
+  if (left === null || right === null || [...left.keys()].sort().join() !== [...right.keys()].sort().join()) {
     return [`${path}: ${shortText(a)} and ${shortText(b)}`];
   }
-  const each = [...one].flatMap(([name, part]) => differences(part, two.get(name), `${path}/${name}`));
+  const each = [...left].flatMap(([name, part]) => differences(part, right.get(name), `${path}/${name}`));
   return each.slice(0, DIFFERENCES_MAX);
 }
 

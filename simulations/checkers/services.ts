@@ -3,14 +3,14 @@
 import { instanceIdOf } from "../../src/frameworks/services/core/tasks.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
 import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("services");
+const check: Check = createCheck("services");
 const INSTANCE_KEY = "instance/";
 
 export class ServiceInstances {
   /** Ids of all instances that were ever in the store. */
-  readonly #kept = new Set<string>();
+  readonly #persisted = new Set<string>();
   /** The latest container of each instance. */
   readonly #containers = new Map<string, SimContainer>();
 
@@ -22,14 +22,14 @@ export class ServiceInstances {
     for (const event of events) {
       if (event.kind !== "StoreChanged") continue;
       for (const { key } of event.put)
-        if (key.startsWith(INSTANCE_KEY)) this.#kept.add(key.slice(INSTANCE_KEY.length));
+        if (key.startsWith(INSTANCE_KEY)) this.#persisted.add(key.slice(INSTANCE_KEY.length));
     }
   }
 
   containerStarted(container: SimContainer): void {
     const { taskId, machine } = container;
     const id = instanceIdOf(taskId) ?? "";
-    check(this.#kept.has(id), "an instance runs that was never persisted", () => ({ taskId, machine }));
+    check(this.#persisted.has(id), "an instance runs that was never persisted", () => ({ taskId, machine }));
     const other = this.#containers.get(id);
     check(other === undefined || !isRunning(other), "an instance runs twice", () => ({
       ...{ taskId, machine },

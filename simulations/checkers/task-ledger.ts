@@ -7,16 +7,16 @@ import type { Event, TaskStatusUpdated } from "../../src/state/events.ts";
 import type { TaskStatus as LoggedStatus } from "../../src/state/model.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
 
-export interface TaskFacts {
+export interface TaskRecord {
   readonly frameworkId: string;
   readonly taskId: string;
   /** Index of the entry that launched it. */
   launchedAt: number | null;
   refused: boolean;
   /** A kill was requested by its framework or by draining its agent. */
-  killAsked: boolean;
+  killRequested: boolean;
   /** All tasks of its task group, if any. */
-  group: readonly TaskFacts[];
+  group: readonly TaskRecord[];
   /** Its ACCEPT was sent more than once, so the framework may get an invalid-offers error. */
   repeated: boolean;
   readonly containers: SimContainer[];
@@ -36,50 +36,50 @@ export interface TaskFacts {
 }
 
 export class TaskLedger {
-  readonly tasks = new Map<string, TaskFacts>();
+  readonly tasks = new Map<string, TaskRecord>();
   readonly removedFrameworks = new Set<string>();
   readonly tornDown = new Set<string>();
-  readonly #launchedOn = new Map<string, TaskFacts[]>();
+  readonly #launchedOn = new Map<string, TaskRecord[]>();
 
-  of(frameworkId: string, taskId: string): TaskFacts {
+  of(frameworkId: string, taskId: string): TaskRecord {
     const key = `${frameworkId} ${taskId}`;
     const known = this.tasks.get(key);
     if (known !== undefined) return known;
-    const fresh = newFacts(frameworkId, taskId);
+    const fresh = newTaskRecord(frameworkId, taskId);
     this.tasks.set(key, fresh);
     return fresh;
   }
 
   committed({ index, events }: HistoryEntry): void {
-    for (const event of events) this.#take(index, event);
+    for (const event of events) this.#apply(index, event);
   }
 
   isRemoved(frameworkId: string): boolean {
     return this.removedFrameworks.has(frameworkId);
   }
 
-  #launched(agentId: string, facts: TaskFacts, index: number): void {
-    facts.launchedAt ??= index;
+  #launched(agentId: string, task: TaskRecord, index: number): void {
+    task.launchedAt ??= index;
     const others = this.#launchedOn.get(agentId);
-    if (others === undefined) this.#launchedOn.set(agentId, [facts]);
-    else others.push(facts);
+    if (others === undefined) this.#launchedOn.set(agentId, [task]);
+    else others.push(task);
   }
 
-  #take(index: number, event: Event): void {
+  #apply(index: number, event: Event): void {
     switch (event.kind) {
       case "TaskLaunched":
         this.#launched(event.agentId, this.of(event.frameworkId, event.taskId), index);
         return;
       case "TaskGroupLaunched": {
         const group = event.tasks.map(({ taskId }) => this.of(event.frameworkId, taskId));
-        for (const facts of group) {
-          facts.group = group;
-          this.#launched(event.agentId, facts, index);
+        for (const task of group) {
+          task.group = group;
+          this.#launched(event.agentId, task, index);
         }
         return;
       }
       case "AgentDrainStarted":
-        for (const facts of this.#launchedOn.get(event.agentId) ?? []) facts.killAsked = true;
+        for (const task of this.#launchedOn.get(event.agentId) ?? []) task.killRequested = true;
         return;
       case "TaskRefused":
         this.of(event.frameworkId, event.taskId).refused = true;
@@ -100,36 +100,36 @@ export class TaskLedger {
 }
 
 /** True if a kill was requested for the task or its group, or if a task of its group failed or did not start. */
-export function mayBeKilled({ killAsked, group }: TaskFacts): boolean {
-  return killAsked || group.some((each) => each.killAsked || !endsWell(each));
+export function mayBeKilled({ killRequested, group }: TaskRecord): boolean {
+  return killRequested || group.some((each) => each.killRequested || !hasNotFailed(each));
 }
 
-function endsWell({ containers: [container], lostPower }: TaskFacts): boolean {
+function hasNotFailed({ containers: [container], lostPower }: TaskRecord): boolean {
   return container !== undefined && !lostPower && (container.waitStatus ?? 0) === 0;
 }
 
-function updated(facts: TaskFacts, { status: { uuid, state }, latestState }: TaskStatusUpdated): void {
-  facts.hasEnded ||= isTerminal(latestState);
-  if (uuid !== null) facts.updates.set(uuid, state);
-  else if (isTerminal(state)) facts.endedByMaster = true;
+function updated(task: TaskRecord, { status: { uuid, state }, latestState }: TaskStatusUpdated): void {
+  task.hasEnded ||= isTerminal(latestState);
+  if (uuid !== null) task.updates.set(uuid, state);
+  else if (isTerminal(state)) task.endedByMaster = true;
 }
 
 /**
  * If an agent reregisters without the task, the master generates the terminal status. Otherwise the agent reports it.
  */
-function recovered(facts: TaskFacts, { state }: LoggedStatus): void {
-  if (ENDED_WITHOUT_AGENT.has(state)) facts.endedByMaster = true;
+function recovered(task: TaskRecord, { state }: LoggedStatus): void {
+  if (ENDED_WITHOUT_AGENT.has(state)) task.endedByMaster = true;
 }
 
 const ENDED_WITHOUT_AGENT: ReadonlySet<string> = new Set(["TASK_LOST", "TASK_GONE", "TASK_DROPPED"]);
 
-function newFacts(frameworkId: string, taskId: string): TaskFacts {
+function newTaskRecord(frameworkId: string, taskId: string): TaskRecord {
   return {
     frameworkId,
     taskId,
     launchedAt: null,
     refused: false,
-    killAsked: false,
+    killRequested: false,
     group: [],
     repeated: false,
     containers: [],

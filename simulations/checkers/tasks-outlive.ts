@@ -3,19 +3,23 @@
 import type { TaskState, TaskStatus } from "../../src/contract/types.ts";
 import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 import { summaryOf } from "./nothing-twice.ts";
-import { describeStatus, hexOf, mayBeKilled, type TaskFacts, type TaskLedger } from "./task-ledger.ts";
+import { describeStatus, hexOf, mayBeKilled, type TaskLedger, type TaskRecord } from "./task-ledger.ts";
 
-const check: Check = checkOf("tasks-outlive");
+const check: Check = createCheck("tasks-outlive");
 
 export function checkSignal(ledger: TaskLedger, container: SimContainer): void {
   const { frameworkId, taskId, machine } = container;
-  const asked =
+  const isRequested =
     mayBeKilled(ledger.of(frameworkId, taskId)) ||
     ledger.isRemoved(frameworkId) ||
     ledger.tornDown.has(frameworkId);
-  check(asked, "a container was killed without a kill request", () => ({ frameworkId, taskId, machine }));
+  check(isRequested, "a container was killed without a kill request", () => ({
+    frameworkId,
+    taskId,
+    machine,
+  }));
 }
 
 /** The agent may remove only containers that have exited. */
@@ -31,44 +35,44 @@ export function checkStatus(
   ledger: TaskLedger,
   frameworkId: string,
   status: TaskStatus,
-  knowsPartitions: boolean,
+  isPartitionAware: boolean,
 ): void {
-  const facts = ledger.of(frameworkId, status.task_id.value);
+  const task = ledger.of(frameworkId, status.task_id.value);
   const uuid = hexOf(status.uuid);
-  const told = () => ({ frameworkId, ended: facts.ended, told: describeStatus(status) });
+  const details = () => ({ frameworkId, ended: task.ended, told: describeStatus(status) });
   if (uuid !== null) {
-    check(facts.updates.has(uuid), "a framework received an uncommitted update", told);
-    facts.received.add(uuid);
+    check(task.updates.has(uuid), "a framework received an uncommitted update", details);
+    task.received.add(uuid);
   }
-  if (facts.launchedAt === null && status.reason === "REASON_RECONCILIATION") return;
-  if (isAboutTheCall(status, facts) || isPreview(status, facts)) return;
+  if (task.launchedAt === null && status.reason === "REASON_RECONCILIATION") return;
+  if (isDuplicateAcceptError(status, task) || isPreview(status, task)) return;
   if (isForgotten(status)) {
-    if (facts.endedByMaster) facts.ended ??= { state: status.state, uuid };
-    const known = facts.ended !== null || ledger.isRemoved(frameworkId);
-    check(known, "the cluster forgot a task before its framework received the terminal state", told);
+    if (task.endedByMaster) task.ended ??= { state: status.state, uuid };
+    const known = task.ended !== null || ledger.isRemoved(frameworkId);
+    check(known, "the cluster forgot a task before its framework received the terminal state", details);
     return;
   }
-  if (facts.ended !== null) {
-    check(isTerminal(status.state), "a terminal task became non-terminal", told);
-    const same = facts.ended.uuid === uuid || uuid === null || facts.ended.uuid === null;
-    check(same && facts.ended.state === status.state, "a task has two different terminal updates", told);
+  if (task.ended !== null) {
+    check(isTerminal(status.state), "a terminal task became non-terminal", details);
+    const same = task.ended.uuid === uuid || uuid === null || task.ended.uuid === null;
+    check(same && task.ended.state === status.state, "a task has two different terminal updates", details);
     return;
   }
-  const mayComeBack = !knowsPartitions && isUnreachable(status);
-  if (isTerminal(status.state) && !mayComeBack) facts.ended = { state: status.state, uuid };
+  const mayComeBack = !isPartitionAware && isUnreachable(status);
+  if (isTerminal(status.state) && !mayComeBack) task.ended = { state: status.state, uuid };
 }
 
 /**
  * For a task that was unreachable, the master reports the agent's latest state immediately, at reregistration and on
  * reconciliation. The agent's own updates follow, starting with the first unacknowledged one.
  */
-function isPreview({ uuid, reason, state }: TaskStatus, facts: TaskFacts): boolean {
+function isPreview({ uuid, reason, state }: TaskStatus, task: TaskRecord): boolean {
   if (uuid !== undefined || FORGOTTEN.has(state)) return false;
   if (reason === "REASON_AGENT_REREGISTERED") return true;
-  return reason === "REASON_RECONCILIATION" && isTerminal(state) && !isEndLogged(facts);
+  return reason === "REASON_RECONCILIATION" && isTerminal(state) && !isEndLogged(task);
 }
 
-function isEndLogged({ endedByMaster, updates }: TaskFacts): boolean {
+function isEndLogged({ endedByMaster, updates }: TaskRecord): boolean {
   return endedByMaster || [...updates.values()].some((state) => isTerminal(state as TaskState));
 }
 
@@ -78,12 +82,12 @@ function isUnreachable({ state, unreachable_time }: TaskStatus): boolean {
 }
 
 /** The error for a duplicate ACCEPT says nothing about the task itself. */
-function isAboutTheCall(status: TaskStatus, facts: TaskFacts): boolean {
+function isDuplicateAcceptError(status: TaskStatus, task: TaskRecord): boolean {
   const { reason } = status;
-  return facts.repeated && reason !== undefined && ABOUT_THE_CALL.has(reason);
+  return task.repeated && reason !== undefined && DUPLICATE_ACCEPT_REASONS.has(reason);
 }
 
-const ABOUT_THE_CALL: ReadonlySet<string> = new Set([
+const DUPLICATE_ACCEPT_REASONS: ReadonlySet<string> = new Set([
   "REASON_INVALID_OFFERS",
   "REASON_TASK_INVALID",
   "REASON_TASK_GROUP_INVALID",
@@ -99,24 +103,24 @@ const FORGOTTEN: ReadonlySet<string> = new Set(["TASK_UNKNOWN", "TASK_GONE", "TA
 
 /** Final check: every update was delivered, and each reported terminal state matches the container's outcome. */
 export function checkOutcomes(ledger: TaskLedger): void {
-  for (const facts of ledger.tasks.values()) {
-    if (facts.launchedAt === null || ledger.isRemoved(facts.frameworkId) || facts.ended === null) continue;
-    const summary = () => summaryOf(facts);
-    if (facts.ended.uuid !== null) {
-      const missing = [...facts.updates.keys()].filter((uuid) => !facts.received.has(uuid));
+  for (const task of ledger.tasks.values()) {
+    if (task.launchedAt === null || ledger.isRemoved(task.frameworkId) || task.ended === null) continue;
+    const summary = () => summaryOf(task);
+    if (task.ended.uuid !== null) {
+      const missing = [...task.updates.keys()].filter((uuid) => !task.received.has(uuid));
       check(missing.length === 0, "an update was never delivered", summary);
     }
-    check(isTrue(facts), "the reported terminal state does not match the container's outcome", summary);
+    check(isAccurate(task), "the reported terminal state does not match the container's outcome", summary);
   }
 }
 
-function isTrue(facts: TaskFacts): boolean {
-  const { containers, ended, lostPower } = facts;
+function isAccurate(task: TaskRecord): boolean {
+  const { containers, ended, lostPower } = task;
   const [container] = containers;
   if (container === undefined) return ended?.state !== "TASK_FINISHED";
   if (lostPower) return ended?.state !== "TASK_FINISHED" || container.waitStatus === 0;
   if (container.waitStatus === null) return false;
-  if (container.signalled) return mayBeKilled(facts) && ended?.state === "TASK_KILLED";
-  if (mayBeKilled(facts) && ended?.state === "TASK_KILLED") return true;
+  if (container.signalled) return mayBeKilled(task) && ended?.state === "TASK_KILLED";
+  if (mayBeKilled(task) && ended?.state === "TASK_KILLED") return true;
   return ended?.state === (container.waitStatus === 0 ? "TASK_FINISHED" : "TASK_FAILED");
 }

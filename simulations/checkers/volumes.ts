@@ -3,9 +3,9 @@
 
 import type { AgentMachine } from "../../src/simulation/machines/agent-machine.ts";
 import type { ClusterState } from "../../src/state/model.ts";
-import { type Check, checkOf } from "./check.ts";
+import { type Check, createCheck } from "./check.ts";
 
-const check: Check = checkOf("volumes");
+const check: Check = createCheck("volumes");
 
 export class VolumeData {
   /** The data of every volume seen ready, by machine, agent id, path and creation. */
@@ -13,20 +13,20 @@ export class VolumeData {
   /** The volume in which each piece of data was seen, by machine and data. */
   readonly #owners = new Map<string, string>();
 
-  look(agents: readonly AgentMachine[]): void {
-    for (const machine of agents) this.#lookAt(machine);
+  observe(agents: readonly AgentMachine[]): void {
+    for (const machine of agents) this.#observeAgent(machine);
   }
 
-  #lookAt({ name, agent, volumes }: AgentMachine): void {
+  #observeAgent({ name, agent, volumes }: AgentMachine): void {
     const status = agent?.status();
     for (const { path, phase, since } of status?.volumes ?? []) {
       if (phase !== "ready") continue;
-      const data = volumes.folders.get(path) ?? -1;
+      const data = volumes.dirs.get(path) ?? -1;
       const key = `${name} ${status?.agentId} ${path} ${since}`;
       const before = this.#seen.get(key) ?? data;
       const owner = this.#owners.get(`${name} ${data}`) ?? key;
-      const isRight = data !== -1 && before === data && owner === key;
-      check(isRight, "a volume lost its data or has another volume's data", () => ({
+      const isIntact = data !== -1 && before === data && owner === key;
+      check(isIntact, "a volume lost its data or has another volume's data", () => ({
         key,
         before,
         data,
@@ -48,8 +48,8 @@ export function whyVolumesDiffer({ name, agent, volumes }: AgentMachine, state: 
   const ready = namesOf(records.filter(({ phase }) => phase === "ready"));
   if (ready !== namesOf(known)) return `agent ${name} has volumes ${ready}, not ${namesOf(known)}`;
   const paths = records.map(({ path }) => path).sort();
-  const folders = [...volumes.folders.keys()].sort();
-  return paths.join() === folders.join() ? null : `agent ${name} has directories ${folders}, not ${paths}`;
+  const dirs = [...volumes.dirs.keys()].sort();
+  return paths.join() === dirs.join() ? null : `agent ${name} has directories ${dirs}, not ${paths}`;
 }
 
 function namesOf(volumes: readonly { role: string; id: string; since: number }[]): string {

@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { stripTypeScriptTypes } from "node:module";
 import { join } from "node:path";
-import { edited, type Mutant } from "./mutant.ts";
+import { applyEdits, type Mutant } from "./mutant.ts";
 
 const root = join(import.meta.dirname, "..", "..");
 
@@ -10,6 +10,6 @@ const root = join(import.meta.dirname, "..", "..");
 export function checkApplies({ edits }: Mutant): void {
   for (const file of new Set(edits.map((edit) => edit.file))) {
     const text = readFileSync(join(root, file), "utf8");
-    stripTypeScriptTypes(edited(file, text, edits));
+    stripTypeScriptTypes(applyEdits(file, text, edits));
   }
 }

@@ -4,7 +4,7 @@ import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { REPLICATION_MUTANTS } from "./catalogue/replication.ts";
 import { STATE_MUTANTS } from "./catalogue/state.ts";
-import { bugOf, type Impossible, type Mutant } from "./mutant.ts";
+import { bugOf, type ImpossibleBug, type Mutant } from "./mutant.ts";
 
 export const MUTANTS: readonly Mutant[] = [
   ...REPLICATION_MUTANTS,
@@ -14,7 +14,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
 ].sort((a, b) => bugOf(a) - bugOf(b));
 
-export const IMPOSSIBLE: readonly Impossible[] = [
+export const IMPOSSIBLE: readonly ImpossibleBug[] = [
   {
     bug: 7,
     why: "There are no lease reads: a quorum confirms every read (ReadIndex).",

@@ -8,10 +8,10 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { CheckFailure } from "../checkers/check.ts";
 import { MUTANTS } from "./catalogue.ts";
-import { type Edit, edited, type Mutant } from "./mutant.ts";
+import { applyEdits, type Edit, type Mutant } from "./mutant.ts";
 
 /** The result of a seed search. */
-export interface Hunt {
+export interface SearchResult {
   readonly found: {
     readonly seed: number;
     readonly tick: number;
@@ -25,12 +25,12 @@ export interface Hunt {
   readonly seconds: number;
 }
 
-interface Ran {
+interface RunResult {
   readonly failure: CheckFailure | null;
   readonly tick: number;
 }
 
-const FACTS_CHARACTERS_MAX = 1_000;
+const DETAILS_LENGTH_MAX = 1_000;
 
 const root = join(import.meta.dirname, "..", "..");
 
@@ -45,18 +45,18 @@ function applyOnLoad(edits: readonly Edit[]): void {
         typeof loaded.source === "string"
           ? loaded.source
           : Buffer.from(loaded.source as Uint8Array).toString();
-      return { ...loaded, source: edited(file, text, edits) };
+      return { ...loaded, source: applyEdits(file, text, edits) };
     },
   });
 }
 
-type Run = (seed: string, ticks: number) => Promise<Ran | null>;
+type Run = (seed: string, ticks: number) => Promise<RunResult | null>;
 
 /**
  * Imports the world only now, so that its modules are patched.
  * @returns a function that runs a seed, or returns null to skip it
  */
-async function worldOf(world: string, likely: Mutant["likely"]): Promise<Run> {
+async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> {
   if (world === "raft") {
     const { raftSwarm } = await import("../raft-world/options.ts");
     const { RaftWorld } = await import("../raft-world/world.ts");
@@ -70,32 +70,36 @@ async function worldOf(world: string, likely: Mutant["likely"]): Promise<Run> {
   return (seed, ticks) => new World(swarmOptions(seed, ticks)).run();
 }
 
-function foundBy({ checker, message, facts }: CheckFailure, seed: number, tick: number): Hunt["found"] {
+function toDetection(
+  { checker, message, details: facts }: CheckFailure,
+  seed: number,
+  tick: number,
+): SearchResult["found"] {
   const text = JSON.stringify(facts, (_key, part) => (typeof part === "bigint" ? String(part) : part));
-  return { seed, tick, checker, message, facts: text.slice(0, FACTS_CHARACTERS_MAX) };
+  return { seed, tick, checker, message, facts: text.slice(0, DETAILS_LENGTH_MAX) };
 }
 
-async function hunt(arguments_: readonly string[]): Promise<Hunt> {
+async function search(arguments_: readonly string[]): Promise<SearchResult> {
   const [id, world = "raft", first, length, budgetS, once] = arguments_;
-  const mutant = MUTANTS.find((each) => each.id === id);
+  const mutant = MUTANTS.find((candidate) => candidate.id === id);
   if (mutant === undefined && id !== "none") throw new Error(`there is no mutant ${id}`);
   if (mutant !== undefined) applyOnLoad(mutant.edits);
-  const run = await worldOf(world, mutant?.likely);
+  const run = await loadWorld(world, mutant?.likely);
   const started = performance.now();
   const seconds = (): number => (performance.now() - started) / 1_000;
   let ticks = 0;
   let runs = 0;
   for (let seed = Number(first); ; seed++) {
-    const ran = await run(String(seed), Number(length));
-    if (ran === null) continue;
-    const { failure, tick } = ran;
+    const result = await run(String(seed), Number(length));
+    if (result === null) continue;
+    const { failure, tick } = result;
     ticks += tick;
     runs += 1;
-    const found = failure && foundBy(failure, seed, tick);
-    const isOver = found !== null || once === "once" || seconds() > Number(budgetS);
-    if (isOver) return { found, runs, ticks, seconds: Math.round(seconds() * 10) / 10 };
+    const found = failure && toDetection(failure, seed, tick);
+    const isDone = found !== null || once === "once" || seconds() > Number(budgetS);
+    if (isDone) return { found, runs, ticks, seconds: Math.round(seconds() * 10) / 10 };
   }
 }
 
-process.stdout.write(`${JSON.stringify(await hunt(process.argv.slice(2)))}\n`);
+process.stdout.write(`${JSON.stringify(await search(process.argv.slice(2)))}\n`);
 process.exit(0);

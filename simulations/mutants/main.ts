@@ -3,7 +3,7 @@
 import { parseArgs } from "node:util";
 import { BUGS } from "./bugs.ts";
 import { IMPOSSIBLE, MUTANTS } from "./catalogue.ts";
-import { hunt, type Outcome } from "./hunting.ts";
+import { type Outcome, runMutant } from "./hunting.ts";
 import { bugOf, type Mutant } from "./mutant.ts";
 
 const HELP = `Usage: npm run sim:mutants -- [options]
@@ -19,8 +19,8 @@ function print(line: string): void {
 }
 
 function list(mutants: readonly Mutant[]): number {
-  for (const [bug, what] of Object.entries(BUGS)) {
-    print(`${bug.padEnd(4)} ${what}`);
+  for (const [bug, description] of Object.entries(BUGS)) {
+    print(`${bug.padEnd(4)} ${description}`);
     for (const mutant of mutants) if (String(bugOf(mutant)) === bug) printMutant(mutant);
     for (const impossible of IMPOSSIBLE) {
       if (String(impossible.bug) === bug) print(`     impossible: ${impossible.why}`);
@@ -37,7 +37,7 @@ function printMutant({ id, world, why, edits }: Mutant): void {
 function describe({ id, ticks }: Mutant, outcome: Outcome): string {
   const name = id.padEnd(4);
   if (outcome.kind === "broken") return `${name} BROKEN ${outcome.why}`;
-  const { found, runs, ticks: spent, seconds } = outcome.hunt;
+  const { found, runs, ticks: spent, seconds } = outcome.search;
   if (found === null) return `${name} SURVIVED ${runs} seeds of ${ticks} ticks in ${seconds} s`;
   const facts = `seed ${found.seed}, tick ${found.tick}, ${found.checker}: ${found.message}`;
   const effort = `(${runs} seeds, ${spent} ticks, ${seconds} s)`;
@@ -46,18 +46,18 @@ function describe({ id, ticks }: Mutant, outcome: Outcome): string {
 }
 
 /** @returns the number of mutants that were not detected */
-async function huntAll(
+async function runAll(
   mutants: readonly Mutant[],
   { jobs, budgetS, facts }: { readonly jobs: number; readonly budgetS: number; readonly facts: boolean },
 ): Promise<number> {
-  const waiting = [...mutants];
+  const queue = [...mutants];
   let missed = 0;
   const work = async (): Promise<void> => {
-    for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
-      const outcome = await hunt(next, budgetS);
+    for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
+      const outcome = await runMutant(next, budgetS);
       if (outcome.kind !== "found") missed += 1;
       print(describe(next, outcome));
-      if (facts && "hunt" in outcome) print(`     ${outcome.hunt.found?.facts}`);
+      if (facts && "search" in outcome) print(`     ${outcome.search.found?.facts}`);
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
@@ -81,12 +81,13 @@ async function main(): Promise<number> {
     print(HELP);
     return 2;
   }
-  const wanted = values.only?.split(",");
+  const selected = values.only?.split(",");
   const mutants = MUTANTS.filter(
-    (mutant) => wanted === undefined || wanted.includes(mutant.id) || wanted.includes(String(bugOf(mutant))),
+    (mutant) =>
+      selected === undefined || selected.includes(mutant.id) || selected.includes(String(bugOf(mutant))),
   );
   if (values.list) return list(mutants);
-  const missed = await huntAll(mutants, { jobs, budgetS, facts: values.facts });
+  const missed = await runAll(mutants, { jobs, budgetS, facts: values.facts });
   print(`${mutants.length - missed} of ${mutants.length} mutants found`);
   return missed === 0 && mutants.length > 0 ? 0 : 1;
 }

@@ -28,7 +28,7 @@ export interface Mutant {
 }
 
 /** A variant of a bug that this design rules out, or that has no observable effect. */
-export interface Impossible {
+export interface ImpossibleBug {
   readonly bug: BugNumber;
   readonly why: string;
 }
@@ -37,11 +37,11 @@ export interface Impossible {
  * Returns the text with the edits applied.
  * @throws Error if an old text does not occur exactly once
  */
-export function edited(file: string, text: string, edits: readonly Edit[]): string {
-  return edits.filter((edit) => edit.file === file).reduce(withEdit, text);
+export function applyEdits(file: string, text: string, edits: readonly Edit[]): string {
+  return edits.filter((edit) => edit.file === file).reduce(applyEdit, text);
 }
 
-function withEdit(text: string, edit: Edit): string {
+function applyEdit(text: string, edit: Edit): string {
   const parts = text.split(edit.old);
   if (parts.length !== 2) {
     throw new Error(`${edit.file} contains this text ${parts.length - 1} times instead of once: ${edit.old}`);
@@ -65,7 +65,7 @@ export function often(...everyMs: readonly (number | undefined)[]): boolean {
  * True for options that can expose a stale read: leaders get partitioned, a new leader commits before the old one steps
  * down, and clients of both use the same keys.
  */
-export function showsStaleReads(options: RaftWorldOptions): boolean {
+export function canExposeStaleReads(options: RaftWorldOptions): boolean {
   const { atLeader, client, cutMs, disk, latencyUs, raft, faultEveryMs } = options;
   const isQuick = disk.syncLatencyMs.high <= 10 && latencyUs.high <= 2_000 && client.thinkMs.high <= 100;
   const isCutOff = atLeader > 0 && cutMs.high >= 3_000 && often(faultEveryMs.isolated, faultEveryMs.split);

@@ -3,12 +3,12 @@ import { describe, expect, test } from "vitest";
 import { checkApplies } from "./applies.ts";
 import { BUGS } from "./bugs.ts";
 import { IMPOSSIBLE, MUTANTS } from "./catalogue.ts";
-import { bugOf, edited } from "./mutant.ts";
+import { applyEdits, bugOf } from "./mutant.ts";
 
 describe("mutants", () => {
   test("cover every bug", () => {
-    const spoken = new Set([...MUTANTS.map(bugOf), ...IMPOSSIBLE.map(({ bug }) => bug)]);
-    expect([...spoken].sort((a, b) => a - b)).toEqual(Object.keys(BUGS).map(Number));
+    const covered = new Set([...MUTANTS.map(bugOf), ...IMPOSSIBLE.map(({ bug }) => bug)]);
+    expect([...covered].sort((a, b) => a - b)).toEqual(Object.keys(BUGS).map(Number));
   });
 
   test("have unique ids", () => {
@@ -21,9 +21,9 @@ describe("mutants", () => {
 
   test("do not apply if their text is missing or ambiguous", () => {
     const edit = { file: "a.ts", old: "one", new: "two" };
-    expect(() => edited("a.ts", "three", [edit])).toThrow("0 times");
-    expect(() => edited("a.ts", "one one", [edit])).toThrow("2 times");
-    expect(edited("a.ts", "one", [edit])).toBe("two");
-    expect(edited("b.ts", "one", [edit])).toBe("one");
+    expect(() => applyEdits("a.ts", "three", [edit])).toThrow("0 times");
+    expect(() => applyEdits("a.ts", "one one", [edit])).toThrow("2 times");
+    expect(applyEdits("a.ts", "one", [edit])).toBe("two");
+    expect(applyEdits("b.ts", "one", [edit])).toBe("one");
   });
 });

@@ -1,6 +1,6 @@
 // Runs the master's state machine in virtual time, without Raft or a network. Commands are applied directly, and
 // frameworks receive their events immediately.
-import { parse, type Resources } from "../../src/allocator/index.ts";
+import { parseResources, type Resources } from "../../src/allocator/index.ts";
 import { assert } from "../../src/kernel/assert.ts";
 import {
   type AgentId,
@@ -23,14 +23,14 @@ import { createClusterState } from "../../src/state/snapshot.ts";
 const SETTINGS = { frameworkReconnectMs: 60_000, agentReconnectMs: 75_000 };
 
 /** A scheduled action. */
-interface Plan {
+interface ScheduledAction {
   readonly at: number;
   readonly number: number;
   readonly action: () => void;
 }
 
 export interface Listener {
-  told(event: FrameworkEvent): void;
+  onEvent(event: FrameworkEvent): void;
 }
 
 export class VirtualCluster {
@@ -38,7 +38,7 @@ export class VirtualCluster {
   now = 1;
   readonly #state = createClusterState();
   readonly #listeners: Map<FrameworkId, Listener> = new Map();
-  readonly #plans: Plan[] = [];
+  readonly #plans: ScheduledAction[] = [];
   #numbers = 0;
 
   /** @param optimisticAfterMs null for Mesos' pessimistic offers */
@@ -74,15 +74,15 @@ export class VirtualCluster {
     assert(decision.kind === "accepted", "a command of the experiment was rejected", {
       command: command.kind,
     });
-    const told: (() => void)[] = [];
+    const deliveries: (() => void)[] = [];
     for (const event of decision.events) {
       evolve(this.#state, event, now);
       for (const effect of effectsOf(event, this.#state)) {
         if (effect.to !== "framework") continue;
-        told.push(() => this.#listeners.get(effect.frameworkId)?.told(effect.event));
+        deliveries.push(() => this.#listeners.get(effect.frameworkId)?.onEvent(effect.event));
       }
     }
-    for (const tell of told) tell();
+    for (const deliver of deliveries) deliver();
     return decision;
   }
 
@@ -148,7 +148,7 @@ export class VirtualCluster {
 
 /** @param text in the syntax of `--resources` */
 export function resources(text: string): Resources {
-  const parsed = parse(text);
+  const parsed = parseResources(text);
   assert(parsed.ok, "the experiment's resources cannot be parsed", { text });
   return parsed.value;
 }

@@ -7,7 +7,7 @@ import { between, chance, seededRandom } from "../../src/kernel/random.ts";
 import { resources, VirtualCluster } from "./cluster.ts";
 import { type Job, OmegaScheduler } from "./scheduler.ts";
 
-export interface Setting {
+export interface ExperimentOptions {
   readonly seed: string;
   /** `t_job` of the service framework. Milliseconds. */
   readonly serviceDecisionMs: number;
@@ -19,11 +19,11 @@ export interface Setting {
 }
 
 export interface Outcome {
-  readonly batch: Figures;
-  readonly service: Figures;
+  readonly batch: JobStats;
+  readonly service: JobStats;
 }
 
-export interface Figures {
+export interface JobStats {
   readonly jobs: number;
   readonly placed: number;
   readonly abandoned: number;
@@ -43,7 +43,7 @@ const BATCH_DECISION_MS = 100;
 const BATCH_EVERY_MS = 6_000;
 const SERVICE_EVERY_MS = 60_000;
 
-export function runOmega(setting: Setting): Outcome {
+export function runOmega(setting: ExperimentOptions): Outcome {
   const { seed, optimisticAfterMs, attemptsMax, lengthMs, serviceDecisionMs } = setting;
   const cluster = new VirtualCluster(optimisticAfterMs);
   for (let number = 0; number < AGENTS; number++) cluster.addAgent(resources(AGENT_RESOURCES), number);
@@ -62,7 +62,7 @@ export function runOmega(setting: Setting): Outcome {
     service.submit(serviceJob(random, cluster.now));
   });
   cluster.runUntil(lengthMs);
-  return { batch: figuresOf(batch, arrivals.batch), service: figuresOf(service, arrivals.service) };
+  return { batch: jobStats(batch, arrivals.batch), service: jobStats(service, arrivals.service) };
 }
 
 function everyCycle(cluster: VirtualCluster): void {
@@ -115,7 +115,7 @@ function exponential(random: Random, meanMs: number): number {
   return Math.max(1, Math.round(-Math.log(fraction) * meanMs));
 }
 
-function figuresOf({ tally }: OmegaScheduler, jobs: number): Figures {
+function jobStats({ tally }: OmegaScheduler, jobs: number): JobStats {
   const waits = [...tally.waitsMs].sort((a, b) => a - b);
   const sum = waits.reduce((all, ms) => all + ms, 0);
   return {

@@ -2,13 +2,13 @@
 // writes a chart to docs/images. The results depend only on the seeds.
 import { writeFileSync } from "node:fs";
 import { type Outcome, runOmega } from "./experiment.ts";
-import { type Curve, type Point, svgOf } from "./plot.ts";
+import { type Curve, type Point, renderSvg } from "./plot.ts";
 
 const SEEDS = ["1", "2"];
 const DECISIONS_MS = [100, 300, 1_000, 3_000, 10_000, 30_000, 100_000];
 const LENGTH_MS = 3_600_000;
 const ATTEMPTS_MAX = 1_000;
-const DRAWING = new URL("../../docs/images/omega-figure-7.svg", import.meta.url);
+const CHART = new URL("../../docs/images/omega-figure-7.svg", import.meta.url);
 
 const ARMS = [
   { name: "offers as in Mesos", colour: "#c0392b", optimisticAfterMs: null },
@@ -21,10 +21,10 @@ function main(): void {
   print("offers", "service decision", "batch wait", "p90", "abandoned", "unplaced", "service placed", "lost");
   for (const { name, colour, optimisticAfterMs } of ARMS) {
     const points = DECISIONS_MS.map((decisionMs) => sweepPoint(name, decisionMs, optimisticAfterMs));
-    curves.push({ name, colour, points });
+    curves.push({ name, color: colour, points });
   }
   const title = "A batch framework beside a service framework that decides slowly (Omega, figure 7)";
-  writeFileSync(DRAWING, svgOf(title, curves));
+  writeFileSync(CHART, renderSvg(title, curves));
 }
 
 function sweepPoint(name: string, decisionMs: number, optimisticAfterMs: number | null): Point {

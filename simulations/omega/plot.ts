@@ -2,7 +2,7 @@
 
 export interface Curve {
   readonly name: string;
-  readonly colour: string;
+  readonly color: string;
   readonly points: readonly Point[];
 }
 
@@ -27,7 +27,7 @@ const TOP = 50;
 const SIZE = { width: 840, height: 360 };
 
 /** @param title shown above both plots */
-export function svgOf(title: string, curves: readonly Curve[]): string {
+export function renderSvg(title: string, curves: readonly Curve[]): string {
   const decision = logarithmic("decision time of the service framework per job", [
     [100, "0.1 s"],
     [1_000, "1 s"],
@@ -58,7 +58,7 @@ export function svgOf(title: string, curves: readonly Curve[]): string {
     ...curves.flatMap((curve, n) => [
       line(first, curve, decision, wait, ({ meanWaitMs }) => meanWaitMs),
       line(second, curve, decision, lost, ({ unplaced }) => unplaced),
-      `<rect x="${first + 10}" y="${TOP + 8 + 18 * n}" width="12" height="12" fill="${curve.colour}"/>`,
+      `<rect x="${first + 10}" y="${TOP + 8 + 18 * n}" width="12" height="12" fill="${curve.color}"/>`,
       text(first + 28, TOP + 18 + 18 * n, curve.name, "start"),
     ]),
     "</svg>",
@@ -95,7 +95,7 @@ function frame(left: number, x: Axis, y: Axis): string {
 
 function line(
   left: number,
-  { points, colour }: Curve,
+  { points, color }: Curve,
   x: Axis,
   y: Axis,
   of: (point: Point) => number,
@@ -104,11 +104,11 @@ function line(
     const across = left + x.place(point.decisionMs) * PLOT.width;
     return `${round(across)},${round(TOP + PLOT.height - y.place(of(point)) * PLOT.height)}`;
   });
-  return `<polyline points="${places.join(" ")}" fill="none" stroke="${colour}" stroke-width="2"/>`;
+  return `<polyline points="${places.join(" ")}" fill="none" stroke="${color}" stroke-width="2"/>`;
 }
 
-function text(x: number, y: number, words: string, anchor: "start" | "middle" | "end", size = 12): string {
-  return `<text x="${round(x)}" y="${round(y)}" text-anchor="${anchor}" font-size="${size}">${words}</text>`;
+function text(x: number, y: number, content: string, anchor: "start" | "middle" | "end", size = 12): string {
+  return `<text x="${round(x)}" y="${round(y)}" text-anchor="${anchor}" font-size="${size}">${content}</text>`;
 }
 
 function round(value: number): number {

@@ -37,7 +37,7 @@ export class OmegaScheduler {
   readonly #jobs: Job[] = [];
   readonly #offers: Map<OfferId, Offer> = new Map();
   #isDeciding = false;
-  #isAsking = false;
+  #wantsOffers = false;
   #launched = 0;
 
   constructor(cluster: VirtualCluster, name: string, attemptsMax: number, decisionMs: (job: Job) => number) {
@@ -45,27 +45,27 @@ export class OmegaScheduler {
     this.#name = name;
     this.#attemptsMax = attemptsMax;
     this.#decisionMs = decisionMs;
-    this.#id = cluster.subscribe(name, { told: (event) => this.#told(event) });
+    this.#id = cluster.subscribe(name, { onEvent: (event) => this.#onEvent(event) });
   }
 
   submit(job: Job): void {
     this.#jobs.push(job);
-    if (!this.#isAsking) {
-      this.#isAsking = true;
+    if (!this.#wantsOffers) {
+      this.#wantsOffers = true;
       this.#cluster.do({ kind: "revive", frameworkId: this.#id, roles: [] });
     }
-    this.#begin();
+    this.#startDecision();
   }
 
-  #told(event: FrameworkEvent): void {
+  #onEvent(event: FrameworkEvent): void {
     if (event.kind === "rescind" && this.#offers.delete(event.offerId)) this.tally.lost++;
     if (event.kind !== "offers") return;
     for (const { offer } of event.offers) this.#offers.set(offer.id, offer);
     // Deferred until the allocation cycle has finished.
-    this.#cluster.at(this.#cluster.now, () => this.#begin());
+    this.#cluster.at(this.#cluster.now, () => this.#startDecision());
   }
 
-  #begin(): void {
+  #startDecision(): void {
     const [job] = this.#jobs;
     if (this.#isDeciding || job === undefined || this.#offers.size === 0) return;
     this.#isDeciding = true;
@@ -88,8 +88,8 @@ export class OmegaScheduler {
       this.tally.waitsMs.push(this.#cluster.now - job.arrivedAt);
     } else if (job.attempts >= this.#attemptsMax) this.tally.abandoned++;
     if (job.left === 0 || job.attempts >= this.#attemptsMax) this.#jobs.shift();
-    if (this.#jobs.length === 0) this.#rest();
-    else this.#begin();
+    if (this.#jobs.length === 0) this.#suppress();
+    else this.#startDecision();
   }
 
   /** @param offers all offers for one agent */
@@ -97,9 +97,9 @@ export class OmegaScheduler {
     const [offer] = offers;
     if (offer === undefined) return;
     const tasks: TaskSpec[] = [];
-    let room = sum(offers.map(({ resources }) => resources));
-    while (job.left > 0 && contains(room, job.task)) {
-      room = without(room, job.task);
+    let available = sum(offers.map(({ resources }) => resources));
+    while (job.left > 0 && contains(available, job.task)) {
+      available = without(available, job.task);
       job.left--;
       tasks.push(this.#taskOf(job, offer));
     }
@@ -137,9 +137,9 @@ export class OmegaScheduler {
     this.#cluster.do({ kind: "decline", frameworkId: this.#id, offerIds: unused, refuseMs: 0 });
   }
 
-  #rest(): void {
+  #suppress(): void {
     this.#decline([...this.#offers.keys()]);
-    this.#isAsking = false;
+    this.#wantsOffers = false;
     this.#cluster.do({ kind: "suppress", frameworkId: this.#id, roles: [] });
   }
 }

@@ -3,7 +3,7 @@
 import type { MemberId } from "../../src/kernel/ids.ts";
 import type { Random } from "../../src/kernel/ports.ts";
 import { below, between, chance, pick } from "../../src/kernel/random.ts";
-import type { EventLoop, Life } from "../../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../../src/simulation/virtual/event-loop.ts";
 import type { RegisterInput } from "../checkers/linearizability-models.ts";
 import type { History, PendingCall } from "../history.ts";
 import type { MemberMachine } from "./member.ts";
@@ -12,7 +12,7 @@ import { encodeWrite } from "./register-machine.ts";
 
 export type RegisterHistory = History<RegisterInput<number>, number | null>;
 
-export interface ClientParts {
+export interface ClientDependencies {
   readonly name: string;
   readonly loop: EventLoop;
   readonly random: Random;
@@ -25,12 +25,12 @@ export interface ClientParts {
   epoch(): number;
 }
 
-type Answer =
+type ClientResponse =
   | { readonly kind: "done"; readonly value: number | null }
   /** The operation definitely did not happen. */
   | { readonly kind: "refused"; readonly leader: MemberId | null };
 
-interface Asked {
+interface PendingOperation {
   readonly key: string;
   /** Null for a read. */
   readonly value: number | null;
@@ -39,69 +39,72 @@ interface Asked {
 }
 
 /** The probability of contacting the presumed leader instead of a random member. */
-const LOYALTY = 0.8;
+const LEADER_AFFINITY = 0.8;
 const RETRY_MS = { low: 5, high: 60 };
 
 export class RegisterClient {
   /** Acknowledged writes. */
   written = 0;
-  readonly #parts: ClientParts;
-  readonly #life: Life;
-  #believed: MemberMachine | null = null;
+  readonly #deps: ClientDependencies;
+  readonly #life: Incarnation;
+  #presumedLeader: MemberMachine | null = null;
 
-  constructor(parts: ClientParts) {
-    this.#parts = parts;
-    this.#life = { name: parts.name, alive: true };
+  constructor(deps: ClientDependencies) {
+    this.#deps = deps;
+    this.#life = { name: deps.name, alive: true };
   }
 
   start(): void {
-    const { random, options } = this.#parts;
-    this.#after(between(random, options.thinkMs.low, options.thinkMs.high), () => this.#begin());
+    const { random, options } = this.#deps;
+    this.#after(between(random, options.thinkMs.low, options.thinkMs.high), () => this.#startOperation());
   }
 
   stop(): void {
     this.#life.alive = false;
   }
 
-  #begin(): void {
-    const { random, options, history, name } = this.#parts;
-    const key = `k${below(random, options.keys)}-${this.#parts.epoch()}`;
-    const value = chance(random, options.reads) ? null : this.#parts.nextValue();
+  #startOperation(): void {
+    const { random, options, history, name } = this.#deps;
+    const key = `k${below(random, options.keys)}-${this.#deps.epoch()}`;
+    const value = chance(random, options.reads) ? null : this.#deps.nextValue();
     const input = value === null ? ({ kind: "read" } as const) : ({ kind: "write", value } as const);
-    const asked: Asked = { key, value, call: history.call(name, key, input), open: true };
+    const operation: PendingOperation = { key, value, call: history.call(name, key, input), open: true };
     this.#after(options.timeoutMs, () => {
-      if (!asked.open) return;
-      asked.open = false;
-      this.#believed = null;
+      if (!operation.open) return;
+      operation.open = false;
+      this.#presumedLeader = null;
       this.start();
     });
-    this.#send(asked);
+    this.#send(operation);
   }
 
-  #send(asked: Asked): void {
-    const { random, members } = this.#parts;
+  #send(operation: PendingOperation): void {
+    const { random, members } = this.#deps;
     const machine =
-      this.#believed !== null && chance(random, LOYALTY) ? this.#believed : pick(random, members);
-    this.#travel(() => this.#arrive(machine, asked));
+      this.#presumedLeader !== null && chance(random, LEADER_AFFINITY)
+        ? this.#presumedLeader
+        : pick(random, members);
+    this.#afterLatency(() => this.#handle(machine, operation));
   }
 
   /** Handles the request on the member. A dead member does not respond. */
-  #arrive(machine: MemberMachine, asked: Asked): void {
+  #handle(machine: MemberMachine, operation: PendingOperation): void {
     const { process } = machine;
     if (process === null) return;
-    const answer = (what: Answer): void => this.#travel(() => this.#settle(machine, asked, what));
-    if (asked.value === null) this.#read(process, asked, answer);
-    else this.#write(process, asked.key, asked.value, answer);
+    const respond = (response: ClientResponse): void =>
+      this.#afterLatency(() => this.#settle(machine, operation, response));
+    if (operation.value === null) this.#read(process, operation, respond);
+    else this.#write(process, operation.key, operation.value, respond);
   }
 
   #read(
     { node, registers, life }: NonNullable<MemberMachine["process"]>,
-    { key }: Asked,
-    answer: (what: Answer) => void,
+    { key }: PendingOperation,
+    respond: (response: ClientResponse) => void,
   ): void {
     node.readIndex().then(
-      () => life.alive && answer({ kind: "done", value: registers.values.get(key) ?? null }),
-      () => life.alive && answer({ kind: "refused", leader: node.status().leader }),
+      () => life.alive && respond({ kind: "done", value: registers.values.get(key) ?? null }),
+      () => life.alive && respond({ kind: "refused", leader: node.status().leader }),
     );
   }
 
@@ -109,47 +112,47 @@ export class RegisterClient {
     { node, registers, life }: NonNullable<MemberMachine["process"]>,
     key: string,
     value: number,
-    answer: (what: Answer) => void,
+    respond: (response: ClientResponse) => void,
   ): void {
-    const { random, options } = this.#parts;
+    const { random, options } = this.#deps;
     const pad = between(random, options.payloadBytes.low, options.payloadBytes.high);
     const result = node.propose(encodeWrite(key, value, pad));
     if (!result.ok) {
-      answer({ kind: "refused", leader: result.leader });
+      respond({ kind: "refused", leader: result.leader });
       return;
     }
     registers.wait(result.index, {
       term: result.term,
       settle: (applied) => {
         if (!life.alive) return;
-        answer(applied ? { kind: "done", value: null } : { kind: "refused", leader: node.status().leader });
+        respond(applied ? { kind: "done", value: null } : { kind: "refused", leader: node.status().leader });
       },
     });
   }
 
-  #settle(machine: MemberMachine, asked: Asked, answer: Answer): void {
-    if (!asked.open) return;
-    if (answer.kind === "done") {
-      asked.open = false;
-      asked.call.answered(answer.value);
-      if (asked.value !== null) this.written += 1;
-      this.#believed = machine;
+  #settle(machine: MemberMachine, operation: PendingOperation, response: ClientResponse): void {
+    if (!operation.open) return;
+    if (response.kind === "done") {
+      operation.open = false;
+      operation.call.completed(response.value);
+      if (operation.value !== null) this.written += 1;
+      this.#presumedLeader = machine;
       this.start();
       return;
     }
-    const { random, members } = this.#parts;
-    this.#believed = members.find(({ id }) => id === answer.leader) ?? null;
+    const { random, members } = this.#deps;
+    this.#presumedLeader = members.find(({ id }) => id === response.leader) ?? null;
     this.#after(between(random, RETRY_MS.low, RETRY_MS.high), () => {
-      if (asked.open) this.#send(asked);
+      if (operation.open) this.#send(operation);
     });
   }
 
-  #travel(action: () => void): void {
-    const { loop, random, options } = this.#parts;
+  #afterLatency(action: () => void): void {
+    const { loop, random, options } = this.#deps;
     loop.schedule(between(random, options.latencyUs.low, options.latencyUs.high), this.#life, action);
   }
 
   #after(ms: number, action: () => void): void {
-    this.#parts.loop.schedule(ms * 1_000, this.#life, action);
+    this.#deps.loop.schedule(ms * 1_000, this.#life, action);
   }
 }

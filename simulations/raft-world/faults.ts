@@ -2,16 +2,16 @@
 import type { Random } from "../../src/kernel/ports.ts";
 import { below, between, chance, pick } from "../../src/kernel/random.ts";
 import type { MembershipChange } from "../../src/raft/index.ts";
-import type { EventLoop, Life } from "../../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../../src/simulation/virtual/sim-disk.ts";
 import type { SimNetwork } from "../../src/simulation/virtual/sim-network.ts";
 import type { Trace } from "../../src/simulation/virtual/trace.ts";
 import { DiskRollback } from "../disk-rollback.ts";
-import { beginFaults } from "../fault-schedule.ts";
+import { scheduleFaults } from "../fault-schedule.ts";
 import { addressOf, type MemberMachine } from "./member.ts";
 import { FAULT_KINDS, type FaultKind, type RaftWorldOptions } from "./options.ts";
 
-export interface RaftFaultParts {
+export interface RaftFaultDependencies {
   readonly options: RaftWorldOptions;
   readonly loop: EventLoop;
   readonly random: Random;
@@ -21,11 +21,11 @@ export interface RaftFaultParts {
 }
 
 /** The delay between an election and a fault on the new leader. */
-const COUP_MS: Range = { low: 0, high: 80 };
+const NEW_LEADER_FAULT_MS: Range = { low: 0, high: 80 };
 /** The delay between a transfer and a partition between the two leaders. */
 const TRANSFER_CUT_MS: Range = { low: 0, high: 10 };
 /** The delay between a vote and a crash of the voter. SHORT_DOWN_MS is its downtime. */
-const STRIKE_MS: Range = { low: 0, high: 10 };
+const VOTER_CRASH_MS: Range = { low: 0, high: 10 };
 const SHORT_DOWN_MS: Range = { low: 1, high: 60 };
 
 /** The conditions in which a member outside the recovered majority can be left. */
@@ -35,35 +35,35 @@ export class RaftFaults {
   /** The number of faults of each kind. */
   readonly counts = new Map<FaultKind, number>();
   readonly rollback: DiskRollback<MemberMachine>;
-  readonly #parts: RaftFaultParts;
-  readonly #life: Life = { name: "faults", alive: true };
-  #begun = false;
+  readonly #deps: RaftFaultDependencies;
+  readonly #life: Incarnation = { name: "faults", alive: true };
+  #started = false;
   readonly #inject: Readonly<Record<FaultKind, () => void>>;
 
-  constructor(parts: RaftFaultParts) {
-    this.#parts = parts;
+  constructor(deps: RaftFaultDependencies) {
+    this.#deps = deps;
     this.rollback = new DiskRollback({
-      seed: parts.options.seed,
-      loop: parts.loop,
-      trace: parts.trace,
-      members: parts.members,
+      seed: deps.options.seed,
+      loop: deps.loop,
+      trace: deps.trace,
+      members: deps.members,
       statusOf: ({ process }) => process?.node.status(),
     });
     this.#inject = {
       killed: () => this.#down((machine) => machine.kill()),
       "power-lost": () => this.#down((machine) => machine.losePower()),
       stopped: () => this.#stop(),
-      "disk-fails": () => this.#failDisk(this.#one()),
-      "disk-full": () => this.#fillDisk(this.#one()),
-      "disk-hangs": () => this.#hangDisk(this.#one()),
-      isolated: () => this.#isolate(this.#one()),
+      "disk-fails": () => this.#failDisk(this.#pickTarget()),
+      "disk-full": () => this.#fillDisk(this.#pickTarget()),
+      "disk-hangs": () => this.#hangDisk(this.#pickTarget()),
+      isolated: () => this.#isolate(this.#pickTarget()),
       split: () => this.#split(),
       "one-way-cut": () => this.#cutOneWay(),
       "path-slow": () => this.#slowPath(),
-      "connection-broken": () => void parts.network.breakOne(),
-      "clock-stepped": () => this.#stepClock(this.#one()),
+      "connection-broken": () => void deps.network.breakOne(),
+      "clock-stepped": () => this.#stepClock(this.#pickTarget()),
       transfer: () => this.#transfer(),
-      snapshot: () => this.#one().saveSnapshot(),
+      snapshot: () => this.#pickTarget().saveSnapshot(),
       "member-added": () => this.#change("add-learner"),
       "member-promoted": () => this.#change("promote"),
       "member-removed": () => this.#change("remove"),
@@ -72,60 +72,60 @@ export class RaftFaults {
   }
 
   start(): void {
-    this.#begun = true;
-    const { loop, options, random } = this.#parts;
+    this.#started = true;
+    const { loop, options, random } = this.#deps;
     const { counts } = this;
     const schedule = { loop, random, counts, everyMs: options.faultEveryMs, life: this.#life };
-    beginFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
+    scheduleFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
     if (options.faultEveryMs["disk-rolled-back"] !== undefined)
       this.rollback.start(this.#life, () => this.#rollBackDisk());
   }
 
   /** Sometimes crashes or isolates a newly elected leader. */
-  coup(machine: MemberMachine): void {
-    const { random, options } = this.#parts;
-    if (!this.#strikes(options.coups)) return;
-    const blow = pick(random, [
-      () => this.#end(machine, () => machine.kill()),
-      () => this.#end(machine, () => machine.losePower()),
+  onLeaderElected(machine: MemberMachine): void {
+    const { random, options } = this.#deps;
+    if (!this.#shouldInject(options.coups)) return;
+    const fault = pick(random, [
+      () => this.#crash(machine, () => machine.kill()),
+      () => this.#crash(machine, () => machine.losePower()),
       () => this.#isolate(machine),
     ]);
-    this.#later(COUP_MS, blow);
+    this.#later(NEW_LEADER_FAULT_MS, fault);
   }
 
   /** Sometimes crashes and quickly restarts a member that has just voted, to test that the vote is durable. */
-  struck(machine: MemberMachine): void {
-    if (!this.#strikes(this.#parts.options.struckVoters)) return;
-    this.#later(STRIKE_MS, () => this.#end(machine, () => machine.kill(), SHORT_DOWN_MS));
+  onVote(machine: MemberMachine): void {
+    if (!this.#shouldInject(this.#deps.options.struckVoters)) return;
+    this.#later(VOTER_CRASH_MS, () => this.#crash(machine, () => machine.kill(), SHORT_DOWN_MS));
   }
 
-  #strikes(probability: number): boolean {
-    return this.#begun && this.#life.alive && chance(this.#parts.random, probability);
+  #shouldInject(probability: number): boolean {
+    return this.#started && this.#life.alive && chance(this.#deps.random, probability);
   }
 
   /** Stops injecting faults and recovers the given majority. Each other member is left in a random condition. */
-  healCore(core: ReadonlySet<MemberMachine>): void {
-    const { network, members, random, trace } = this.#parts;
+  recoverMajority(majority: ReadonlySet<MemberMachine>): void {
+    const { network, members, random, trace } = this.#deps;
     this.#life.alive = false;
     network.healAll();
     for (const machine of members) {
-      const condition = core.has(machine) ? "well" : pick(random, CONDITIONS);
+      const condition = majority.has(machine) ? "well" : pick(random, CONDITIONS);
       trace.line(machine.name, `left ${condition}`);
       this.#leave(machine, condition);
     }
   }
 
-  healAll(): void {
-    const { network, members, trace } = this.#parts;
+  recoverAll(): void {
+    const { network, members, trace } = this.#deps;
     this.#life.alive = false;
     trace.line("faults", "all faults cleared");
     network.healAll();
-    for (const machine of members) this.#mend(machine);
+    for (const machine of members) this.#recover(machine);
   }
 
   /** Restarts a process that exited on its own. */
   restart(machine: MemberMachine): void {
-    const { loop, options, random } = this.#parts;
+    const { loop, options, random } = this.#deps;
     const life = this.#life.alive ? this.#life : afterwards;
     loop.schedule(between(random, options.downMs.low, options.downMs.high) * 1_000, life, () =>
       machine.start(),
@@ -133,12 +133,12 @@ export class RaftFaults {
   }
 
   #leave(machine: MemberMachine, condition: (typeof CONDITIONS)[number]): void {
-    const { members, network, random } = this.#parts;
+    const { members, network, random } = this.#deps;
     if (condition === "down") {
       machine.kill();
       return;
     }
-    this.#mend(machine);
+    this.#recover(machine);
     if (condition === "disk-hangs") machine.disk.stall();
     for (const other of members) {
       if (other === machine) continue;
@@ -148,44 +148,44 @@ export class RaftFaults {
     }
   }
 
-  #mend(machine: MemberMachine): void {
-    machine.disk.failNoMore();
+  #recover(machine: MemberMachine): void {
+    machine.disk.clearFailures();
     machine.disk.setFaults({ capacityBytes: Number.POSITIVE_INFINITY });
     machine.disk.resume();
     machine.start();
   }
 
   #later(range: Range, action: () => void): void {
-    const { loop, random } = this.#parts;
+    const { loop, random } = this.#deps;
     loop.schedule(between(random, range.low, range.high) * 1_000, this.#life, action);
   }
 
-  #one(): MemberMachine {
-    const { members, random, options } = this.#parts;
+  #pickTarget(): MemberMachine {
+    const { members, random, options } = this.#deps;
     const leaders = members.filter(({ process }) => process?.node.status().role === "leader");
     return pick(random, leaders.length > 0 && chance(random, options.atLeader) ? leaders : members);
   }
 
   #down(end: (machine: MemberMachine) => void): void {
-    const machine = this.#one();
-    this.#end(machine, () => end(machine));
+    const machine = this.#pickTarget();
+    this.#crash(machine, () => end(machine));
   }
 
-  #end(machine: MemberMachine, end: () => void, downMs = this.#parts.options.downMs): void {
+  #crash(machine: MemberMachine, end: () => void, downMs = this.#deps.options.downMs): void {
     if (!machine.isUp) return;
     end();
     this.#later(downMs, () => machine.start());
   }
 
   #stop(): void {
-    const machine = this.#one();
+    const machine = this.#pickTarget();
     if (machine.isUp) machine.stop(() => this.restart(machine));
   }
 
   /** Sometimes also cuts the old leader off from the new one. */
   #transfer(): void {
-    const { members, random } = this.#parts;
-    const from = this.#one();
+    const { members, random } = this.#deps;
+    const from = this.#pickTarget();
     const to = pick(random, members);
     from.process?.node.transferLeadership(to === from ? undefined : to.id);
     if (to === from || !chance(random, 1 / 2)) return;
@@ -194,18 +194,18 @@ export class RaftFaults {
 
   /** Requests a membership change from a member that considers itself the leader, valid for that member's view. */
   #change(kind: MembershipChange["kind"]): void {
-    const { members, random, trace } = this.#parts;
+    const { members, random, trace } = this.#deps;
     const leaders = members.filter(({ process }) => process?.node.status().role === "leader");
     const node = leaders.length === 0 ? undefined : pick(random, leaders).process?.node;
     if (node === undefined) return;
     const { voters, learners } = node.status().membership;
-    const isFit = ({ id }: MemberMachine): boolean => {
+    const isEligible = ({ id }: MemberMachine): boolean => {
       if (kind === "promote") return learners.includes(id);
       return (voters.includes(id) || learners.includes(id)) === (kind === "remove");
     };
-    const fit = members.filter(isFit);
-    if (fit.length === 0) return;
-    const { id, name } = pick(random, fit);
+    const eligible = members.filter(isEligible);
+    if (eligible.length === 0) return;
+    const { id, name } = pick(random, eligible);
     const contact = { raftAddress: addressOf(name), apiAddress: name };
     trace.line(name, `asked to ${kind}`);
     node.changeMembership(kind === "add-learner" ? { kind, id, contact } : { kind, id }).then(
@@ -216,38 +216,38 @@ export class RaftFaults {
 
   #rollBackDisk(): void {
     const machine = this.rollback.inject();
-    if (machine !== null) this.#later(this.#parts.options.downMs, () => machine.start());
+    if (machine !== null) this.#later(this.#deps.options.downMs, () => machine.start());
   }
 
   #failDisk(machine: MemberMachine): void {
-    const operation = pick(this.#parts.random, ["write", "sync"] as const);
-    this.#parts.trace.line(machine.name, "the disk is about to fail", () => ({ operation }));
+    const operation = pick(this.#deps.random, ["write", "sync"] as const);
+    this.#deps.trace.line(machine.name, "the disk is about to fail", () => ({ operation }));
     machine.diskFails = true;
-    machine.disk.failNoMore();
+    machine.disk.clearFailures();
     machine.disk.failNext(operation);
   }
 
   #fillDisk(machine: MemberMachine): void {
-    this.#parts.trace.line(machine.name, "the disk is full");
+    this.#deps.trace.line(machine.name, "the disk is full");
     machine.diskFails = true;
     machine.disk.setFaults({ capacityBytes: 0 });
-    this.#later(this.#parts.options.cutMs, () =>
+    this.#later(this.#deps.options.cutMs, () =>
       machine.disk.setFaults({ capacityBytes: Number.POSITIVE_INFINITY }),
     );
   }
 
   #hangDisk(machine: MemberMachine): void {
-    this.#parts.trace.line(machine.name, "the disk hangs");
+    this.#deps.trace.line(machine.name, "the disk hangs");
     machine.disk.stall();
-    this.#later(this.#parts.options.cutMs, () => machine.disk.resume());
+    this.#later(this.#deps.options.cutMs, () => machine.disk.resume());
   }
 
   #isolate(machine: MemberMachine): void {
-    for (const other of this.#parts.members) if (other !== machine) this.#cutBothWays(machine, other);
+    for (const other of this.#deps.members) if (other !== machine) this.#cutBothWays(machine, other);
   }
 
   #split(): void {
-    const { members, random } = this.#parts;
+    const { members, random } = this.#deps;
     const sides = members.map(() => chance(random, 1 / 2));
     for (const [i, one] of members.entries()) {
       for (const [k, other] of members.entries())
@@ -256,8 +256,8 @@ export class RaftFaults {
   }
 
   #cutOneWay(): void {
-    const { members, random } = this.#parts;
-    const one = this.#one();
+    const { members, random } = this.#deps;
+    const one = this.#pickTarget();
     const other = pick(random, members);
     if (chance(random, 1 / 2)) this.#cut(one, other);
     else this.#cut(other, one);
@@ -269,30 +269,30 @@ export class RaftFaults {
   }
 
   #cut(from: MemberMachine, to: MemberMachine): void {
-    const { network, trace, options } = this.#parts;
+    const { network, trace, options } = this.#deps;
     if (from === to) return;
     trace.line("network", `cut ${from.name} to ${to.name}`);
     network.cut(from.name, to.name);
     this.#later(options.cutMs, () => {
       trace.line("network", `restored ${from.name} to ${to.name}`);
-      network.mend(from.name, to.name);
+      network.restore(from.name, to.name);
     });
   }
 
   #slowPath(): void {
-    const { network, random, options } = this.#parts;
-    const from = this.#one();
-    const to = this.#one();
+    const { network, random, options } = this.#deps;
+    const from = this.#pickTarget();
+    const to = this.#pickTarget();
     network.slow(from.name, to.name, between(random, 10, 200));
     this.#later(options.cutMs, () => network.slow(from.name, to.name, 1));
   }
 
   #stepClock(machine: MemberMachine): void {
-    const { random, options } = this.#parts;
+    const { random, options } = this.#deps;
     const most = Math.max(10, options.clockOffsetMsMax);
     machine.oscillator.wallOffsetMs += below(random, 2 * most + 1) - most;
   }
 }
 
 /** Schedules restarts after the fault phase has ended. */
-const afterwards: Life = { name: "restart", alive: true };
+const afterwards: Incarnation = { name: "restart", alive: true };

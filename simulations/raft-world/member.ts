@@ -4,9 +4,9 @@ import { asId, asIndex, type LogIndex, type MemberId } from "../../src/kernel/id
 import type { Clock, Random } from "../../src/kernel/ports.ts";
 import { openLog } from "../../src/log/index.ts";
 import { LogStorage } from "../../src/master/log-storage.ts";
-import { createRaftNode, isOwn, type RaftNode, type RoleStatus } from "../../src/raft/index.ts";
-import { Machine, type Surroundings } from "../../src/simulation/machines/machine.ts";
-import type { Life } from "../../src/simulation/virtual/event-loop.ts";
+import { createRaftNode, isInternalEntry, type RaftNode, type RoleStatus } from "../../src/raft/index.ts";
+import { Machine, type MachineEnvironment } from "../../src/simulation/machines/machine.ts";
+import type { Incarnation } from "../../src/simulation/virtual/event-loop.ts";
 import type { RaftLog } from "../checkers/raft-log.ts";
 import type { RaftWorldOptions } from "./options.ts";
 import { RegisterMachine } from "./register-machine.ts";
@@ -14,67 +14,67 @@ import { type StorageWatcher, watchedStorage } from "./watched-storage.ts";
 
 const RAFT_PORT = 5070;
 
-export interface MemberParts extends Surroundings {
+export interface MemberDependencies extends MachineEnvironment {
   readonly options: RaftWorldOptions;
   readonly log: RaftLog;
   /** Runs a check. An exception fails the run. */
   guard(action: () => void): void;
   /** Called when a member wins an election. */
-  leads(machine: MemberMachine): void;
+  onElected(machine: MemberMachine): void;
 }
 
 interface Process {
-  readonly life: Life;
+  readonly life: Incarnation;
   readonly registers: RegisterMachine;
   readonly node: RaftNode;
 }
 
-export class MemberMachine extends Machine<MemberParts> {
+export class MemberMachine extends Machine<MemberDependencies> {
   readonly id: MemberId = asId<MemberId>(this.name);
   process: Process | null = null;
 
-  get isFounder(): boolean {
+  get isInitialMember(): boolean {
     const { members } = this.world.options;
-    return foundersOf({ members }).some(({ id }) => id === this.id);
+    return initialMembers({ members }).some(({ id }) => id === this.id);
   }
 
   saveSnapshot(): void {
     const { process } = this;
     if (process === null || process.registers.index === 0) return;
     const { life, registers, node } = process;
-    const pieces = [...registers.snapshot(this.world.options.snapshotPadBytes)];
+    const chunks = [...registers.snapshot(this.world.options.snapshotPadBytes)];
     node
-      .saveSnapshot(asIndex(registers.index), pieces)
-      .catch((error: unknown) => this.ended(life, String(error)));
+      .saveSnapshot(asIndex(registers.index), chunks)
+      .catch((error: unknown) => this.exited(life, String(error)));
   }
 
-  protected run(life: Life, clock: Clock, random: Random): void {
-    this.#boot(life, clock, random).catch((error: unknown) => this.ended(life, String(error)));
+  protected run(life: Incarnation, clock: Clock, random: Random): void {
+    this.#boot(life, clock, random).catch((error: unknown) => this.exited(life, String(error)));
   }
 
   protected async close(): Promise<void> {
     await this.process?.node.stop();
   }
 
-  protected forget(): void {
+  protected releaseProcess(): void {
     this.process = null;
   }
 
-  async #boot(life: Life, clock: Clock, random: Random): Promise<void> {
+  async #boot(life: Incarnation, clock: Clock, random: Random): Promise<void> {
     const { options, network } = this.world;
-    const tracer = this.tracer();
+    const logger = this.logger();
     const opened = await openLog({
       disk: this.disk.mount(),
       directory: "log",
       limits: options.log,
-      tracer,
+      logger,
     });
     const storage = await LogStorage.open(opened);
     const { recovered } = storage;
     const registers = this.#registers();
     const node = createRaftNode({
       self: this.id,
-      members: this.isFounder ? foundersOf(options) : [],
+      members: this.isInitialMember ? initialMembers(options) : [],
       address: addressOf(this.name),
       clusterName: "simulated",
       recovered,
@@ -83,9 +83,9 @@ export class MemberMachine extends Machine<MemberParts> {
       network: network.port(this.name, life),
       storage: watchedStorage(storage, recovered, this.#storageWatcher()),
       stateMachine: registers,
-      tracer,
+      logger,
       tuning: options.raft,
-      onFatal: (reason) => this.ended(life, reason),
+      onFatal: (reason) => this.exited(life, reason),
     });
     this.process = { life, registers, node };
     await node.start();
@@ -111,10 +111,10 @@ export class MemberMachine extends Machine<MemberParts> {
       },
       restored: reached,
       roleChanged: ({ role, ready }: RoleStatus) => {
-        if (role === "leader" && !ready) this.world.leads(this);
+        if (role === "leader" && !ready) this.world.onElected(this);
       },
     };
-    return new RegisterMachine(observer, isOwn);
+    return new RegisterMachine(observer, isInternalEntry);
   }
 }
 
@@ -127,7 +127,7 @@ export function addressOf(name: string): string {
   return `${name}:${RAFT_PORT}`;
 }
 
-function foundersOf({ members }: Pick<RaftWorldOptions, "members">) {
+function initialMembers({ members }: Pick<RaftWorldOptions, "members">) {
   return Array.from({ length: members }, (_, i) => ({
     id: asId<MemberId>(nameOf(i)),
     address: addressOf(nameOf(i)),

@@ -9,7 +9,7 @@ import type { DiskFaults, Range } from "../../src/simulation/virtual/sim-disk.ts
 /** The default length of the fault phase: 30 seconds. */
 export const DEFAULT_TICKS = 3_000;
 /** The deadline for a recovered majority to elect a stable leader and commit writes: 40 seconds. */
-const CORE_TICKS_MAX = 4_000;
+const MAJORITY_TICKS_MAX = 4_000;
 /** The deadline for all members to converge once all faults are cleared. */
 const CONVERGENCE_TICKS_MAX = 6_000;
 
@@ -58,7 +58,7 @@ export interface RaftWorldOptions {
   readonly spares: number;
   readonly client: ClientOptions;
   readonly latencyUs: Range;
-  readonly giveUpMs: Range;
+  readonly sendTimeoutMs: Range;
   readonly clockDriftPpmMax: number;
   readonly clockOffsetMsMax: number;
   readonly disk: DiskFaults;
@@ -94,13 +94,13 @@ export function raftSwarm(seed: string, ticks: number): RaftWorldOptions {
   return {
     seed,
     ticks,
-    coreTicks: CORE_TICKS_MAX,
+    coreTicks: MAJORITY_TICKS_MAX,
     convergenceTicks: CONVERGENCE_TICKS_MAX,
     members,
     spares,
     client,
     latencyUs,
-    giveUpMs: pick(random, [
+    sendTimeoutMs: pick(random, [
       { low: 200, high: 1_000 },
       { low: 1_000, high: 20_000 },
     ]),
@@ -220,6 +220,6 @@ function swarmLog(random: Random): Partial<LogLimits> {
     segmentBytesMax: pick(random, [32_768, 131_072]),
     preallocateBytes: pick(random, [0, 4_096, 16_384]),
     snapshotBlockBytes: pick(random, [512, 4_096]),
-    snapshotsKept: pick(random, [1, 2]),
+    snapshotsRetained: pick(random, [1, 2]),
   };
 }

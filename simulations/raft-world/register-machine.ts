@@ -12,7 +12,7 @@ export interface MachineObserver {
 }
 
 /** A client waiting for the entry at an index. Its write succeeded if the entry has this term. */
-export interface Waiting {
+export interface Waiter {
   readonly term: Term;
   settle(applied: boolean): void;
 }
@@ -39,17 +39,17 @@ export class RegisterMachine implements StateMachine {
   index = 0;
   digest = 0;
   readonly #observer: MachineObserver;
-  readonly #isOwn: (entry: Entry) => boolean;
-  readonly #waiting = new Map<LogIndex, Waiting[]>();
+  readonly #isInternal: (entry: Entry) => boolean;
+  readonly #waiting = new Map<LogIndex, Waiter[]>();
 
   /** @param isInternal true for Raft's internal entries, which the state machine skips */
-  constructor(observer: MachineObserver, isOwn: (entry: Entry) => boolean) {
+  constructor(observer: MachineObserver, isInternal: (entry: Entry) => boolean) {
     this.#observer = observer;
-    this.#isOwn = isOwn;
+    this.#isInternal = isInternal;
   }
 
   /** Settles when the entry at this index is applied, and never if a snapshot covers it instead. */
-  wait(index: LogIndex, waiting: Waiting): void {
+  wait(index: LogIndex, waiting: Waiter): void {
     const others = this.#waiting.get(index);
     if (others === undefined) this.#waiting.set(index, [waiting]);
     else others.push(waiting);
@@ -61,7 +61,7 @@ export class RegisterMachine implements StateMachine {
 
   async restore(_meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const pieces: Uint8Array[] = [];
-    for await (const piece of chunks) pieces.push(piece);
+    for await (const chunk of chunks) pieces.push(chunk);
     const bytes = Buffer.concat(pieces);
     const content = utf8.decode.decode(bytes.subarray(decodeMembership(bytes).end));
     const { index, digest, values } = JSON.parse(content) as Content;
@@ -86,8 +86,8 @@ export class RegisterMachine implements StateMachine {
 
   #apply(entry: Entry): void {
     this.index = entry.index;
-    this.digest = mixed(this.digest, entry);
-    if (!this.#isOwn(entry)) {
+    this.digest = nextDigest(this.digest, entry);
+    if (!this.#isInternal(entry)) {
       const [key = "", value] = utf8.decode.decode(entry.payload).split(" ");
       this.values.set(key, Number(value));
     }
@@ -100,11 +100,11 @@ export class RegisterMachine implements StateMachine {
 }
 
 /** The prefix of a payload that identifies the write. The rest is padding. */
-const MEANING_BYTES = 32;
+const PAYLOAD_PREFIX_BYTES = 32;
 
 /** FNV-1a over the previous digest, the entry's position and its payload prefix. */
-function mixed(digest: number, { index, term, payload }: Entry): number {
+function nextDigest(digest: number, { index, term, payload }: Entry): number {
   let hash = Math.imul(Math.imul(digest ^ index, 0x01000193) ^ term, 0x01000193);
-  for (const byte of payload.subarray(0, MEANING_BYTES)) hash = Math.imul(hash ^ byte, 0x01000193);
+  for (const byte of payload.subarray(0, PAYLOAD_PREFIX_BYTES)) hash = Math.imul(hash ^ byte, 0x01000193);
   return hash >>> 0;
 }

@@ -42,9 +42,9 @@ export function watchedStorage(
     beginSnapshotReceive: (meta) => storage.beginSnapshotReceive(meta),
     readSnapshotChunk: (meta, offset, length) => storage.readSnapshotChunk(meta, offset, length),
     snapshotDigest: (meta) => storage.snapshotDigest(meta),
-    keepSnapshots: (indexes) => storage.keepSnapshots(indexes),
+    pinSnapshots: (indexes) => storage.pinSnapshots(indexes),
     snapshot: () => storage.snapshot(),
-    rememberGroup: (groupId) => storage.rememberGroup(groupId),
+    saveGroupId: (groupId) => storage.saveGroupId(groupId),
     compact: (firstKept) => storage.compact(firstKept),
   };
 }

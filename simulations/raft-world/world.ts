@@ -3,15 +3,15 @@
 // writes. With everything recovered, all members must converge.
 import { chance, pick, seededRandom } from "../../src/kernel/random.ts";
 import { DEFAULT_TUNING, ENTRY_OVERHEAD_BYTES } from "../../src/raft/limits.ts";
-import { EventLoop, type Life, type LoopWatcher } from "../../src/simulation/virtual/event-loop.ts";
+import { EventLoop, type Incarnation, type LoopWatcher } from "../../src/simulation/virtual/event-loop.ts";
 import { SimNetwork } from "../../src/simulation/virtual/sim-network.ts";
 import { Trace } from "../../src/simulation/virtual/trace.ts";
 import { CheckFailure } from "../checkers/check.ts";
 import { DeposedLeaders } from "../checkers/deposed-leaders.ts";
-import { endedByItself, threw } from "../checkers/masters-stay-up.ts";
+import { checkExit, toCheckFailure } from "../checkers/masters-stay-up.ts";
 import { RaftLog } from "../checkers/raft-log.ts";
 import { RaftWire } from "../checkers/raft-wire.ts";
-import { findDisorder } from "../checkers/register-zones.ts";
+import { findViolation } from "../checkers/register-zones.ts";
 import { History } from "../history.ts";
 import { TICK_MS } from "../options.ts";
 import { Verdict } from "../verdict.ts";
@@ -39,7 +39,7 @@ const DEPOSED_TICKS = 10;
 /** Slack on the check-quorum deadline, for clock drift and tick rounding. */
 const DEPOSED_MARGIN = 1.2;
 /** The polling interval after recovery. */
-const LOOK_TICKS = 20;
+const POLL_TICKS = 20;
 /** How long a recovered majority must keep the same term. */
 const STABLE_TICKS = 500;
 /** The entries that it must commit meanwhile. GROWTH_TICKS_MAX limits the age of the last commit. */
@@ -48,7 +48,7 @@ const GROWTH_TICKS_MAX = 150;
 /** The interval at which clients rotate their keys. */
 const EPOCH_TICKS = 300;
 /** The allowance for a frame's fields other than entries. */
-const FRAME_HEAD_BYTES = 4_096;
+const FRAME_OVERHEAD_BYTES = 4_096;
 
 export class RaftWorld {
   readonly options: RaftWorldOptions;
@@ -61,7 +61,7 @@ export class RaftWorld {
   readonly history: RegisterHistory = new History();
   readonly #faults: RaftFaults;
   readonly #byName: ReadonlyMap<string, MemberMachine>;
-  readonly #life: Life = { name: "world", alive: true };
+  readonly #life: Incarnation = { name: "world", alive: true };
   readonly #deposed: DeposedLeaders;
   readonly #verdict: Verdict = new Verdict(this.loop);
   #values = 0;
@@ -84,17 +84,17 @@ export class RaftWorld {
     );
     this.network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
     this.#watchWire();
-    const parts = {
+    const deps = {
       options,
       loop,
       trace,
       log,
       network: this.network,
       guard: (action: () => void) => this.#verdict.guard(action),
-      leads: (machine: MemberMachine) => this.#faults.coup(machine),
-      endedByItself: (machine: MemberMachine, reason: string) => this.#endedByItself(machine, reason),
+      onElected: (machine: MemberMachine) => this.#faults.onLeaderElected(machine),
+      onUnexpectedExit: (machine: MemberMachine, reason: string) => this.#endedByItself(machine, reason),
     };
-    this.members = times(options.members + options.spares, (i) => new MemberMachine(nameOf(i), parts));
+    this.members = times(options.members + options.spares, (i) => new MemberMachine(nameOf(i), deps));
     this.#byName = new Map(this.members.map((machine) => [machine.name, machine]));
     this.clients = times(options.client.clients, (i) => this.#client(i));
     this.#faults = new RaftFaults({
@@ -117,36 +117,36 @@ export class RaftWorld {
   }
 
   async run(): Promise<RaftRunResult> {
-    await this.#found();
+    await this.#bootstrap();
     const end = this.tick() + this.options.ticks;
-    while (this.tick() < end && !this.#verdict.isOver()) {
+    while (this.tick() < end && !this.#verdict.isDone()) {
       await this.#runUntil(Math.min(this.tick() + HISTORY_TICKS, end));
       this.#checkHistory();
     }
-    if (!this.#verdict.isOver() && hasFixedMembers(this.options)) await this.#coreGoesOn();
-    if (!this.#verdict.isOver()) await this.#comeToRest();
+    if (!this.#verdict.isDone() && hasFixedMembers(this.options)) await this.#checkMajorityProgress();
+    if (!this.#verdict.isDone()) await this.#checkConvergence();
     this.#checkHistory();
     return this.#result();
   }
 
   /** Bootstrap needs all initial members, so faults start only afterwards. */
-  async #found(): Promise<void> {
+  async #bootstrap(): Promise<void> {
     const random = seededRandom(`${this.options.seed} boot`);
     for (const machine of this.members) {
       this.loop.schedule(random.uint32() % 300_000, this.#life, () => machine.start());
     }
-    await this.#untilEqual();
-    if (this.#verdict.isOver()) return;
+    await this.#waitForConvergence();
+    if (this.#verdict.isDone()) return;
     for (const client of this.clients) client.start();
     this.#faults.start();
-    this.#lookForDeposed();
+    this.#checkStaleLeaders();
   }
 
-  #lookForDeposed(): void {
+  #checkStaleLeaders(): void {
     this.loop.schedule(DEPOSED_TICKS * TICK_US, this.#life, () => {
       const up = this.members.flatMap(({ process }) => (process === null ? [] : [process.node.status()]));
-      this.#verdict.guard(() => this.#deposed.look(this.tick(), up));
-      this.#lookForDeposed();
+      this.#verdict.guard(() => this.#deposed.observe(this.tick(), up));
+      this.#checkStaleLeaders();
     });
   }
 
@@ -165,43 +165,44 @@ export class RaftWorld {
   }
 
   /** Checks that a recovered majority keeps committing in a stable term. */
-  async #coreGoesOn(): Promise<void> {
-    const core = this.#majority();
-    this.#faults.healCore(core);
+  async #checkMajorityProgress(): Promise<void> {
+    const majority = this.#majority();
+    this.#faults.recoverMajority(majority);
     const start = { tick: this.tick(), committed: this.log.highest };
     let term = { value: -1, since: start.tick };
     let grown = { to: start.committed, at: start.tick };
-    while (!this.#verdict.isOver()) {
-      await this.#runUntil(this.tick() + LOOK_TICKS);
+    while (!this.#verdict.isDone()) {
+      await this.#runUntil(this.tick() + POLL_TICKS);
       const at = this.tick();
-      const value = Math.max(...[...core].map(({ process }) => process?.node.status().term ?? 0));
+      const value = Math.max(...[...majority].map(({ process }) => process?.node.status().term ?? 0));
       if (value !== term.value) term = { value, since: at };
       if (this.log.highest > grown.to) grown = { to: this.log.highest, at };
       const isStable = at - term.since >= STABLE_TICKS;
-      const goesOn = grown.to - start.committed >= GROWTH_ENTRIES_MIN && at - grown.at <= GROWTH_TICKS_MAX;
-      if (isStable && goesOn) return;
+      const isProgressing =
+        grown.to - start.committed >= GROWTH_ENTRIES_MIN && at - grown.at <= GROWTH_TICKS_MAX;
+      if (isStable && isProgressing) return;
       if (at - start.tick >= this.options.coreTicks)
-        this.#failLiveness("a recovered majority makes no progress", { isStable, goesOn });
+        this.#failLiveness("a recovered majority makes no progress", { isStable, goesOn: isProgressing });
     }
   }
 
-  async #comeToRest(): Promise<void> {
-    this.#faults.healAll();
+  async #checkConvergence(): Promise<void> {
+    this.#faults.recoverAll();
     for (const client of this.clients) client.stop();
-    await this.#untilEqual();
+    await this.#waitForConvergence();
   }
 
-  async #untilEqual(): Promise<void> {
+  async #waitForConvergence(): Promise<void> {
     const limit = this.tick() + this.options.convergenceTicks;
-    while (!this.#verdict.isOver()) {
-      await this.#runUntil(this.tick() + LOOK_TICKS);
-      const why = this.#whyNotEqual();
+    while (!this.#verdict.isDone()) {
+      await this.#runUntil(this.tick() + POLL_TICKS);
+      const why = this.#findDivergence();
       if (why === null) return;
       if (this.tick() >= limit) this.#failLiveness("recovered members do not converge", { why });
     }
   }
 
-  #whyNotEqual(): string | null {
+  #findDivergence(): string | null {
     const statuses = this.members.map(({ id, process }) => ({ id, status: process?.node.status() }));
     const leader = statuses.find(({ status }) => status?.ready === true)?.status;
     if (leader === undefined) return "no leader";
@@ -220,22 +221,22 @@ export class RaftWorld {
     const random = seededRandom(`${this.options.seed} core`);
     // A member does not vote while its log is repaired, so the majority must do without it.
     const rest = this.members.filter((machine) => machine !== this.#faults.rollback.unrepaired);
-    const core = new Set<MemberMachine>();
+    const majority = new Set<MemberMachine>();
     const leader = rest.findIndex(({ process }) => process?.node.status().role === "leader");
     if (leader >= 0 && rest.length === this.members.length && chance(random, 1 / 2)) rest.splice(leader, 1);
-    while (core.size * 2 <= this.members.length) {
+    while (majority.size * 2 <= this.members.length) {
       const machine = pick(random, rest);
       rest.splice(rest.indexOf(machine), 1);
-      core.add(machine);
+      majority.add(machine);
     }
-    return core;
+    return majority;
   }
 
   #watchWire(): void {
     const { raft } = this.options;
     const entryBytes = entryBytesOf(this.options);
     const bytes = Math.max(raft.messageBytesMax ?? 0, raft.snapshotChunkBytes ?? 0);
-    const wire = new RaftWire(bytes + entryBytes + FRAME_HEAD_BYTES);
+    const wire = new RaftWire(bytes + entryBytes + FRAME_OVERHEAD_BYTES);
     this.network.tamper = (from, to, frame) => {
       this.#verdict.guard(() => {
         if (wire.arrived(from, to, frame) === "vote") this.#voted(from);
@@ -246,14 +247,14 @@ export class RaftWorld {
 
   #voted(name: string): void {
     const machine = this.#byName.get(name);
-    if (machine !== undefined) this.#faults.struck(machine);
+    if (machine !== undefined) this.#faults.onVote(machine);
   }
 
   #checkHistory(): void {
     if (this.#verdict.failure !== null) return;
-    const disorder = findDisorder(this.history.operations());
-    if (disorder !== null)
-      this.#verdict.fail(new CheckFailure("linearizability", disorder.why, { ...disorder }));
+    const violation = findViolation(this.history.operations());
+    if (violation !== null)
+      this.#verdict.fail(new CheckFailure("linearizability", violation.why, { ...violation }));
   }
 
   #runUntil(tick: number): Promise<void> {
@@ -264,11 +265,11 @@ export class RaftWorld {
     return {
       before: ({ at, life }) => this.trace.event(at, life.name),
       after: (life) => this.#verdict.guard(() => this.#observe(life)),
-      failed: (error, life) => this.#verdict.fail(threw(life.name, error)),
+      failed: (error, life) => this.#verdict.fail(toCheckFailure(life.name, error)),
     };
   }
 
-  #observe({ name }: Life): void {
+  #observe({ name }: Incarnation): void {
     const process = this.#byName.get(name)?.process;
     if (process != null) this.log.observe(process.life, process.node);
   }
@@ -283,7 +284,7 @@ export class RaftWorld {
 
   #endedByItself(machine: MemberMachine, reason: string): void {
     this.trace.line(machine.name, `exited: ${reason}`);
-    this.#verdict.guard(() => endedByItself(machine, reason));
+    this.#verdict.guard(() => checkExit(machine, reason));
     this.#faults.restart(machine);
   }
 

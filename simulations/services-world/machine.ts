@@ -4,7 +4,7 @@
 import type { ProbeResult } from "../../src/frameworks/runtime/lease.ts";
 import { FrameworkRuntime } from "../../src/frameworks/runtime/runtime.ts";
 import { Store } from "../../src/frameworks/sdk/index.ts";
-import type { Kept } from "../../src/frameworks/services/core/kept.ts";
+import type { StateEntry } from "../../src/frameworks/services/core/kept.ts";
 import { servicesFramework } from "../../src/frameworks/services/framework.ts";
 import type { Services } from "../../src/frameworks/services/parts.ts";
 import { newPlacement } from "../../src/frameworks/services/placement/place-instance.ts";
@@ -12,7 +12,7 @@ import type { Clock, Network, Random } from "../../src/kernel/ports.ts";
 import { Machine } from "../../src/simulation/machines/machine.ts";
 import { membersOf } from "../../src/simulation/machines/master-machine.ts";
 import { SimTransport } from "../../src/simulation/machines/sdk-transport.ts";
-import type { Life } from "../../src/simulation/virtual/event-loop.ts";
+import type { Incarnation } from "../../src/simulation/virtual/event-loop.ts";
 
 export const STORE_NAME = "marathon";
 const API_PORT = 8080;
@@ -20,14 +20,14 @@ const API_PORT = 8080;
 const PROBE_MS = 2_000;
 
 export class ServicesMachine extends Machine {
-  #process: FrameworkRuntime<Kept, Services> | null = null;
+  #process: FrameworkRuntime<StateEntry, Services> | null = null;
 
   /** Undefined unless this process is the active one. */
   get services(): Services | undefined {
     return this.#process?.core;
   }
 
-  protected run(life: Life, clock: Clock, random: Random): void {
+  protected run(life: Incarnation, clock: Clock, random: Random): void {
     const network = this.world.network.port(this.name, life);
     const outside = { clock, random, connect: () => new SimTransport(network, clock) };
     const masters = membersOf(this.world.options).map(({ apiAddress }) => apiAddress);
@@ -36,14 +36,14 @@ export class ServicesMachine extends Machine {
       onFrame: (frame) => connection.send(frame),
       onClose: () => undefined,
     }));
-    const logger = this.tracer();
+    const logger = this.logger();
     const services = servicesFramework({
       logger,
       store: new Store({ masters, name: STORE_NAME, outside }),
       scheduler: { masters, outside },
       place: newPlacement(),
-      secrets: { find: () => undefined, known: Promise.resolve() },
-      probeTask: async () => ({ kind: "none", why: "nobody checks here" }),
+      secrets: { find: () => undefined, ready: Promise.resolve() },
+      probeTask: async () => ({ kind: "none", error: "nobody checks here" }),
       fetchPrincipal: async () => undefined,
     });
     this.#process = new FrameworkRuntime(services, {
@@ -58,7 +58,7 @@ export class ServicesMachine extends Machine {
     await this.#process?.stop();
   }
 
-  protected forget(): void {
+  protected releaseProcess(): void {
     this.#process = null;
   }
 }

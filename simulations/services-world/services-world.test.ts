@@ -10,7 +10,7 @@ const TICKS = 2_000;
 
 function explain(seed: string, { failure, tick }: RunResult): string {
   const rerun = `npm run sim -- --world services --seed ${seed} --ticks ${TICKS}`;
-  return `${failure?.message} ${JSON.stringify(failure?.facts)}, tick ${tick}\n${rerun}`;
+  return `${failure?.message} ${JSON.stringify(failure?.details)}, tick ${tick}\n${rerun}`;
 }
 
 test.each(FIXED_SEEDS)("seed %s passes", async (seed) => {

@@ -4,19 +4,19 @@ import { changeApp, defaultSettings, remove } from "../../src/frameworks/service
 import type { Services } from "../../src/frameworks/services/parts.ts";
 import type { Random } from "../../src/kernel/ports.ts";
 import { below, between, chance, pick } from "../../src/kernel/random.ts";
-import type { EventLoop, Life } from "../../src/simulation/virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../../src/simulation/virtual/sim-disk.ts";
 import { COMMAND_VARIABLES } from "../../src/simulation/virtual/sim-runtime.ts";
 import type { Trace } from "../../src/simulation/virtual/trace.ts";
 import type { ServicesMachine } from "./machine.ts";
 
-export interface WantedApp {
+export interface DesiredApp {
   readonly instances: number;
   /** Changing it triggers an upgrade. */
   readonly release: number;
 }
 
-export interface UserParts {
+export interface UserOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -27,50 +27,50 @@ const IDS = ["/shop/web", "/shop/cart", "/mail"];
 const INSTANCES_MAX = 8;
 const PAUSE_MS: Range = { low: 100, high: 4_000 };
 /** Time before a request is retried. */
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 /** Long enough that apps run until they are killed. */
-const FOR_EVER_MS = 1e9;
+const FOREVER_MS = 1e9;
 
 /** The environment variable that identifies an app's release. */
 export const RELEASE = "RELEASE";
 
-const noPast = { spec: () => undefined, wanted: () => undefined };
+const noHistory = { spec: () => undefined, desiredState: () => undefined };
 
 export class User {
   /** The acknowledged desired state. */
-  readonly wanted = new Map<string, WantedApp>();
+  readonly desired = new Map<string, DesiredApp>();
   changes = 0;
-  readonly #parts: UserParts;
-  readonly #life: Life = { name: "user", alive: true };
-  #isAsking = false;
-  #isOver = false;
+  readonly #parts: UserOptions;
+  readonly #life: Incarnation = { name: "user", alive: true };
+  #isPending = false;
+  #isStopped = false;
 
-  constructor(parts: UserParts) {
+  constructor(parts: UserOptions) {
     this.#parts = parts;
   }
 
   start(): void {
     const { random } = this.#parts;
     this.#later(between(random, PAUSE_MS.low, PAUSE_MS.high), () => {
-      if (this.#isOver) return;
+      if (this.#isStopped) return;
       const id = pick(random, IDS);
-      this.#isAsking = true;
-      this.#ask(id, this.#draw(id));
+      this.#isPending = true;
+      this.#request(id, this.#draw(id));
     });
   }
 
   /** Stops making new changes. */
   stop(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
   }
 
   whyNotDone(): string | null {
-    return this.#isAsking ? "a change has not been acknowledged" : null;
+    return this.#isPending ? "a change has not been acknowledged" : null;
   }
 
-  #draw(id: string): WantedApp | null {
+  #draw(id: string): DesiredApp | null {
     const { random } = this.#parts;
-    const now = this.wanted.get(id);
+    const now = this.desired.get(id);
     if (now !== undefined && chance(random, 1 / 5)) return null;
     const isUpgrade = now === undefined || chance(random, 1 / 2);
     return {
@@ -79,9 +79,9 @@ export class User {
     };
   }
 
-  #ask(id: string, app: WantedApp | null): void {
+  #request(id: string, app: DesiredApp | null): void {
     const { loop, machines, trace, random } = this.#parts;
-    let isAnswered = false;
+    let isSettled = false;
     const force = chance(random, 1 / 2);
     const active = machines.find(({ services }) => services !== undefined);
     const { life, services } = active ?? {};
@@ -89,34 +89,34 @@ export class User {
       // Runs as part of the services process, so that a paused or dead process does not respond.
       loop.schedule(0, life, () => {
         this.#change(services, id, app, force).then(
-          (isTaken) => {
-            if (isAnswered || !isTaken) return;
-            isAnswered = true;
+          (isAccepted) => {
+            if (isSettled || !isAccepted) return;
+            isSettled = true;
             trace.line("user", `has ${id} ${JSON.stringify(app)}`);
-            if (app === null) this.wanted.delete(id);
-            else this.wanted.set(id, app);
-            this.#isAsking = false;
+            if (app === null) this.desired.delete(id);
+            else this.desired.set(id, app);
+            this.#isPending = false;
             this.start();
           },
           () => undefined,
         );
       });
     }
-    this.#later(PATIENCE_MS, () => {
-      if (isAnswered) return;
-      isAnswered = true;
-      this.#ask(id, app);
+    this.#later(TIMEOUT_MS, () => {
+      if (isSettled) return;
+      isSettled = true;
+      this.#request(id, app);
     });
   }
 
-  async #change(services: Services, id: string, app: WantedApp | null, force: boolean): Promise<boolean> {
+  async #change(services: Services, id: string, app: DesiredApp | null, force: boolean): Promise<boolean> {
     if (app === null) {
       const removed = await services.change(remove("app", id).change, { force });
       // The app may already have been removed by a request whose response was lost.
       return removed.ok || removed.error.kind !== "locked";
     }
     const options = { partial: false, create: true, force };
-    const edit = changeApp(id, definitionOf(app), options, noPast, defaultSettings);
+    const edit = changeApp(id, definitionOf(app), options, noHistory, defaultSettings);
     if (!edit.ok) throw new Error(JSON.stringify(edit.error));
     const changed = await services.change(edit.value.change, { force });
     return changed.ok;
@@ -127,7 +127,7 @@ export class User {
   }
 }
 
-function definitionOf({ instances, release }: WantedApp): object {
-  const variables = { [RELEASE]: `${release}`, [COMMAND_VARIABLES.runMs]: `${FOR_EVER_MS}` };
+function definitionOf({ instances, release }: DesiredApp): object {
+  const variables = { [RELEASE]: `${release}`, [COMMAND_VARIABLES.runMs]: `${FOREVER_MS}` };
   return { cmd: "simulated", cpus: 0.1, mem: 32, instances, portDefinitions: [], env: variables };
 }

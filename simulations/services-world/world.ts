@@ -3,9 +3,9 @@
 import { describeEvent } from "../../src/debugger/describe.ts";
 import { between, pick, seededRandom } from "../../src/kernel/random.ts";
 import { AgentMachine } from "../../src/simulation/machines/agent-machine.ts";
-import type { Machine, WorldParts } from "../../src/simulation/machines/machine.ts";
+import type { ClusterEnvironment, Machine } from "../../src/simulation/machines/machine.ts";
 import { MasterMachine } from "../../src/simulation/machines/master-machine.ts";
-import { EventLoop, type Life, type LoopWatcher } from "../../src/simulation/virtual/event-loop.ts";
+import { EventLoop, type Incarnation, type LoopWatcher } from "../../src/simulation/virtual/event-loop.ts";
 import type { Range } from "../../src/simulation/virtual/sim-disk.ts";
 import { SimNetwork } from "../../src/simulation/virtual/sim-network.ts";
 import type { ContainerObserver, SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
@@ -13,11 +13,11 @@ import { Trace } from "../../src/simulation/virtual/trace.ts";
 import { findStore } from "../../src/state/stores.ts";
 import { CheckFailure } from "../checkers/check.ts";
 import { CommittedLog } from "../checkers/committed-log.ts";
-import { endedByItself, threw } from "../checkers/masters-stay-up.ts";
+import { checkExit, toCheckFailure } from "../checkers/masters-stay-up.ts";
 import { ServiceInstances } from "../checkers/services.ts";
-import { beginFaults } from "../fault-schedule.ts";
-import { type FaultParts, Faults } from "../faults.ts";
-import { agentParts } from "../hardware.ts";
+import { scheduleFaults } from "../fault-schedule.ts";
+import { type FaultContext, Faults } from "../faults.ts";
+import { agentMachineOptions } from "../hardware.ts";
 import { healAll } from "../healing.ts";
 import { Operator } from "../operator.ts";
 import { type SimOptions, TICK_MS } from "../options.ts";
@@ -27,13 +27,13 @@ import { ServicesMachine, STORE_NAME } from "./machine.ts";
 import { RELEASE, User } from "./user.ts";
 
 const TICK_US = TICK_MS * 1_000;
-const FOUNDING_TICKS_MAX = 3_000;
-const LOOK_TICKS = 100;
+const BOOTSTRAP_TICKS_MAX = 3_000;
+const POLL_TICKS = 100;
 /** Mean interval between pauses of a services process. */
 const PAUSED_EVERY_MS = 10_000;
 const PAUSE_MS: Range = { low: 1_000, high: 15_000 };
 /** How long the desired state must then remain stable. */
-const STAYING_TICKS = 2_000;
+const STABLE_TICKS = 2_000;
 
 export class ServicesWorld {
   readonly options: SimOptions;
@@ -46,10 +46,10 @@ export class ServicesWorld {
   readonly #trace: Trace;
   readonly #log: CommittedLog;
   readonly #operator: Operator;
-  readonly #faultParts: FaultParts;
+  readonly #faultParts: FaultContext;
   readonly #faults: Faults;
   readonly #verdict: Verdict = new Verdict(this.loop);
-  readonly #pauses: Life = { name: "pauses", alive: true };
+  readonly #pauses: Incarnation = { name: "pauses", alive: true };
   readonly #pauseCounts = new Map<"paused", number>();
 
   constructor(options: SimOptions, print: Printer | null = null) {
@@ -57,10 +57,10 @@ export class ServicesWorld {
     const { loop } = this;
     const trace = new Trace(print === null ? null : (...line) => print(this.tick(), ...line));
     const network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
-    const parts: WorldParts = {
+    const parts: ClusterEnvironment = {
       ...{ options, loop, network, trace },
-      ending: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
-      endedByItself: (machine, reason) => this.#endedByItself(machine, reason),
+      onTerminating: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
+      onUnexpectedExit: (machine, reason) => this.#onUnexpectedExit(machine, reason),
     };
     this.options = options;
     this.#trace = trace;
@@ -73,7 +73,7 @@ export class ServicesWorld {
     this.agents = named(
       "a",
       options.agents,
-      (name) => new AgentMachine(name, parts, agentParts(options, this.#observer())),
+      (name) => new AgentMachine(name, parts, agentMachineOptions(options, this.#observer())),
     );
     this.machines = named("s", options.frameworks, (name) => new ServicesMachine(name, parts));
     const { masters, agents, machines } = this;
@@ -99,8 +99,12 @@ export class ServicesWorld {
 
   async run(): Promise<RunResult> {
     for (const machine of [...this.masters, ...this.agents, ...this.machines]) machine.start();
-    const whyNotFounded = (): string | null => (this.#log.highest > 0 ? null : "nothing is committed");
-    await this.#until(whyNotFounded, FOUNDING_TICKS_MAX, "the cluster failed to bootstrap without faults");
+    const whyNotBootstrapped = (): string | null => (this.#log.highest > 0 ? null : "nothing is committed");
+    await this.#until(
+      whyNotBootstrapped,
+      BOOTSTRAP_TICKS_MAX,
+      "the cluster failed to bootstrap without faults",
+    );
     this.user.start();
     this.#faults.start();
     this.#pauseSomeTimes();
@@ -110,12 +114,12 @@ export class ServicesWorld {
     this.user.stop();
     healAll(this.#faultParts);
     await this.#until(
-      () => this.#whyNotRight(),
+      () => this.#whyNotConverged(),
       this.options.convergenceTicks,
       "the services did not reach the desired state",
     );
-    await this.#runFor(STAYING_TICKS);
-    await this.#until(() => this.#whyNotRight(), 0, "the services did not stay in the desired state");
+    await this.#runFor(STABLE_TICKS);
+    await this.#until(() => this.#whyNotConverged(), 0, "the services did not stay in the desired state");
     return this.#result();
   }
 
@@ -124,64 +128,66 @@ export class ServicesWorld {
     const random = seededRandom(`${this.options.seed} pauses`);
     const pause = (): void => pick(random, this.machines).pause(between(random, PAUSE_MS.low, PAUSE_MS.high));
     const schedule = { loop: this.loop, life: this.#pauses, random, counts: this.#pauseCounts };
-    beginFaults({ ...schedule, everyMs: { paused: PAUSED_EVERY_MS }, inject: { paused: pause } }, ["paused"]);
+    scheduleFaults({ ...schedule, everyMs: { paused: PAUSED_EVERY_MS }, inject: { paused: pause } }, [
+      "paused",
+    ]);
   }
 
-  #whyNotRight(): string | null {
+  #whyNotConverged(): string | null {
     const state = this.machines.find(({ services }) => services !== undefined)?.services?.state();
     if (state === undefined) return "no process is active";
     const why = this.#operator.whyNotDone() ?? this.user.whyNotDone();
     if (why !== null) return why;
     const [deployment] = state.deployments.values();
     if (deployment !== undefined) return `a deployment is in progress: ${JSON.stringify(deployment.steps)}`;
-    return this.#whyNotWanted() ?? this.#whyNotKept();
+    return this.#containerMismatch() ?? this.#stateMismatch();
   }
 
   /** Compares the running containers with the desired state. */
-  #whyNotWanted(): string | null {
+  #containerMismatch(): string | null {
     const running = this.agents.flatMap(({ runtime }) => runtime.running());
-    let wanted = 0;
-    for (const [id, { instances, release }] of this.user.wanted) {
-      const isOfIt = ({ spec: { environment } }: SimContainer): boolean =>
+    let desired = 0;
+    for (const [id, { instances, release }] of this.user.desired) {
+      const matches = ({ spec: { environment } }: SimContainer): boolean =>
         environment.MARATHON_APP_ID === id && environment[RELEASE] === `${release}`;
-      const found = running.filter(isOfIt).length;
+      const found = running.filter(matches).length;
       if (found !== instances)
         return `${found} instances of ${id} run in release ${release}, not ${instances}`;
-      wanted += instances;
+      desired += instances;
     }
-    return running.length === wanted ? null : `${running.length - wanted} instances are left over`;
+    return running.length === desired ? null : `${running.length - desired} instances are left over`;
   }
 
   /** Compares the store and the masters' tasks with the desired state. */
-  #whyNotKept(): string | null {
+  #stateMismatch(): string | null {
     const state = this.masters.find(({ master }) => master?.status().ready === true)?.master?.state();
     if (state === undefined) return "no leader";
-    const wanted = [...this.user.wanted.values()].reduce((sum, { instances }) => sum + instances, 0);
+    const desired = [...this.user.desired.values()].reduce((sum, { instances }) => sum + instances, 0);
     const { entries } = findStore(state.stores, { owner: "", name: STORE_NAME }) ?? {};
-    const kept = [...(entries?.keys() ?? [])].filter((key) => key.startsWith("instance/")).length;
-    if (kept !== wanted) return `the store has ${kept} instances, not ${wanted}`;
+    const persisted = [...(entries?.keys() ?? [])].filter((key) => key.startsWith("instance/")).length;
+    if (persisted !== desired) return `the store has ${persisted} instances, not ${desired}`;
     const tasks = [...state.frameworks.values()].reduce((sum, each) => sum + each.tasks.size, 0);
-    return tasks === wanted ? null : `the masters know ${tasks} tasks, not ${wanted}`;
+    return tasks === desired ? null : `the masters know ${tasks} tasks, not ${desired}`;
   }
 
   /** Runs until `whyNot` returns null. @param ticks the timeout */
   async #until(whyNot: () => string | null, ticks: number, message: string): Promise<void> {
     const limit = this.tick() + ticks;
-    for (let why = whyNot(); why !== null && !this.#verdict.isOver(); why = whyNot()) {
+    for (let why = whyNot(); why !== null && !this.#verdict.isDone(); why = whyNot()) {
       if (this.tick() >= limit) this.#verdict.fail(new CheckFailure("services", message, { why }));
-      else await this.#runFor(LOOK_TICKS);
+      else await this.#runFor(POLL_TICKS);
     }
   }
 
   async #runFor(ticks: number): Promise<void> {
-    if (!this.#verdict.isOver()) await this.loop.run((this.tick() + ticks) * TICK_US, this.#watcher());
+    if (!this.#verdict.isDone()) await this.loop.run((this.tick() + ticks) * TICK_US, this.#watcher());
   }
 
   #watcher(): LoopWatcher {
     return {
       before: ({ at, life }) => this.#trace.event(at, life.name),
       after: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
-      failed: (error, life) => this.#verdict.fail(threw(life.name, error)),
+      failed: (error, life) => this.#verdict.fail(toCheckFailure(life.name, error)),
     };
   }
 
@@ -202,9 +208,9 @@ export class ServicesWorld {
     };
   }
 
-  #endedByItself(machine: Machine, reason: string): void {
+  #onUnexpectedExit(machine: Machine, reason: string): void {
     this.#trace.line(machine.name, `ended: ${reason}`);
-    this.#verdict.guard(() => endedByItself(machine, reason));
+    this.#verdict.guard(() => checkExit(machine, reason));
     this.#faults.restart(machine);
   }
 

@@ -7,7 +7,7 @@ import type { Report, Task } from "./run.ts";
 /** A seed that takes longer is assumed to hang. */
 const SEED_MS_MAX = 600_000;
 
-export interface CrewOptions {
+export interface WorkerPoolOptions {
   readonly threads: number;
   /** Returns null when there is no more work. */
   nextTask(): Task | null;
@@ -15,11 +15,11 @@ export interface CrewOptions {
 }
 
 /** Resolves when all tasks have finished. */
-export async function runCrew(options: CrewOptions): Promise<void> {
+export async function runWorkerPool(options: WorkerPoolOptions): Promise<void> {
   await Promise.all(Array.from({ length: options.threads }, () => runThread(options)));
 }
 
-async function runThread({ nextTask, done }: CrewOptions): Promise<void> {
+async function runThread({ nextTask, done }: WorkerPoolOptions): Promise<void> {
   let worker: Worker | null = null;
   for (let task = nextTask(); task !== null; task = nextTask()) {
     worker ??= new Worker(new URL("./worker.ts", import.meta.url));

@@ -3,10 +3,10 @@
 import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { runCrew } from "./crew.ts";
+import { runWorkerPool } from "./crew.ts";
 import { countOf, loadProgress, newProgress, noteDone, type Progress, saveProgress } from "./progress.ts";
 import type { Report, Task } from "./run.ts";
-import { keepSeed } from "./seed-files.ts";
+import { saveSeed } from "./seed-files.ts";
 
 const HELP = `Usage: npm run sim:soak -- [options]
   --minutes N   stop after N minutes of real time (default: run until Ctrl-C)
@@ -32,7 +32,7 @@ interface Arguments {
 }
 
 class Soak {
-  readonly #given: Arguments;
+  readonly #args: Arguments;
   readonly #progress: Progress;
   readonly #startedMs = performance.now();
   readonly #realMsBefore: number;
@@ -41,16 +41,16 @@ class Soak {
   #stopped = false;
   #reportedMs = performance.now();
 
-  constructor(given: Arguments) {
-    this.#given = given;
-    const found = given.resume === null ? null : loadProgress(given.resume);
-    this.#progress = found ?? newProgress(commitHash(), given.from, given.seeds);
+  constructor(args: Arguments) {
+    this.#args = args;
+    const found = args.resume === null ? null : loadProgress(args.resume);
+    this.#progress = found ?? newProgress(commitHash(), args.from, args.seeds);
     this.#realMsBefore = this.#progress.realMs;
     this.#next = this.#progress.done;
   }
 
   async run(): Promise<number> {
-    const { threads, minutes } = this.#given;
+    const { threads, minutes } = this.#args;
     const { from, commit } = this.#progress;
     console.log(`seeds from ${from} on ${threads} threads, commit ${commit}; press Ctrl-C to stop`);
     const stop = (): void => {
@@ -61,7 +61,7 @@ class Soak {
     process.on("SIGINT", stop);
     process.on("SIGTERM", stop);
     const timer = Number.isFinite(minutes) ? setTimeout(stop, minutes * 60_000) : null;
-    await runCrew({ threads, nextTask: () => this.#nextTask(), done: (report) => this.#done(report) });
+    await runWorkerPool({ threads, nextTask: () => this.#nextTask(), done: (report) => this.#done(report) });
     if (timer !== null) clearTimeout(timer);
     this.#save();
     console.log(this.#summary());
@@ -73,7 +73,7 @@ class Soak {
     while (ahead.has(this.#next)) this.#next += 1;
     if (this.#stopped || this.#next >= seeds) return null;
     const seed = String(BigInt(from) + BigInt(this.#next++));
-    return { seed, ticks: this.#given.ticks };
+    return { seed, ticks: this.#args.ticks };
   }
 
   #done(report: Report): void {
@@ -82,7 +82,7 @@ class Soak {
     if (report.failure !== null) {
       const { checker, message, tick } = report.failure;
       console.log(`FAILED seed ${report.seed}: ${checker}: ${message}, tick ${tick}`);
-      console.log(`  saved in ${keepSeed(report, commit)}`);
+      console.log(`  saved in ${saveSeed(report, commit)}`);
       console.log(`  npm run sim -- --seed ${report.seed} --ticks ${report.ticks}`);
     }
     if (performance.now() - this.#reportedMs < REPORT_EVERY_MS) return;
@@ -93,7 +93,7 @@ class Soak {
 
   #save(): void {
     this.#progress.realMs = this.#realMsBefore + performance.now() - this.#startedMs;
-    if (this.#given.resume !== null) saveProgress(this.#given.resume, this.#progress);
+    if (this.#args.resume !== null) saveProgress(this.#args.resume, this.#progress);
   }
 
   #summary(): string {
@@ -143,5 +143,5 @@ function commitHash(): string {
   }
 }
 
-const given = readArguments();
-process.exitCode = given === null ? 2 : await new Soak(given).run();
+const args = readArguments();
+process.exitCode = args === null ? 2 : await new Soak(args).run();

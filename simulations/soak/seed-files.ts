@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Report } from "./run.ts";
 
-const FOLDER = join(import.meta.dirname, "..", "seeds");
+const DIR = join(import.meta.dirname, "..", "seeds");
 
 export interface SeedFile {
   readonly seed: string;
@@ -17,16 +17,16 @@ export interface SeedFile {
 }
 
 /** @returns the path of the file */
-export function keepSeed({ seed, ticks, failure }: Report, commit: string): string {
+export function saveSeed({ seed, ticks, failure }: Report, commit: string): string {
   const { checker = "", message = "" } = failure ?? {};
   const file: SeedFile = { seed, ticks, commit, checker, message };
-  mkdirSync(FOLDER, { recursive: true });
-  const path = join(FOLDER, `${seed.replaceAll(/[^\w-]/g, "_")}.json`);
+  mkdirSync(DIR, { recursive: true });
+  const path = join(DIR, `${seed.replaceAll(/[^\w-]/g, "_")}.json`);
   writeFileSync(path, `${JSON.stringify(file, null, 2)}\n`);
   return path;
 }
 
-export function keptSeeds(): readonly SeedFile[] {
-  const names = readdirSync(FOLDER).filter((name) => name.endsWith(".json"));
-  return names.sort().map((name) => JSON.parse(readFileSync(join(FOLDER, name), "utf8")) as SeedFile);
+export function loadSeeds(): readonly SeedFile[] {
+  const names = readdirSync(DIR).filter((name) => name.endsWith(".json"));
+  return names.sort().map((name) => JSON.parse(readFileSync(join(DIR, name), "utf8")) as SeedFile);
 }

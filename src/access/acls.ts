@@ -22,64 +22,66 @@ export type Entity =
 /** The maximum number of rules over all actions. */
 export const ACL_RULES_MAX = 100_000;
 
-const ALIKE_CHARACTERS = 4;
+const SUGGESTION_PREFIX_LENGTH = 4;
 
-export function readAcls(json: unknown): Result<Acls, string> {
-  if (!isFields(json)) return err('ACLs must be a JSON object, such as {"run_tasks": [...]}');
-  const { permissive = true, ...kinds } = json;
+export function parseAcls(json: unknown): Result<Acls, string> {
+  if (!isObject(json)) return err('ACLs must be a JSON object, such as {"run_tasks": [...]}');
+  const { permissive = true, ...actions } = json;
   if (typeof permissive !== "boolean") return err('"permissive" must be true or false');
   const rules = new Map<Action, readonly Rule[]>();
   let count = 0;
-  for (const [kind, list] of Object.entries(kinds)) {
-    if (!isAction(kind)) return err(`unknown action "${kind}"; ${alike(kind)}`);
-    if (!Array.isArray(list)) return err(`"${kind}" must be a list of rules`);
-    const read = readRules(kind, list);
-    if (!read.ok) return read;
+  for (const [action, list] of Object.entries(actions)) {
+    if (!isAction(action)) return err(`unknown action "${action}"; ${suggestActions(action)}`);
+    if (!Array.isArray(list)) return err(`"${action}" must be a list of rules`);
+    const parsed = parseRules(action, list);
+    if (!parsed.ok) return parsed;
     count += list.length;
     if (count > ACL_RULES_MAX) return err(`there are more than ${ACL_RULES_MAX} rules (ACL_RULES_MAX)`);
-    rules.set(kind, read.value);
+    rules.set(action, parsed.value);
   }
   return ok({ permissive, rules });
 }
 
 /** Suggests the actions that share a prefix with `word`, or all actions if none does. */
-function alike(word: string): string {
+function suggestActions(name: string): string {
   const all = Object.keys(ACTIONS);
-  const near = all.filter((action) => action.startsWith(word.slice(0, ALIKE_CHARACTERS).toLowerCase()));
-  return `expected one of ${(near.length === 0 ? all : near).join(", ")}`;
+  const similar = all.filter((action) =>
+    action.startsWith(name.slice(0, SUGGESTION_PREFIX_LENGTH).toLowerCase()),
+  );
+  return `expected one of ${(similar.length === 0 ? all : similar).join(", ")}`;
 }
 
-function readRules(kind: Action, list: readonly unknown[]): Result<readonly Rule[], string> {
+function parseRules(action: Action, list: readonly unknown[]): Result<readonly Rule[], string> {
   const rules: Rule[] = [];
   for (const [i, item] of list.entries()) {
-    const rule = readRule(kind, item);
-    if (!rule.ok) return err(`rule ${i + 1} of "${kind}": ${rule.error}`);
+    const rule = parseRule(action, item);
+    if (!rule.ok) return err(`rule ${i + 1} of "${action}": ${rule.error}`);
     rules.push(rule.value);
   }
   return ok(rules);
 }
 
-function readRule(kind: Action, item: unknown): Result<Rule, string> {
-  const field = ACTIONS[kind];
+function parseRule(action: Action, item: unknown): Result<Rule, string> {
+  const field = ACTIONS[action];
   const expected = `expected the fields "principals" and "${field}"`;
-  if (!isFields(item)) return err(expected);
-  const strange = Object.keys(item).find((name) => name !== "principals" && name !== field);
-  if (strange !== undefined) return err(`unknown field "${strange}"; ${expected}`);
-  const principals = readEntity("principals", item.principals);
+  if (!isObject(item)) return err(expected);
+  const unknownField = Object.keys(item).find((name) => name !== "principals" && name !== field);
+  if (unknownField !== undefined) return err(`unknown field "${unknownField}"; ${expected}`);
+  const principals = parseEntity("principals", item.principals);
   if (!principals.ok) return principals;
-  const objects = readEntity(field, item[field]);
+  const objects = parseEntity(field, item[field]);
   if (!objects.ok) return objects;
   return ok({ principals: principals.value, objects: objects.value });
 }
 
 /** Accepts Mesos' `{"values": [...]}` and `{"type": "ANY"}`, and also a bare list or string. */
-function readEntity(name: string, given: unknown): Result<Entity, string> {
-  if (given === undefined || given === null)
+function parseEntity(name: string, json: unknown): Result<Entity, string> {
+  if (json === undefined || json === null)
     return err(`"${name}" is missing; use {"type": "ANY"} for all or {"type": "NONE"} for none`);
-  if (typeof given === "string") return ok(entityCalled(given) ?? { type: "SOME", values: [given] });
-  const { type, values } = Array.isArray(given) ? { type: undefined, values: given } : (given as Fields);
-  const whole = typeof type === "string" ? entityCalled(type) : null;
-  if (whole !== null) return ok(whole);
+  if (typeof json === "string") return ok(parseWildcard(json) ?? { type: "SOME", values: [json] });
+  const { type, values } = Array.isArray(json) ? { type: undefined, values: json } : (json as JsonObject);
+  const wildcard = typeof type === "string" ? parseWildcard(type) : null;
+  if (wildcard !== null) return ok(wildcard);
   if (type !== undefined && String(type).toUpperCase() !== "SOME")
     return err(`"${name}" has the type "${String(type)}"; expected SOME, ANY or NONE`);
   if (!Array.isArray(values) || values.length === 0 || !values.every((value) => typeof value === "string"))
@@ -87,18 +89,18 @@ function readEntity(name: string, given: unknown): Result<Entity, string> {
   return ok({ type: "SOME", values });
 }
 
-function entityCalled(word: string): Entity | null {
-  const type = word.trim().toUpperCase();
+function parseWildcard(name: string): Entity | null {
+  const type = name.trim().toUpperCase();
   return type === "ANY" || type === "NONE" ? { type } : null;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
+type JsonObject = Readonly<Record<string, unknown>>;
 
-function isFields(value: unknown): value is Fields {
+function isObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Formats an entity for messages: its values, `ANY` or `NONE`. */
-export function entityText(entity: Entity): string {
+export function formatEntity(entity: Entity): string {
   return entity.type === "SOME" ? entity.values.join(", ") : entity.type;
 }

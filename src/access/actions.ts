@@ -74,7 +74,7 @@ export function isAction(name: string): name is Action {
  * Permissions for which Mesos checks two ACLs: the user to run as, and the user of the parent container. Both must
  * allow the request.
  */
-const COMPOSED = {
+const COMPOSITE_PERMISSIONS = {
   launch_nested_containers: [
     "launch_nested_containers_as_user",
     "launch_nested_containers_under_parent_with_user",
@@ -86,20 +86,20 @@ const COMPOSED = {
 } as const satisfies Readonly<Record<string, readonly Action[]>>;
 
 /** The permission that an API call requires: one action, or a composite of two. */
-export type Permission = Action | keyof typeof COMPOSED;
+export type Permission = Action | keyof typeof COMPOSITE_PERMISSIONS;
 
 export function actionsOf(permission: Permission): readonly Action[] {
   return permission === "launch_nested_containers" || permission === "launch_nested_container_sessions"
-    ? COMPOSED[permission]
+    ? COMPOSITE_PERMISSIONS[permission]
     : [permission];
 }
 
 export function isPermission(name: string): name is Permission {
-  return isAction(name) || Object.hasOwn(COMPOSED, name);
+  return isAction(name) || Object.hasOwn(COMPOSITE_PERMISSIONS, name);
 }
 
 /** The object of an action. An empty object stands for all objects. */
-export interface Subject {
+export interface AclObject {
   /** For a nested container, the id of the top-level container. */
   readonly id?: string;
   /** The Unix user that the object's processes run as. */
@@ -120,7 +120,7 @@ export interface Subject {
  * Returns the value that the action's ACLs match against. Null means all objects, and is also used for objects that
  * ACLs cannot name.
  */
-export function nameIn(action: Action, { user, role, principal, path }: Subject): string | null {
+export function aclObjectName(action: Action, { user, role, principal, path }: AclObject): string | null {
   switch (ACTIONS[action]) {
     case "roles":
       return role ?? null;

@@ -1,12 +1,12 @@
 // The actions that each built-in role allows when no ACL matches.
-import type { Action, Subject } from "./actions.ts";
-import type { Caller, CallerRole } from "./callers.ts";
+import type { AclObject, Action } from "./actions.ts";
+import type { Principal, PrincipalRole } from "./callers.ts";
 
 /** Actions that operators do not need for daily work. */
-const FOR_ADMINS: ReadonlySet<Action> = new Set(["manage_tokens", "change_members"]);
+const ADMIN_ONLY_ACTIONS: ReadonlySet<Action> = new Set(["manage_tokens", "change_members"]);
 
 /** Read-only actions, excluding access to files. */
-const VIEWS: ReadonlySet<Action> = new Set([
+const VIEWER_ACTIONS: ReadonlySet<Action> = new Set([
   "get_quotas",
   "get_endpoints",
   "view_roles",
@@ -22,7 +22,7 @@ const VIEWS: ReadonlySet<Action> = new Set([
   "get_maintenance_statuses",
 ]);
 
-const OF_FRAMEWORKS: ReadonlySet<Action> = new Set([
+const FRAMEWORK_ACTIONS: ReadonlySet<Action> = new Set([
   "register_frameworks",
   "run_tasks",
   "reserve_resources",
@@ -37,7 +37,7 @@ const OF_FRAMEWORKS: ReadonlySet<Action> = new Set([
 ]);
 
 /** Actions that a framework may perform only on its own objects. */
-const TO_OWN: ReadonlySet<Action> = new Set([
+const OWNER_ACTIONS: ReadonlySet<Action> = new Set([
   "teardown_frameworks",
   "unreserve_resources",
   "destroy_volumes",
@@ -58,17 +58,24 @@ const TO_OWN: ReadonlySet<Action> = new Set([
   "use_stores",
 ]);
 
-export function roleAllows(role: CallerRole, caller: Caller, action: Action, subject: Subject): boolean {
+export function roleAllows(
+  role: PrincipalRole,
+  principal: Principal,
+  action: Action,
+  object: AclObject,
+): boolean {
   switch (role) {
     case "admin":
       return true;
     case "operator":
-      return !FOR_ADMINS.has(action);
+      return !ADMIN_ONLY_ACTIONS.has(action);
     case "viewer":
-      return VIEWS.has(action);
+      return VIEWER_ACTIONS.has(action);
     case "agent":
       return action === "register_agents";
     case "framework":
-      return OF_FRAMEWORKS.has(action) || (TO_OWN.has(action) && subject.principal === caller.name);
+      return (
+        FRAMEWORK_ACTIONS.has(action) || (OWNER_ACTIONS.has(action) && object.principal === principal.name)
+      );
   }
 }

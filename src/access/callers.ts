@@ -2,14 +2,14 @@
 import type { ServiceRules } from "./service-rules.ts";
 
 /** Built-in roles, an alternative to writing an ACL file. See principal-roles.ts for what each allows. */
-export const CALLER_ROLES = ["admin", "operator", "viewer", "framework", "agent"] as const;
-export type CallerRole = (typeof CALLER_ROLES)[number];
+export const PRINCIPAL_ROLES = ["admin", "operator", "viewer", "framework", "agent"] as const;
+export type PrincipalRole = (typeof PRINCIPAL_ROLES)[number];
 
-export interface Caller {
+export interface Principal {
   /** The principal's name, as used in ACLs. */
   readonly name: string;
   /** If absent, only the ACLs decide what the principal may do. */
-  readonly role?: CallerRole;
+  readonly role?: PrincipalRole;
   /** Authenticated with a secret or a fresh sign-in, rather than with a revocable token. */
   readonly isBySecret?: true;
   /** The id of the presented token, if this cluster issued it. */
@@ -31,19 +31,19 @@ export interface ExecutorClaims {
   readonly containerId: string;
 }
 
-export function isCallerRole(word: unknown): word is CallerRole {
-  return CALLER_ROLES.some((role) => role === word);
+export function isPrincipalRole(value: unknown): value is PrincipalRole {
+  return PRINCIPAL_ROLES.some((role) => role === value);
 }
 
 /**
  * Returns null for an unknown role, such as a misspelled one or one from a newer version. Ignoring the role could give
  * the principal more rights than intended.
  */
-export function callerWith(name: string, role: unknown): Caller | null {
+export function parsePrincipal(name: string, role: unknown): Principal | null {
   if (role === null || role === undefined) return { name };
-  return isCallerRole(role) ? { name, role } : null;
+  return isPrincipalRole(role) ? { name, role } : null;
 }
 
-export function callerCalled(name: string, role: string | null): Caller {
-  return isCallerRole(role) ? { name, role } : { name };
+export function createPrincipal(name: string, role: string | null): Principal {
+  return isPrincipalRole(role) ? { name, role } : { name };
 }

@@ -1,5 +1,5 @@
 // Maps the claims of a verified JSON Web Token to a principal.
-import { type Caller, callerWith } from "./callers.ts";
+import { type Principal, parsePrincipal } from "./callers.ts";
 
 export type Claims = Readonly<Record<string, unknown>>;
 
@@ -7,15 +7,15 @@ export type Claims = Readonly<Record<string, unknown>>;
  * `sub` is the principal and `role` its role; Mesos' executor tokens have neither. Returns null if the subject is
  * missing or the role is unknown.
  */
-export function callerOfClaims({ sub, role, fid, eid, cid }: Claims): Caller | null {
+export function principalFromClaims({ sub, role, fid, eid, cid }: Claims): Principal | null {
   if (typeof fid === "string" && typeof eid === "string" && typeof cid === "string") {
     return { name: eid, executor: { frameworkId: fid, executorId: eid, containerId: cid } };
   }
   if (typeof sub !== "string" || sub === "") return null;
-  return callerWith(sub, role);
+  return parsePrincipal(sub, role);
 }
 
 /** The claims of a Mesos executor token. */
-export function claimsOfExecutor(frameworkId: string, executorId: string, containerId: string): Claims {
+export function executorClaims(frameworkId: string, executorId: string, containerId: string): Claims {
   return { fid: frameworkId, eid: executorId, cid: containerId };
 }

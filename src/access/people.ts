@@ -1,8 +1,8 @@
 // Maps the claims of an OpenID Connect ID token to a principal and a role.
-import { type Caller, type CallerRole, callerWith, isCallerRole } from "./callers.ts";
+import { isPrincipalRole, type Principal, type PrincipalRole, parsePrincipal } from "./callers.ts";
 import type { Claims } from "./claims.ts";
 
-export interface PeopleRules {
+export interface OidcRules {
   /** The claim that holds the principal's name. */
   readonly principal: string;
   /** The first matching rule applies. */
@@ -14,34 +14,39 @@ export interface RoleRule {
   /** Null matches every user. */
   readonly claim: string | null;
   readonly value: string;
-  readonly role: CallerRole;
+  readonly role: PrincipalRole;
 }
 
 /** Users that match no rule get read-only access. */
-const ROLE_OF_OTHERS: CallerRole = "viewer";
+const DEFAULT_ROLE: PrincipalRole = "viewer";
 
 /** Parses `groups:admins=admin` or `*=operator`. Returns null for anything else. */
-export function readRoleRule(text: string): RoleRule | null {
-  const [, who = "", role = ""] = /^(.*)=([^=]*)$/.exec(text.trim()) ?? [];
-  if (!isCallerRole(role)) return null;
-  if (who === "*") return { claim: null, value: "", role };
+export function parseRoleRule(text: string): RoleRule | null {
+  const [, selector = "", role = ""] = /^(.*)=([^=]*)$/.exec(text.trim()) ?? [];
+  if (!isPrincipalRole(role)) return null;
+  if (selector === "*") return { claim: null, value: "", role };
   // A claim name may be a URL, which contains colons itself.
-  const [, claim = "", value = ""] = /^(.+):([^:]+)$/.exec(who) ?? [];
+  const [, claim = "", value = ""] = /^(.+):([^:]+)$/.exec(selector) ?? [];
   return claim === "" ? null : { claim, value, role };
 }
 
 /** Returns null if the token has no usable name, or if the name is an unverified email address. */
-export function callerOfPerson(claims: Claims, { principal, roles }: PeopleRules): Caller | null {
-  const name = claims[principal];
+export function principalFromIdToken(
+  claims: Claims,
+  { principal: nameClaim, roles }: OidcRules,
+): Principal | null {
+  const name = claims[nameClaim];
   if (typeof name !== "string" || !/^[^\s:]+$/.test(name)) return null;
-  if (principal === "email" && claims.email_verified === false) return null;
-  const found = roles.find(({ claim, value }) => claim === null || valuesOf(claims, claim).includes(value));
-  const caller = callerWith(name, found?.role ?? ROLE_OF_OTHERS);
-  return caller === null ? null : { ...caller, isBySecret: true };
+  if (nameClaim === "email" && claims.email_verified === false) return null;
+  const found = roles.find(
+    ({ claim, value }) => claim === null || claimValues(claims, claim).includes(value),
+  );
+  const principal = parsePrincipal(name, found?.role ?? DEFAULT_ROLE);
+  return principal === null ? null : { ...principal, isBySecret: true };
 }
 
 /** Looks up a claim by name, or by a dotted path such as `realm_access.roles`. */
-function valuesOf(claims: Claims, claim: string): readonly unknown[] {
+function claimValues(claims: Claims, claim: string): readonly unknown[] {
   let found: unknown = claims[claim];
   if (found === undefined) {
     found = claims;

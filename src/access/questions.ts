@@ -5,18 +5,18 @@ import { isPermission, type Permission } from "./actions.ts";
  * The kind of object that a query names. Frameworks and tasks are looked up by id or name; a task is checked against
  * its framework.
  */
-export type Named = "task" | "framework" | "role" | "user" | "principal" | "path" | "nothing";
+export type ObjectKind = "task" | "framework" | "role" | "user" | "principal" | "path" | "nothing";
 
-export interface Question {
+export interface PermissionQuery {
   readonly permission: Permission;
-  readonly named: Named;
+  readonly named: ObjectKind;
   /** Null means any object. */
   readonly name: string | null;
 }
 
-type Meaning = readonly [verbs: string, noun: string, permission: Permission, named: Named];
+type Phrase = readonly [verbs: string, noun: string, permission: Permission, named: ObjectKind];
 
-const MEANINGS: readonly Meaning[] = [
+const PHRASES: readonly Phrase[] = [
   ["kill stop end", "task", "kill_nested_containers", "task"],
   ["see view get list", "task", "view_tasks", "task"],
   ["read log logs", "task", "access_sandboxes", "task"],
@@ -58,20 +58,20 @@ const MEANINGS: readonly Meaning[] = [
  * Parses arguments such as `kill task web`, or a permission name followed by an object. Returns null if they are not
  * recognized.
  */
-export function questionIn(words: readonly string[]): Question | null {
-  const [verb = "", noun = "", ...names] = words;
+export function parsePermissionQuery(args: readonly string[]): PermissionQuery | null {
+  const [verb = "", noun = "", ...names] = args;
   const permission = verb.toLowerCase().replaceAll("-", "_");
-  if (isPermission(permission)) return { permission, ...namedFor(permission, words.slice(1)) };
-  const thing = noun.toLowerCase().replace(/s$/, "");
-  const meaning = MEANINGS.find(
-    ([verbs, each]) => each === thing && verbs.split(" ").includes(verb.toLowerCase()),
+  if (isPermission(permission)) return { permission, ...objectFor(permission, args.slice(1)) };
+  const singular = noun.toLowerCase().replace(/s$/, "");
+  const phrase = PHRASES.find(
+    ([verbs, each]) => each === singular && verbs.split(" ").includes(verb.toLowerCase()),
   );
-  if (meaning === undefined) return null;
-  return { permission: meaning[2], named: meaning[3], name: nameOf(names) };
+  if (phrase === undefined) return null;
+  return { permission: phrase[2], named: phrase[3], name: joinName(names) };
 }
 
 /** Example queries for the error message. */
-export const EXAMPLES = [
+export const QUERY_EXAMPLES = [
   "kill task web",
   "run tasks root",
   "teardown framework spark",
@@ -80,11 +80,14 @@ export const EXAMPLES = [
   "update_weights eng",
 ];
 
-function namedFor(permission: Permission, names: readonly string[]): Pick<Question, "named" | "name"> {
-  const meaning = MEANINGS.find(([, , each]) => each === permission);
-  return { named: meaning?.[3] ?? "user", name: nameOf(names) };
+function objectFor(
+  permission: Permission,
+  names: readonly string[],
+): Pick<PermissionQuery, "named" | "name"> {
+  const phrase = PHRASES.find(([, , each]) => each === permission);
+  return { named: phrase?.[3] ?? "user", name: joinName(names) };
 }
 
-function nameOf(names: readonly string[]): string | null {
+function joinName(names: readonly string[]): string | null {
   return names.length === 0 ? null : names.join(" ");
 }

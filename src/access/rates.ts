@@ -15,14 +15,14 @@ export interface RateLimits {
   readonly others: Rate | null;
 }
 
-const CAPACITY = 10_000;
+const DEFAULT_CAPACITY = 10_000;
 const SECOND_MS = 1_000;
 
 /**
  * Parses Mesos' format: `limits` with `principal`, `qps` and `capacity`, and `aggregate_default_qps` for all other
  * principals together.
  */
-export function readRateLimits(json: unknown): Result<RateLimits, string> {
+export function parseRateLimits(json: unknown): Result<RateLimits, string> {
   if (!isObject(json)) return err("rate limits must be a JSON object");
   const { limits = [], aggregate_default_qps, aggregate_default_capacity } = json;
   if (!Array.isArray(limits)) return err('"limits" must be a list');
@@ -32,19 +32,19 @@ export function readRateLimits(json: unknown): Result<RateLimits, string> {
     if (!isObject(limit) || typeof principal !== "string" || principal === "")
       return err('each entry of "limits" must have a "principal"');
     if (byPrincipal.has(principal)) return err(`'${principal}' is listed twice`);
-    const rate = rateOf(limit.qps, limit.capacity);
+    const rate = parseRate(limit.qps, limit.capacity);
     if (!rate.ok) return err(`'${principal}': ${rate.error}`);
     byPrincipal.set(principal, rate.value);
   }
-  const others = rateOf(aggregate_default_qps, aggregate_default_capacity);
+  const others = parseRate(aggregate_default_qps, aggregate_default_capacity);
   return others.ok ? ok({ byPrincipal, others: others.value }) : err(`the default: ${others.error}`);
 }
 
-function rateOf(qps: unknown, capacity: unknown): Result<Rate | null, string> {
+function parseRate(qps: unknown, capacity: unknown): Result<Rate | null, string> {
   if (qps === undefined) return capacity === undefined ? ok(null) : err('"capacity" requires "qps"');
   if (typeof qps !== "number" || !(qps > 0) || !Number.isFinite(qps))
     return err('"qps" must be a number above 0');
-  const calls = capacity === undefined ? CAPACITY : Number(capacity);
+  const calls = capacity === undefined ? DEFAULT_CAPACITY : Number(capacity);
   if (!Number.isSafeInteger(calls) || calls < 0) return err('"capacity" must be a whole number');
   return ok({ qps, capacity: calls });
 }
@@ -54,7 +54,7 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 /** Spaces out calls according to the rate limits. */
-export class Pacer {
+export class RateLimiter {
   readonly #limits: () => RateLimits | null;
   /** The earliest time for the next call, by principal. The key "" stands for all other principals. */
   readonly #freeAtMs: Map<string, number> = new Map();
@@ -70,10 +70,10 @@ export class Pacer {
   delayMs(principal: string | null, nowMs: number): number | null {
     const limits = this.#limits();
     if (limits === null) return 0;
-    const own = principal === null ? undefined : limits.byPrincipal.get(principal);
-    const rate = own === undefined ? limits.others : own;
+    const principalRate = principal === null ? undefined : limits.byPrincipal.get(principal);
+    const rate = principalRate === undefined ? limits.others : principalRate;
     if (rate === null) return 0;
-    const key = own === undefined ? "" : (principal ?? "");
+    const key = principalRate === undefined ? "" : (principal ?? "");
     const freeAtMs = Math.max(nowMs, this.#freeAtMs.get(key) ?? nowMs);
     const delayMs = freeAtMs - nowMs;
     if (delayMs > (rate.capacity / rate.qps) * SECOND_MS) return null;

@@ -15,21 +15,21 @@ export interface ServiceRules {
 }
 
 /** `eng/%` matches everything below `eng`, but not `eng` itself. */
-export function covers(value: string, asked: string): boolean {
-  return value === asked || (value.endsWith("/%") && asked.startsWith(value.slice(0, -1)));
+export function covers(pattern: string, path: string): boolean {
+  return pattern === path || (pattern.endsWith("/%") && path.startsWith(pattern.slice(0, -1)));
 }
 
 /** The first rule that covers the path decides. */
-export function ruleFor(rules: readonly ServiceRule[], path: string): ServiceRule | undefined {
-  return rules.find(({ paths }) => paths?.some((value) => covers(value, path)) ?? true);
+export function findRule(rules: readonly ServiceRule[], path: string): ServiceRule | undefined {
+  return rules.find(({ paths }) => paths?.some((pattern) => covers(pattern, path)) ?? true);
 }
 
 /** A principal that may change a path may also view it, unless a view_services rule says otherwise. */
-export function viewRuleFor({ view, change }: ServiceRules, path: string): ServiceRule | undefined {
-  const rule = ruleFor(view, path);
+export function findViewRule({ view, change }: ServiceRules, path: string): ServiceRule | undefined {
+  const rule = findRule(view, path);
   if (rule !== undefined) return rule;
-  const changing = ruleFor(change, path);
-  return changing?.isAllowed === true ? changing : undefined;
+  const changeRule = findRule(change, path);
+  return changeRule?.isAllowed === true ? changeRule : undefined;
 }
 
 /** The job `shop.report` has the path `/shop/report`. */

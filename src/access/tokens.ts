@@ -1,17 +1,17 @@
 // API tokens of the form `tepui_<id>_<secret>`. The prefix lets secret scanners find leaked tokens. The issuer stores
 // only the hash of the secret.
 import type { Random } from "../kernel/ports.ts";
-import { type Caller, callerWith } from "./callers.ts";
-import { type Digest, isSame } from "./digests.ts";
+import { type Principal, parsePrincipal } from "./callers.ts";
+import { constantTimeEqual, type Digest } from "./digests.ts";
 
-const FORM = /^tepui_([0-9a-f]{8})_([0-9a-f]{64})$/;
+const TOKEN_PATTERN = /^tepui_([0-9a-f]{8})_([0-9a-f]{64})$/;
 
 export function isToken(text: string): boolean {
-  return FORM.test(text);
+  return TOKEN_PATTERN.test(text);
 }
 
 /** The stored record of a token. */
-export interface KnownToken {
+export interface TokenRecord {
   readonly principal: string;
   readonly role: string | null;
   readonly hash: string;
@@ -27,23 +27,23 @@ export interface NewToken {
 }
 
 /** @param random must be cryptographically secure */
-export function newToken(random: Random, digest: Digest): NewToken {
-  const word = (): string => random.uint32().toString(16).padStart(8, "0");
-  const id = word();
-  const secret = Array.from({ length: 8 }, word).join("");
+export function generateToken(random: Random, digest: Digest): NewToken {
+  const hexWord = (): string => random.uint32().toString(16).padStart(8, "0");
+  const id = hexWord();
+  const secret = Array.from({ length: 8 }, hexWord).join("");
   return { id, hash: digest(secret), text: `tepui_${id}_${secret}` };
 }
 
 /** Returns null if the token is malformed or unknown. */
-export function callerByToken(
+export function authenticateToken(
   text: string,
-  tokenCalled: (id: string) => KnownToken | null,
+  findToken: (id: string) => TokenRecord | null,
   digest: Digest,
-): Caller | null {
-  const [, id = "", secret = ""] = FORM.exec(text) ?? [];
-  const known = id === "" ? null : tokenCalled(id);
-  if (known === null || !isSame(known.hash, digest(secret))) return null;
-  const caller = callerWith(known.principal, known.role);
-  if (caller === null) return null;
-  return { ...caller, tokenId: id, ...(known.onlyAt === undefined ? {} : { onlyAt: known.onlyAt }) };
+): Principal | null {
+  const [, id = "", secret = ""] = TOKEN_PATTERN.exec(text) ?? [];
+  const record = id === "" ? null : findToken(id);
+  if (record === null || !constantTimeEqual(record.hash, digest(secret))) return null;
+  const principal = parsePrincipal(record.principal, record.role);
+  if (principal === null) return null;
+  return { ...principal, tokenId: id, ...(record.onlyAt === undefined ? {} : { onlyAt: record.onlyAt }) };
 }

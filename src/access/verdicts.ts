@@ -1,13 +1,20 @@
 // The authorizer: decides whether a principal may perform an action, and names the deciding rule. As in Mesos, the
 // first matching ACL decides. Without a match the principal's role decides, and without a role the `permissive`
 // setting.
-import { type Acls, type Entity, entityText, type Rule } from "./acls.ts";
-import { ACTIONS, type Action, actionsOf, nameIn, type Permission, type Subject } from "./actions.ts";
+import { type Acls, type Entity, formatEntity, type Rule } from "./acls.ts";
+import {
+  ACTIONS,
+  type AclObject,
+  type Action,
+  aclObjectName,
+  actionsOf,
+  type Permission,
+} from "./actions.ts";
 import { roleAllows } from "./caller-roles.ts";
-import type { Caller } from "./callers.ts";
-import { covers, ruleFor, type ServiceRule, type ServiceRules, viewRuleFor } from "./service-rules.ts";
+import type { Principal } from "./callers.ts";
+import { covers, findRule, findViewRule, type ServiceRule, type ServiceRules } from "./service-rules.ts";
 
-export interface Verdict {
+export interface Decision {
   readonly isAllowed: boolean;
   /** A description of the deciding rule. */
   readonly reason: string;
@@ -21,47 +28,49 @@ export interface Verdict {
  * @param acls null if none are configured
  * @param principal null for an anonymous client
  */
-export function verdictOn(
+export function authorize(
   acls: Acls | null,
-  caller: Caller | null,
+  principal: Principal | null,
   permission: Permission,
-  subject: Subject,
-): Verdict {
-  if (caller?.executor !== undefined) {
-    const isAllowed = subject.id === caller.executor.containerId;
+  object: AclObject,
+): Decision {
+  if (principal?.executor !== undefined) {
+    const isAllowed = object.id === principal.executor.containerId;
     return { isAllowed, reason: "an executor has access only to its own container" };
   }
-  const verdicts = actionsOf(permission).map((action) => verdictOnAction(acls, caller, action, subject));
-  const verdict = verdicts.find(({ isAllowed }) => !isAllowed) ?? (verdicts[0] as Verdict);
-  const isAboutAll = subject.path === undefined && SERVICES.has(permission);
-  return isAboutAll ? { ...verdict, services: rulesAboutServices(acls, caller, permission) } : verdict;
+  const decisions = actionsOf(permission).map((action) => authorizeAction(acls, principal, action, object));
+  const decision = decisions.find(({ isAllowed }) => !isAllowed) ?? (decisions[0] as Decision);
+  const isForAllServices = object.path === undefined && SERVICE_PERMISSIONS.has(permission);
+  return isForAllServices
+    ? { ...decision, services: serviceRulesFor(acls, principal, permission) }
+    : decision;
 }
 
-const SERVICES: ReadonlySet<Permission> = new Set(["view_services", "change_services"]);
+const SERVICE_PERMISSIONS: ReadonlySet<Permission> = new Set(["view_services", "change_services"]);
 
 /** Returns the principal's rules by path, so that the services framework can check any path without another request. */
-function rulesAboutServices(
+function serviceRulesFor(
   acls: Acls | null,
-  caller: Caller | null,
+  principal: Principal | null,
   permission: Permission,
 ): readonly ServiceRule[] {
-  const name = caller?.name ?? null;
+  const name = principal?.name ?? null;
   return actionsOf(permission).flatMap((action) =>
-    (acls?.rules.get(action) ?? []).flatMap((rule, at) => {
+    (acls?.rules.get(action) ?? []).flatMap((rule, index) => {
       const { principals, objects } = rule;
       if (!matches(principals, name)) return [];
       const isAllowed = allows(principals, name) && objects.type !== "NONE";
       const paths = objects.type === "SOME" ? { paths: objects.values } : {};
-      return { isAllowed, ...paths, reason: ruleText(action, rule, at) };
+      return { isAllowed, ...paths, reason: describeRule(action, rule, index) };
     }),
   );
 }
 
-export function serviceRulesOf(acls: Acls | null, caller: Caller | null): ServiceRules {
-  const { view = [], change = [] } = caller?.serviceRules ?? {};
+export function serviceRulesOf(acls: Acls | null, principal: Principal | null): ServiceRules {
+  const { view = [], change = [] } = principal?.serviceRules ?? {};
   return {
-    view: [...rulesAboutServices(acls, caller, "view_services"), ...view],
-    change: [...rulesAboutServices(acls, caller, "change_services"), ...change],
+    view: [...serviceRulesFor(acls, principal, "view_services"), ...view],
+    change: [...serviceRulesFor(acls, principal, "change_services"), ...change],
   };
 }
 
@@ -71,13 +80,13 @@ export function serviceRulesOf(acls: Acls | null, caller: Caller | null): Servic
  */
 export function isVisible(
   acls: Acls | null,
-  caller: Caller | null,
+  principal: Principal | null,
   permission: Permission,
-  subject: Subject,
+  object: AclObject,
 ): boolean {
-  if (verdictOn(acls, caller, permission, subject).isAllowed) return true;
-  if (permission !== "view_frameworks" || subject.workloads === undefined) return false;
-  const { view, change } = serviceRulesOf(acls, caller);
+  if (authorize(acls, principal, permission, object).isAllowed) return true;
+  if (permission !== "view_frameworks" || object.workloads === undefined) return false;
+  const { view, change } = serviceRulesOf(acls, principal);
   return [...view, ...change].some(({ isAllowed }) => isAllowed);
 }
 
@@ -87,22 +96,22 @@ const TASK_VIEWS: ReadonlySet<Action> = new Set(["view_tasks", "view_executors",
  * Finds the rule by path for an action on a service, its tasks or the services' stores. Denying view on a path denies
  * every action on it. Allowing view shows its tasks. Allowing change also gives access to their sandboxes.
  */
-function pathRuleOn(
+function findPathRule(
   acls: Acls | null,
-  caller: Caller | null,
+  principal: Principal | null,
   action: Action,
-  { workloads, path, principal }: Subject,
+  { workloads, path, principal: owner }: AclObject,
 ): ServiceRule | undefined {
   if (action === "view_services")
-    return path === undefined ? undefined : viewRuleFor(serviceRulesOf(acls, caller), path);
-  if (workloads === undefined || (caller !== null && principal === caller.name)) return undefined;
-  const rules = serviceRulesOf(acls, caller);
+    return path === undefined ? undefined : findViewRule(serviceRulesOf(acls, principal), path);
+  if (workloads === undefined || (principal !== null && owner === principal.name)) return undefined;
+  const rules = serviceRulesOf(acls, principal);
   // These stores hold the definitions of all paths.
   if (action === "use_stores") return firstDenial(rules.view) ?? firstDenial(rules.change);
   if (path === undefined) return undefined;
-  const view = viewRuleFor(rules, path);
+  const view = findViewRule(rules, path);
   if (view?.isAllowed === false || TASK_VIEWS.has(action)) return view;
-  const change = ruleFor(rules.change, path);
+  const change = findRule(rules.change, path);
   return action === "access_sandboxes" && change?.isAllowed === true ? change : undefined;
 }
 
@@ -112,29 +121,32 @@ function firstDenial(rules: readonly ServiceRule[]): ServiceRule | undefined {
   return rule?.isAllowed === false ? rule : undefined;
 }
 
-function verdictOnAction(
+function authorizeAction(
   acls: Acls | null,
-  caller: Caller | null,
+  principal: Principal | null,
   action: Action,
-  subject: Subject,
-): Verdict {
-  const name = caller?.name ?? null;
-  const object = nameIn(action, subject);
+  object: AclObject,
+): Decision {
+  const name = principal?.name ?? null;
+  const objectName = aclObjectName(action, object);
   const rules = acls?.rules.get(action) ?? [];
-  const at = rules.findIndex(
-    ({ principals, objects }) => matches(principals, name) && matches(objects, object),
+  const index = rules.findIndex(
+    ({ principals, objects }) => matches(principals, name) && matches(objects, objectName),
   );
-  const rule = rules[at];
-  const byPath = pathRuleOn(acls, caller, action, subject);
+  const rule = rules[index];
+  const byPath = findPathRule(acls, principal, action, object);
   if (byPath !== undefined && (rule === undefined || !byPath.isAllowed))
     return { isAllowed: byPath.isAllowed, reason: byPath.reason ?? "a rule by path in the ACLs" };
   if (rule !== undefined) {
-    const isAllowed = allows(rule.principals, name) && allows(rule.objects, object);
-    return { isAllowed, reason: ruleText(action, rule, at) };
+    const isAllowed = allows(rule.principals, name) && allows(rule.objects, objectName);
+    return { isAllowed, reason: describeRule(action, rule, index) };
   }
-  if (caller?.role !== undefined) {
-    const isAllowed = roleAllows(caller.role, caller, action, subject);
-    return { isAllowed, reason: `the role ${caller.role} ${isAllowed ? "has" : "does not have"} ${action}` };
+  if (principal?.role !== undefined) {
+    const isAllowed = roleAllows(principal.role, principal, action, object);
+    return {
+      isAllowed,
+      reason: `the role ${principal.role} ${isAllowed ? "has" : "does not have"} ${action}`,
+    };
   }
   if (acls === null)
     return { isAllowed: true, reason: "no ACLs are configured and the principal has no role" };
@@ -143,32 +155,36 @@ function verdictOnAction(
 }
 
 /** Whether the principal has the permission on every object, so that objects need not be checked individually. */
-export function mayDoToAll(acls: Acls | null, caller: Caller | null, permission: Permission): boolean {
-  if (caller?.executor !== undefined) return false;
-  const name = caller?.name ?? null;
+export function isAllowedForAll(
+  acls: Acls | null,
+  principal: Principal | null,
+  permission: Permission,
+): boolean {
+  if (principal?.executor !== undefined) return false;
+  const name = principal?.name ?? null;
   return actionsOf(permission).every((action) => {
     const isByPath = TASK_VIEWS.has(action) || action === "use_stores";
-    if (isByPath && firstDenial(serviceRulesOf(acls, caller).view) !== undefined) return false;
+    if (isByPath && firstDenial(serviceRulesOf(acls, principal).view) !== undefined) return false;
     for (const { principals, objects } of acls?.rules.get(action) ?? []) {
       if (!matches(principals, name)) continue;
       if (!allows(principals, name) || objects.type === "NONE") return false;
       if (objects.type === "ANY") return true;
     }
-    if (caller?.role !== undefined) return roleAllows(caller.role, caller, action, {});
+    if (principal?.role !== undefined) return roleAllows(principal.role, principal, action, {});
     return acls?.permissive ?? true;
   });
 }
 
 /** @param name null for all */
-function matches(entity: Entity, asked: string | null): boolean {
-  return entity.type !== "SOME" || (asked !== null && entity.values.some((value) => covers(value, asked)));
+function matches(entity: Entity, name: string | null): boolean {
+  return entity.type !== "SOME" || (name !== null && entity.values.some((value) => covers(value, name)));
 }
 
-function allows(entity: Entity, asked: string | null): boolean {
-  return entity.type === "ANY" || (entity.type === "SOME" && matches(entity, asked));
+function allows(entity: Entity, name: string | null): boolean {
+  return entity.type === "ANY" || (entity.type === "SOME" && matches(entity, name));
 }
 
-function ruleText(action: Action, { principals, objects }: Rule, at: number): string {
-  const of = `principals ${entityText(principals)}; ${ACTIONS[action]} ${entityText(objects)}`;
-  return `rule ${at + 1} of ${action} in the ACLs (${of})`;
+function describeRule(action: Action, { principals, objects }: Rule, index: number): string {
+  const summary = `principals ${formatEntity(principals)}; ${ACTIONS[action]} ${formatEntity(objects)}`;
+  return `rule ${index + 1} of ${action} in the ACLs (${summary})`;
 }

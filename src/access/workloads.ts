@@ -1,11 +1,11 @@
 // Which service or job a task belongs to. The services put the path into the ids of tasks, executors and instances.
-import type { Subject } from "./actions.ts";
+import type { AclObject } from "./actions.ts";
 import { pathOfJob } from "./service-rules.ts";
 
-export type Workloads = NonNullable<Subject["workloads"]>;
+export type Workloads = NonNullable<AclObject["workloads"]>;
 
 /** @param name the name of a framework or of its store */
-export function workloadsOf(name: string): Pick<Subject, "workloads"> {
+export function workloadsOf(name: string): Pick<AclObject, "workloads"> {
   if (name === "marathon") return { workloads: "services" };
   return name === "jobs" ? { workloads: "jobs" } : {};
 }
@@ -24,7 +24,7 @@ export function pathInId(workloads: Workloads, id: string): string | undefined {
 }
 
 /** Returns the ACL object for a task of the framework `owner`. */
-export function taskSubject(owner: Subject, taskId: string): Subject {
+export function taskAclObject(owner: AclObject, taskId: string): AclObject {
   const path = owner.workloads === undefined ? undefined : pathInId(owner.workloads, taskId);
   return path === undefined ? owner : { ...owner, path };
 }
@@ -33,7 +33,7 @@ export function taskSubject(owner: Subject, taskId: string): Subject {
  * A command task's executor has the task's id. A pod's executor has the id `instance-ID`, which, unlike the pod's task
  * ids, has no container suffix.
  */
-export function executorSubject(owner: Subject, executorId: string): Subject {
-  const isOfPod = /^instance-.*-[0-9a-f]{12}$/.test(executorId);
-  return taskSubject(owner, isOfPod ? executorId.slice("instance-".length) : executorId);
+export function executorAclObject(owner: AclObject, executorId: string): AclObject {
+  const isPodExecutor = /^instance-.*-[0-9a-f]{12}$/.test(executorId);
+  return taskAclObject(owner, isPodExecutor ? executorId.slice("instance-".length) : executorId);
 }

@@ -1,19 +1,19 @@
 // The agent's interface to other modules: its options, its operations and its status.
-import type { NamesContact } from "../contract/agent-protocol.ts";
+import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
-import type { Clock, Disk, Network, Random, Tracer } from "../kernel/ports.ts";
+import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ContainerCall, ContainerPath } from "./container-orders.ts";
 import type { SupervisorSettings } from "./core.ts";
-import type { ExecutorReply } from "./effects.ts";
+import type { CallReply } from "./effects.ts";
 import { EXECUTOR_REGISTRATION_MS_MAX, EXECUTOR_REREGISTRATION_MS_MAX, SANDBOX_KEPT_MS } from "./limits.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
 import type { Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
-import type { ContainerRecord, PlaceRecord } from "./records.ts";
-import type { RunningWork } from "./running-work.ts";
-import type { ContainerKeyboard, ContainerStreams, Runtime } from "./runtime.ts";
+import type { ContainerRecord, MachineIdentity } from "./records.ts";
+import type { RunningWorkload } from "./running-work.ts";
+import type { ContainerStreams, Runtime, TerminalInput } from "./runtime.ts";
 import type { SupervisorSummary } from "./supervisor.ts";
-import type { AgentFacts } from "./views/facts.ts";
+import type { AgentState } from "./views/facts.ts";
 
 export interface AgentOptions {
   readonly clock: Clock;
@@ -33,7 +33,7 @@ export interface AgentOptions {
   readonly fetcher: Fetcher;
   readonly networks: Networks;
   readonly probes: Probes;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   /** `host:port` of every master. Not empty. */
   readonly masters: readonly string[];
   /** Tepui's version, reported to the master. */
@@ -42,16 +42,16 @@ export interface AgentOptions {
   readonly tokenOf?: (container: ContainerRecord) => Promise<string>;
   readonly settings: AgentSettings;
   /** Returns the reason why the agent's current configuration is incompatible with the running workloads, or null. */
-  readonly objection?: (work: readonly RunningWork[]) => Promise<string | null>;
+  readonly findIncompatibility?: (work: readonly RunningWorkload[]) => Promise<string | null>;
   /** Called at each registration with the cluster's DNS domain and servers; null if the master sends none. */
-  readonly onNames?: (names: NamesContact | null) => void;
+  readonly onDnsContact?: (names: DnsContact | null) => void;
   /** Called with the ids of revoked certificates. */
   readonly onRevoked?: (certificates: readonly string[]) => void;
-  readonly onEnd: (end: AgentEnd) => void;
+  readonly onExit: (exit: AgentExit) => void;
 }
 
 /** Why the agent exited, other than through `stop`. */
-export interface AgentEnd {
+export interface AgentExit {
   readonly reason: string;
   /**
    * True if a checkpoint write failed: the process must exit immediately, without calling the agent again. False if the
@@ -64,7 +64,7 @@ export interface AgentEnd {
 
 export interface AgentSettings extends Pick<SupervisorSettings, "info" | "ip" | "port" | "sandboxMount"> {
   /** The machine's identity; unknown if omitted. */
-  readonly place?: PlaceRecord;
+  readonly place?: MachineIdentity;
   readonly gpus?: readonly string[];
   readonly sandboxKeptMs?: number;
   /** Interval between checks for containers that exceed their disk allocation. No checks if omitted. */
@@ -90,7 +90,7 @@ export interface Agent {
   /** True until the agent has recovered its containers. */
   readonly isRecovering: boolean;
   /** A read-only view of the current records. */
-  readonly facts: AgentFacts;
+  readonly state: AgentState;
   /** Returns a container's resource usage, or null if it cannot be measured. */
   usage(id: ContainerId): Promise<ResourceStatistics | null>;
   /**
@@ -103,7 +103,7 @@ export interface Agent {
 
 /** Serves the calls that launch containers without a task and the calls that attach to containers. */
 export interface ContainerEndpoint {
-  call(call: ContainerCall): Promise<ExecutorReply>;
+  call(call: ContainerCall): Promise<CallReply>;
   /** Returns the standard streams of a container that was launched with `io`, or undefined. */
   streams(path: ContainerPath): ContainerStreams | undefined;
   /** Returns undefined unless the container is running and writes its output to its own sandbox. */
@@ -116,7 +116,7 @@ export interface AttachedContainer {
   /** With a terminal, all output goes to `stdout`. */
   readonly hasTerminal: boolean;
   /** Undefined without a terminal. */
-  keyboard(): ContainerKeyboard | undefined;
+  keyboard(): TerminalInput | undefined;
 }
 
 export interface AgentStatus extends SupervisorSummary {
@@ -130,7 +130,7 @@ export interface ExecutorEndpoint {
    * @param stream for SUBSCRIBE, the stream that receives the events (the first one before the call resolves);
    * otherwise null
    */
-  call(call: ExecutorCall, stream: ExecutorStream | null): Promise<ExecutorReply>;
+  call(call: ExecutorCall, stream: ExecutorStream | null): Promise<CallReply>;
   /** The executor has closed its stream. */
   disconnected(streamId: string): void;
 }
@@ -144,7 +144,7 @@ export interface ExecutorStream {
 }
 
 /** Builds the supervisor's settings from the agent's options and the defaults. */
-export function supervisorSettings(options: AgentOptions): SupervisorSettings {
+export function toSupervisorSettings(options: AgentOptions): SupervisorSettings {
   const { settings } = options;
   return {
     place: settings.place ?? { machineId: null, bootId: null },

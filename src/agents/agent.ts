@@ -12,32 +12,32 @@ import {
   type ContainerEndpoint,
   type ExecutorEndpoint,
   type ExecutorStream,
-  supervisorSettings,
+  toSupervisorSettings,
 } from "./agent-types.ts";
 import { type Change, type Checkpoints, openCheckpoints } from "./checkpoints.ts";
 import { Checker } from "./checks/checker.ts";
 import { findContainer } from "./container-calls.ts";
-import { type Core, createCore, loadRecords, type Moment } from "./core.ts";
+import { type ClockReading, type Core, createCore, loadRecords } from "./core.ts";
 import { watchDisks } from "./disk-watch.ts";
-import type { Effect, ExecutorReply, Input, MasterFrame } from "./effects.ts";
-import { Fetches } from "./fetcher/fetches.ts";
+import type { CallReply, Effect, Input, MasterFrame } from "./effects.ts";
+import { FetchQueue } from "./fetcher/fetches.ts";
 import { LaunchQueue } from "./launch-queue.ts";
-import { FULL_DISK_RETRY_MS, LAUNCHES_GATHERED_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";
+import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";
 import { MasterLink } from "./master-link.ts";
-import { leaveForgotten, networkFound } from "./networks/recovery.ts";
+import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
 import { type ContainerRecord, kindOf } from "./records.ts";
-import { AgentRefused, runningWork } from "./running-work.ts";
+import { AgentRejected, listRunningWorkloads } from "./running-work.ts";
 import {
+  buildRegistration,
   forgetAll,
   handle,
   isIdle,
-  registration,
-  summary,
+  summarize,
   sweepSandboxes,
   takeOutput,
 } from "./supervisor.ts";
-import type { AgentFacts } from "./views/facts.ts";
-import { volumeWork } from "./volume-work.ts";
+import type { AgentState } from "./views/facts.ts";
+import { performVolumeEffect } from "./volume-work.ts";
 import { resumeVolumes } from "./volumes.ts";
 
 export type { Agent } from "./agent-types.ts";
@@ -63,44 +63,44 @@ class AgentDriver implements Agent {
   #timer: Timer | null = null;
   #timerAtMs = Number.POSITIVE_INFINITY;
   #nextRequest = 0;
-  readonly #replies = new Map<number, (reply: ExecutorReply) => void>();
+  readonly #replies = new Map<number, (reply: CallReply) => void>();
   readonly #streams = new Map<string, ExecutorStream>();
   readonly #launches: LaunchQueue;
-  readonly #fetches: Fetches;
+  readonly #fetches: FetchQueue;
   readonly #checker: Checker;
   /** Background jobs in progress. */
-  readonly #errands = new Set<Promise<void>>();
-  #endDiskWatch: () => void = () => undefined;
-  #endGathering: () => void = () => undefined;
-  #whenEnded: (() => void)[] = [];
-  #isRefused = false;
+  readonly #backgroundJobs = new Set<Promise<void>>();
+  #stopDiskWatch: () => void = () => undefined;
+  #finishBatchWait: () => void = () => undefined;
+  #exitWaiters: (() => void)[] = [];
+  #isRejected = false;
 
   constructor(options: AgentOptions) {
     this.#options = options;
-    this.#core = createCore(supervisorSettings(options), options.random, options.tracer);
+    this.#core = createCore(toSupervisorSettings(options), options.random, options.logger);
     this.#launches = new LaunchQueue({
       ...options,
       isRunning: () => this.#phase === "running",
-      onInput: (input) => this.#input(input),
+      onInput: (input) => this.#enqueueInput(input),
     });
-    this.#fetches = new Fetches({ ...options, onInput: (input) => this.#input(input) });
+    this.#fetches = new FetchQueue({ ...options, onInput: (input) => this.#enqueueInput(input) });
     this.#link = new MasterLink({
       ...options,
       ...(options.settings.masterBackoffMsMax === undefined
         ? {}
         : { backoffMsMax: options.settings.masterBackoffMsMax }),
-      onDialed: (attempt) => this.#input({ kind: "dialed", attempt }),
+      onDialed: (attempt) => this.#enqueueInput({ kind: "dialed", attempt }),
       onFrame: (frame) => this.#onFrame(frame),
-      onRefused: (reason) => this.#endRefused(reason),
-      onTwin: (reason) => this.#input({ kind: "twin", reason }),
+      onRejected: (reason) => this.#exitRejected(reason),
+      onDuplicateId: (reason) => this.#enqueueInput({ kind: "twin", reason }),
       onRevoked: (certificates) => options.onRevoked?.(certificates),
     });
     this.executors = {
       call: (call, stream) => this.#executorCall(call, stream),
-      disconnected: (streamId) => this.#executorGone(streamId),
+      disconnected: (streamId) => this.#onExecutorDisconnected(streamId),
     };
     this.containers = {
-      call: (call) => this.#ask((requestId) => ({ kind: "container-call", requestId, call })),
+      call: (call) => this.#request((requestId) => ({ kind: "container-call", requestId, call })),
       streams: (path) => {
         const container = findContainer(this.#core, path);
         return container && options.runtime.streams?.(container.containerId);
@@ -110,26 +110,26 @@ class AgentDriver implements Agent {
         if (container?.phase !== "running" || container.pid === 0) return undefined;
         const { containerId, pid, spec } = container;
         if (spec.inside !== undefined || spec.io !== undefined) return undefined;
-        const keyboard = () => options.runtime.keyboard?.(containerId, pid);
+        const keyboard = () => options.runtime.terminalInput?.(containerId, pid);
         return { sandbox: spec.sandbox, hasTerminal: spec.terminal !== undefined, keyboard };
       },
     };
     this.#checker = new Checker({
       ...options,
       containers: this.containers,
-      onInput: (input) => this.#input(input),
+      onInput: (input) => this.#enqueueInput(input),
     });
   }
 
   async start(): Promise<void> {
     this.#phase = "recovering";
-    this.#checkpoints = await openCheckpoints(this.#options.disk, () => this.#roomAgain());
+    this.#checkpoints = await openCheckpoints(this.#options.disk, () => this.#waitForDiskSpace());
     loadRecords(this.#core, this.#checkpoints.recovered);
-    await this.#options.runtime.start((exit) => this.#input({ kind: "exited", exit }));
-    await this.#object();
+    await this.#options.runtime.start((exit) => this.#enqueueInput({ kind: "exited", exit }));
+    await this.#checkCompatibility();
     const found = await this.#recoverContainers();
     this.#phase = "running";
-    this.#core.now = this.#moment();
+    this.#core.now = this.#readClocks();
     sweepSandboxes(this.#core);
     resumeVolumes(this.#core);
     replaceAll(this.#inputs, [...found, ...this.#inputs]);
@@ -137,14 +137,14 @@ class AgentDriver implements Agent {
     this.#watchDisks();
     this.#link.start();
     // Runs in the background, so that registration is not delayed.
-    this.#runErrand("kill orphans", this.#killOrphans());
+    this.#runInBackground("kill orphans", this.#killOrphans());
   }
 
   #watchDisks(): void {
     const intervalMs = this.#options.settings.diskWatchMs;
     if (intervalMs === undefined) return;
-    const onExceeded = (id: ContainerId) => this.#input({ kind: "disk-exceeded", id });
-    this.#endDiskWatch = watchDisks(this.#core, { ...this.#options, intervalMs, onExceeded });
+    const onExceeded = (id: ContainerId) => this.#enqueueInput({ kind: "disk-exceeded", id });
+    this.#stopDiskWatch = watchDisks(this.#core, { ...this.#options, intervalMs, onExceeded });
   }
 
   async stop(): Promise<void> {
@@ -158,20 +158,20 @@ class AgentDriver implements Agent {
 
   async shutdown(): Promise<void> {
     if (this.#phase === "stopped") return;
-    const ended = new Promise<void>((resolve) => this.#whenEnded.push(resolve));
-    this.#input({ kind: "leave", reason: "shutdown" });
+    const ended = new Promise<void>((resolve) => this.#exitWaiters.push(resolve));
+    this.#enqueueInput({ kind: "leave", reason: "shutdown" });
     await ended;
   }
 
   status(): AgentStatus {
-    return { ...summary(this.#core), link: this.#link.status(), recovering: this.isRecovering };
+    return { ...summarize(this.#core), link: this.#link.status(), recovering: this.isRecovering };
   }
 
   get isRecovering(): boolean {
     return this.#phase !== "running";
   }
 
-  get facts(): AgentFacts {
+  get state(): AgentState {
     return this.#core;
   }
 
@@ -185,29 +185,31 @@ class AgentDriver implements Agent {
   }
 
   /** Rejects if the configuration is incompatible with the running workloads. Runs before any container is modified. */
-  async #object(): Promise<void> {
-    const { objection, runtime } = this.#options;
+  async #checkCompatibility(): Promise<void> {
+    const { findIncompatibility: objection, runtime } = this.#options;
     if (objection === undefined) return;
-    const reason = await objection(await runningWork(this.#core, runtime));
+    const reason = await objection(await listRunningWorkloads(this.#core, runtime));
     if (reason === null) return;
     await this.stop();
-    throw new AgentRefused(reason);
+    throw new AgentRejected(reason);
   }
 
   /** Recovers all checkpointed containers from the runtime, concurrently. */
   async #recoverContainers(): Promise<readonly Input[]> {
     const { containers } = this.#core;
-    const inputs = await Promise.all([...containers.values()].map((each) => this.#recoverContainer(each)));
-    await leaveForgotten(this.#options, [...containers.keys()]);
+    const inputs = await Promise.all(
+      [...containers.values()].map((container) => this.#recoverContainer(container)),
+    );
+    await removeOrphanedNetworks(this.#options, [...containers.keys()]);
     return inputs.flat();
   }
 
   async #recoverContainer(container: ContainerRecord): Promise<readonly Input[]> {
     const { containerId: id } = container;
     // A pod has no process, so the runtime does not track it.
-    const isThere = container.phase !== "ended" && kindOf(container) !== "pod";
-    const found = isThere ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
-    const network = found === "gone" ? [] : await networkFound(this.#options.networks, container);
+    const mayHaveProcess = container.phase !== "ended" && kindOf(container) !== "pod";
+    const found = mayHaveProcess ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
+    const network = found === "gone" ? [] : await recoverNetwork(this.#options.networks, container);
     return [...network, { kind: "recovered", id, pid: found === "gone" ? null : found.pid }];
   }
 
@@ -219,8 +221,8 @@ class AgentDriver implements Agent {
   }
 
   async #killOrphan(id: ContainerId): Promise<void> {
-    const { runtime, tracer } = this.#options;
-    tracer.warn("orphan container killed", { id });
+    const { runtime, logger } = this.#options;
+    logger.warn("orphan container killed", { id });
     const found = await runtime.recover(id);
     if (found === "gone") await runtime.remove(id);
     else await runtime.signal(id, "SIGKILL");
@@ -228,17 +230,17 @@ class AgentDriver implements Agent {
 
   #onFrame(frame: MasterFrame): void {
     // A shutdown in response to a registration means that the master rejected the agent.
-    if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRefused = true;
-    if (frame.kind === "registered") this.#options.onNames?.(frame.names ?? null);
-    this.#input({ kind: "frame", frame });
+    if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRejected = true;
+    if (frame.kind === "registered") this.#options.onDnsContact?.(frame.names ?? null);
+    this.#enqueueInput({ kind: "frame", frame });
   }
 
   /** Exits after a rejected registration. Tasks and executors keep running. */
-  #endRefused(reason: string): void {
-    void this.stop().then(() => this.#options.onEnd({ reason, failed: false, refused: true }));
+  #exitRejected(reason: string): void {
+    void this.stop().then(() => this.#options.onExit({ reason, failed: false, refused: true }));
   }
 
-  #input(input: Input): void {
+  #enqueueInput(input: Input): void {
     if (this.#phase === "stopped") return;
     this.#inputs.push(input);
     if (this.#phase === "running") void this.#pump();
@@ -263,39 +265,39 @@ class AgentDriver implements Agent {
 
   async #drain(): Promise<void> {
     do {
-      if (this.#launches.isCrowded) await this.#gather();
+      if (this.#launches.hasBacklog) await this.#waitForBatch();
       const { changes, effects } = this.#step();
       await this.#save(changes);
       for (const effect of effects) this.#perform(effect);
-      this.#launches.cancelEnding();
+      this.#launches.cancelTerminating();
       await this.#purgeSecrets();
-      await this.#endIfDone();
+      await this.#exitIfDone();
     } while (this.#inputs.length > 0 && this.#phase === "running");
-    this.#arm();
+    this.#armTimer();
   }
 
   /**
    * Waits briefly, so that the inputs that arrive meanwhile share one disk write, one message to the master and one
    * Raft log entry.
    */
-  #gather(): Promise<void> {
+  #waitForBatch(): Promise<void> {
     return new Promise((resolve) => {
-      this.#endGathering = resolve;
-      this.#options.clock.after(LAUNCHES_GATHERED_MS, resolve);
+      this.#finishBatchWait = resolve;
+      this.#options.clock.after(LAUNCH_BATCH_MS, resolve);
     });
   }
 
   #step(): ReturnType<typeof takeOutput> {
     const inputs = this.#inputs;
     this.#inputs = [];
-    for (const input of inputs) handle(this.#core, input, this.#moment());
+    for (const input of inputs) handle(this.#core, input, this.#readClocks());
     return takeOutput(this.#core);
   }
 
   /** Tasks keep running meanwhile, and no effect is performed before its checkpoint is written. */
-  #roomAgain(): Promise<void> {
-    const { tracer, clock } = this.#options;
-    tracer.error("the disk is full; waiting for free space", { retryMs: FULL_DISK_RETRY_MS });
+  #waitForDiskSpace(): Promise<void> {
+    const { logger, clock } = this.#options;
+    logger.error("the disk is full; waiting for free space", { retryMs: FULL_DISK_RETRY_MS });
     return new Promise((resolve) => void clock.after(FULL_DISK_RETRY_MS, resolve));
   }
 
@@ -321,39 +323,39 @@ class AgentDriver implements Agent {
   /** After a failed write the disk's contents are unknown, so the agent must not perform any further effect. */
   #fail(error: unknown): void {
     this.#halt();
-    this.#options.tracer.error("checkpoint failed", { error: textOf(error) });
-    this.#options.onEnd({ reason: `checkpoint failed: ${textOf(error)}`, failed: true });
+    this.#options.logger.error("checkpoint failed", { error: errorMessage(error) });
+    this.#options.onExit({ reason: `checkpoint failed: ${errorMessage(error)}`, failed: true });
   }
 
   #halt(): void {
     this.#phase = "stopped";
-    this.#launches.cancelEnding();
+    this.#launches.cancelTerminating();
     this.#checker.stop();
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
-    this.#endDiskWatch();
-    this.#endGathering();
+    this.#stopDiskWatch();
+    this.#finishBatchWait();
     this.#link.stop();
     for (const reply of this.#replies.values()) reply({ status: 503, text: "Agent is stopping" });
     this.#replies.clear();
   }
 
-  async #endIfDone(): Promise<void> {
-    const leaving = this.#core.leaving;
+  async #exitIfDone(): Promise<void> {
+    const leaving = this.#core.shutdown;
     if (leaving === null || this.#phase !== "running" || !isIdle(this.#core)) return;
     // Let the container cleanup finish: no later agent process will do it.
-    await Promise.all(this.#errands);
+    await Promise.all(this.#backgroundJobs);
     forgetAll(this.#core);
     await this.#save(takeOutput(this.#core).changes);
-    if (!leaving.byMaster) await this.#link.farewell();
+    if (!leaving.byMaster) await this.#link.unregister();
     this.#halt();
     await this.#options.runtime.stop();
-    for (const resolve of this.#whenEnded) resolve();
+    for (const resolve of this.#exitWaiters) resolve();
     const { reason } = leaving;
-    this.#options.onEnd({ reason, failed: false, ...(this.#isRefused ? { refused: true } : {}) });
+    this.#options.onExit({ reason, failed: false, ...(this.#isRejected ? { refused: true } : {}) });
   }
 
-  #arm(): void {
+  #armTimer(): void {
     const atMs = this.#core.deadlines.next() ?? Number.POSITIVE_INFINITY;
     if (this.#phase !== "running" || atMs === this.#timerAtMs) return;
     this.#timer?.cancel();
@@ -362,7 +364,7 @@ class AgentDriver implements Agent {
     const delayMs = Math.min(Math.max(0, atMs - this.#options.clock.monotonicMs()), TIMER_MS_MAX);
     this.#timer = this.#options.clock.after(delayMs, () => {
       this.#timerAtMs = Number.POSITIVE_INFINITY;
-      this.#input({ kind: "tick" });
+      this.#enqueueInput({ kind: "tick" });
     });
   }
 
@@ -372,7 +374,7 @@ class AgentDriver implements Agent {
         this.#link.send(effect.frame);
         break;
       case "register":
-        this.#link.register(effect.attempt, registration(this.#core, this.#options.version));
+        this.#link.register(effect.attempt, buildRegistration(this.#core, this.#options.version));
         break;
       case "fetch":
         this.#fetches.add(effect.container);
@@ -384,7 +386,7 @@ class AgentDriver implements Agent {
         this.#launches.add(effect);
         break;
       case "ask":
-        this.#checker.ask(effect);
+        this.#checker.schedule(effect);
         break;
       case "reply":
         this.#reply(effect.requestId, effect.reply);
@@ -398,15 +400,15 @@ class AgentDriver implements Agent {
       case "make-volume":
       case "remove-volume":
       case "attach-volumes":
-        void volumeWork(this.#options, effect).then((input) => this.#input(input));
+        void performVolumeEffect(this.#options, effect).then((input) => this.#enqueueInput(input));
         break;
       default:
-        this.#inBackground(effect);
+        this.#performInBackground(effect);
     }
   }
 
   /** Performs an effect whose failure is harmless, because it is repeated at the next agent start at the latest. */
-  #inBackground(
+  #performInBackground(
     effect: Extract<
       Effect,
       { do: "signal" | "resize" | "show-gpus" | "remove-container" | "remove-sandbox" }
@@ -418,7 +420,7 @@ class AgentDriver implements Agent {
       resize: async () =>
         effect.do === "resize" && (await runtime.resize?.(effect.id, effect.pid, effect.limits)),
       "show-gpus": async () =>
-        effect.do === "show-gpus" && (await runtime.showGpus?.(effect.spec, effect.pid)),
+        effect.do === "show-gpus" && (await runtime.updateGpus?.(effect.spec, effect.pid)),
       "remove-container": async () => {
         if (effect.do !== "remove-container") return;
         await runtime.remove(effect.id);
@@ -426,19 +428,19 @@ class AgentDriver implements Agent {
       },
       "remove-sandbox": async () => effect.do === "remove-sandbox" && (await sandboxes.remove(effect.path)),
     }[effect.do];
-    this.#runErrand(effect.do, work());
+    this.#runInBackground(effect.do, work());
   }
 
-  #runErrand(name: string, work: Promise<unknown>): void {
-    const { tracer } = this.#options;
-    const errand = work
+  #runInBackground(name: string, work: Promise<unknown>): void {
+    const { logger } = this.#options;
+    const job = work
       .then(() => undefined)
-      .catch((error: unknown) => tracer.warn("effect failed", { effect: name, error: textOf(error) }))
-      .finally(() => this.#errands.delete(errand));
-    this.#errands.add(errand);
+      .catch((error: unknown) => logger.warn("effect failed", { effect: name, error: errorMessage(error) }))
+      .finally(() => this.#backgroundJobs.delete(job));
+    this.#backgroundJobs.add(job);
   }
 
-  #executorCall(call: ExecutorCall, stream: ExecutorStream | null): Promise<ExecutorReply> {
+  #executorCall(call: ExecutorCall, stream: ExecutorStream | null): Promise<CallReply> {
     if (this.#phase !== "running") {
       return Promise.resolve({ status: 503, text: "Agent has not finished recovery" });
     }
@@ -449,29 +451,29 @@ class AgentDriver implements Agent {
         if (reply.status !== 200 && stream !== null) this.#streams.delete(stream.id);
         resolve(reply);
       });
-      this.#input({ kind: "executor-call", requestId, call, streamId: stream?.id ?? null });
+      this.#enqueueInput({ kind: "executor-call", requestId, call, streamId: stream?.id ?? null });
     });
   }
 
-  #ask(inputOf: (requestId: number) => Input): Promise<ExecutorReply> {
+  #request(createInput: (requestId: number) => Input): Promise<CallReply> {
     if (this.#phase !== "running") {
       return Promise.resolve({ status: 503, text: "Agent has not finished recovery" });
     }
     const requestId = this.#nextRequest++;
     return new Promise((resolve) => {
       this.#replies.set(requestId, resolve);
-      this.#input(inputOf(requestId));
+      this.#enqueueInput(createInput(requestId));
     });
   }
 
-  #reply(requestId: number, reply: ExecutorReply): void {
+  #reply(requestId: number, reply: CallReply): void {
     this.#replies.get(requestId)?.(reply);
     this.#replies.delete(requestId);
   }
 
-  #executorGone(streamId: string): void {
+  #onExecutorDisconnected(streamId: string): void {
     if (!this.#streams.delete(streamId)) return;
-    this.#input({ kind: "executor-disconnected", streamId });
+    this.#enqueueInput({ kind: "executor-disconnected", streamId });
   }
 
   #closeStream(streamId: string): void {
@@ -480,13 +482,13 @@ class AgentDriver implements Agent {
     stream?.close();
   }
 
-  #moment(): Moment {
+  #readClocks(): ClockReading {
     const { clock, steadyMs } = this.#options;
     const wallMs = clock.wallMs();
     return { wallMs, steadyMs: steadyMs?.() ?? wallMs, monotonicMs: clock.monotonicMs() };
   }
 }
 
-function textOf(error: unknown): string {
+function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }

@@ -1,14 +1,14 @@
 // Builds the ContainerSpec of a container that has no task: a nested, debug or standalone container.
 import type { ContainerId } from "../kernel/ids.ts";
-import type { ContainerOrder } from "./container-orders.ts";
-import { DEFAULT_PATH, specOf } from "./container-spec.ts";
+import type { ContainerLaunchRequest } from "./container-orders.ts";
+import { buildSpec, DEFAULT_PATH } from "./container-spec.ts";
 import type { SupervisorSettings } from "./core.ts";
-import { limitsOfTask } from "./limits-of-tasks.ts";
+import { taskLimits } from "./limits-of-tasks.ts";
 import { sharedNetwork } from "./networks/joined-spec.ts";
 import type { ContainerRecord } from "./records.ts";
 import type { ContainerSpec } from "./runtime.ts";
-import { wordsOf } from "./wishes/command.ts";
-import { variablesOf } from "./wishes/secrets.ts";
+import { toCommandLine } from "./wishes/command.ts";
+import { commandEnvironment } from "./wishes/secrets.ts";
 import { TERMINAL_VARIABLES } from "./wishes/terminal.ts";
 
 /** The container's resource usage counts against its parent's limits. */
@@ -18,28 +18,28 @@ const NO_LIMITS = { cpuMillis: 0, cpuHard: false, memoryBytes: 0 } as const;
  * Builds the spec of a command that runs inside a running container. The command inherits the container's environment
  * and, unless it names another, its user.
  */
-export function insideSpec(
+export function execSpec(
   id: ContainerId,
   { containerId, spec }: ContainerRecord,
-  { command, io }: ContainerOrder,
+  { command, io }: ContainerLaunchRequest,
 ): ContainerSpec {
-  const own = variablesOf(command).variables;
+  const commandVariables = commandEnvironment(command).variables;
   const {
     mounts: _mounts,
     volumes: _volumes,
-    imageCommand: _words,
-    network: _own,
-    terminal: _seen,
-    ...around
+    imageCommand: _imageCommand,
+    network: _network,
+    terminal: _terminal,
+    ...parentSpec
   } = spec;
   const variables = io?.terminal == null ? spec.environment : { ...TERMINAL_VARIABLES, ...spec.environment };
   const network = sharedNetwork(spec);
   return {
-    ...around,
+    ...parentSpec,
     id,
-    argv: wordsOf(command).argv,
-    environment: { ...variables, ...own },
-    agentVariables: Object.keys(variables).filter((name) => !Object.hasOwn(own, name)),
+    argv: toCommandLine(command).argv,
+    environment: { ...variables, ...commandVariables },
+    agentVariables: Object.keys(variables).filter((name) => !Object.hasOwn(commandVariables, name)),
     ...(command.user === undefined ? {} : { user: command.user }),
     ...(network === undefined ? {} : { network }),
     limits: NO_LIMITS,
@@ -48,7 +48,7 @@ export function insideSpec(
   };
 }
 
-export interface BarePlacement {
+export interface TasklessPlacement {
   readonly settings: SupervisorSettings;
   readonly containerId: ContainerId;
   /** Sandbox path, relative to the work directory. */
@@ -57,10 +57,10 @@ export interface BarePlacement {
 }
 
 /** Builds the spec of a container that has its own image, or none. It shares its parent's network. */
-export function bareSpec(placement: BarePlacement, order: ContainerOrder): ContainerSpec {
+export function tasklessSpec(placement: TasklessPlacement, request: ContainerLaunchRequest): ContainerSpec {
   const { settings, containerId, sandbox, parent } = placement;
-  const { command, container, resources = [], io } = order;
-  const folder = settings.absoluteSandbox(sandbox);
+  const { command, container, resources = [], io } = request;
+  const dir = settings.absoluteSandbox(sandbox);
   const framework = { user: parent?.spec.user ?? "", name: "" };
   const place = {
     settings,
@@ -71,8 +71,8 @@ export function bareSpec(placement: BarePlacement, order: ContainerOrder): Conta
     sandbox,
     ...(parent === null ? {} : { pod: parent }),
   };
-  const given = { PATH: DEFAULT_PATH, MESOS_SANDBOX: folder, MESOS_DIRECTORY: folder };
-  const spec = specOf(place, command, container, given, limitsOfTask({ resources }));
+  const agentEnvironment = { PATH: DEFAULT_PATH, MESOS_SANDBOX: dir, MESOS_DIRECTORY: dir };
+  const spec = buildSpec(place, command, container, agentEnvironment, taskLimits({ resources }));
   // A container's own terminal outlives the agent, so the agent does not hold its streams.
   return io === undefined || spec.terminal !== undefined ? spec : { ...spec, io };
 }

@@ -8,12 +8,16 @@ import { Packr } from "msgpackr";
 import { maxOf } from "../kernel/lists.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { crc32 } from "./crc32.ts";
-import { CHECKPOINT_COMPACT_BYTES_MIN, CHECKPOINT_FRAME_BYTES_MAX, CHECKPOINT_ROOM_BYTES } from "./limits.ts";
+import {
+  CHECKPOINT_COMPACT_BYTES_MIN,
+  CHECKPOINT_FRAME_BYTES_MAX,
+  CHECKPOINT_PREALLOCATE_BYTES,
+} from "./limits.ts";
 
 const HEADER_BYTES = 8;
 const COMPACT_FACTOR = 4;
-const FOLDER = "checkpoints";
-const DRAFT = `${FOLDER}/draft`;
+const DIR = "checkpoints";
+const TEMP_PATH = `${DIR}/draft`;
 /**
  * Byte patterns that indicate a secret in a packed record: the type of a variable or volume, and the image pull config
  * field.
@@ -29,7 +33,7 @@ export function packRecord(record: unknown): Uint8Array {
 }
 
 /** The journal is unreadable because it was corrupted after it was written. */
-export class CheckpointDamage extends Error {}
+export class CheckpointCorruptionError extends Error {}
 
 export interface Checkpoints {
   /** The latest record of every key at the time the journal was opened. */
@@ -53,15 +57,15 @@ export interface Checkpoints {
  * rejects.
  * @throws CheckpointCorruptionError, or the disk's own error
  */
-export async function openCheckpoints(disk: Disk, roomAgain?: () => Promise<void>): Promise<Checkpoints> {
-  await disk.makeDirectory(FOLDER);
-  const generations = (await disk.list(FOLDER)).map(generationOf).filter((n) => n > 0);
+export async function openCheckpoints(disk: Disk, waitForSpace?: () => Promise<void>): Promise<Checkpoints> {
+  await disk.makeDirectory(DIR);
+  const generations = (await disk.list(DIR)).map(parseGeneration).filter((n) => n > 0);
   const newest = maxOf(generations, 1);
-  const file = await disk.open(pathOf(newest));
-  await disk.syncDirectory(FOLDER);
-  const journal = new Journal(disk, file, newest, roomAgain);
+  const file = await disk.open(journalPath(newest));
+  await disk.syncDirectory(DIR);
+  const journal = new Journal(disk, file, newest, waitForSpace);
   await journal.load();
-  await journal.removeOthers();
+  await journal.removeOtherGenerations();
   return journal;
 }
 
@@ -69,11 +73,11 @@ class Journal implements Checkpoints {
   readonly #disk: Disk;
   #file: DiskFile;
   #generation: number;
-  readonly #roomAgain: (() => Promise<void>) | undefined;
+  readonly #waitForSpace: (() => Promise<void>) | undefined;
   /** Offset of the next batch. */
   #size = 0;
   /** File size, including the preallocated zeros. */
-  #room = 0;
+  #allocatedBytes = 0;
   #liveBytes = 0;
   /** A compaction that failed on a full disk is retried at this size. */
   #compactFrom = 0;
@@ -82,16 +86,16 @@ class Journal implements Checkpoints {
   recovered: ReadonlyMap<string, unknown> = new Map();
   hasDeletedSecrets = false;
 
-  constructor(disk: Disk, file: DiskFile, generation: number, roomAgain?: () => Promise<void>) {
+  constructor(disk: Disk, file: DiskFile, generation: number, waitForSpace?: () => Promise<void>) {
     this.#disk = disk;
     this.#file = file;
     this.#generation = generation;
-    this.#roomAgain = roomAgain;
+    this.#waitForSpace = waitForSpace;
   }
 
   async load(): Promise<void> {
-    this.#room = await this.#file.size();
-    const bytes = await this.#file.read(0, this.#room);
+    this.#allocatedBytes = await this.#file.size();
+    const bytes = await this.#file.read(0, this.#allocatedBytes);
     const written = lengthWithoutZeros(bytes);
     const last = this.#readFrames(bytes, written);
     const torn = Math.max(0, written - this.#size);
@@ -99,28 +103,28 @@ class Journal implements Checkpoints {
     // Rewrite the last batch. If its sync had failed, reads would still find it in the page cache, and a later sync
     // would succeed without writing it.
     if (last < this.#size) await this.#file.write(last, bytes.subarray(last, this.#size));
-    if (this.#room > 0) await this.#file.sync();
+    if (this.#allocatedBytes > 0) await this.#file.sync();
     this.recovered = new Map([...this.#live].map(([key, packed]) => [key, packr.unpack(packed)]));
   }
 
-  async removeOthers(): Promise<void> {
-    const current = pathOf(this.#generation);
-    const names = (await this.#disk.list(FOLDER)).map((name) => `${FOLDER}/${name}`);
+  async removeOtherGenerations(): Promise<void> {
+    const current = journalPath(this.#generation);
+    const names = (await this.#disk.list(DIR)).map((name) => `${DIR}/${name}`);
     const others = names.filter((path) => path !== current);
     for (const path of others) await this.#disk.remove(path);
-    if (others.length > 0) await this.#disk.syncDirectory(FOLDER);
+    if (others.length > 0) await this.#disk.syncDirectory(DIR);
   }
 
   async commit(changes: readonly Change[]): Promise<void> {
     if (changes.length === 0) return;
-    for (const [key, record] of changes) this.#remember(key, record);
-    const frame = frameOf(changes);
-    await this.#takeRoom(this.#size + frame.length);
+    for (const [key, record] of changes) this.#applyChange(key, record);
+    const frame = encodeFrame(changes);
+    await this.#preallocate(this.#size + frame.length);
     await this.#write(frame);
     await this.#file.sync();
     this.#size += frame.length;
-    this.#room = Math.max(this.#room, this.#size);
-    if (this.#wantsCompaction()) await this.compact();
+    this.#allocatedBytes = Math.max(this.#allocatedBytes, this.#size);
+    if (this.#needsCompaction()) await this.compact();
   }
 
   /** On a full disk, retries the whole frame at the same offset, overwriting any partial write. */
@@ -130,8 +134,8 @@ class Journal implements Checkpoints {
         await this.#file.write(this.#size, frame);
         return;
       } catch (error) {
-        if (!isFull(error) || this.#roomAgain === undefined) throw error;
-        await this.#roomAgain();
+        if (!isDiskFull(error) || this.#waitForSpace === undefined) throw error;
+        await this.#waitForSpace();
       }
     }
   }
@@ -140,14 +144,14 @@ class Journal implements Checkpoints {
    * Preallocates more space once half of the reserve is used.
    * @param end offset at which the pending write ends
    */
-  async #takeRoom(end: number): Promise<void> {
-    if (this.#room >= end + CHECKPOINT_ROOM_BYTES / 2) return;
-    const missing = end + CHECKPOINT_ROOM_BYTES - this.#room;
+  async #preallocate(end: number): Promise<void> {
+    if (this.#allocatedBytes >= end + CHECKPOINT_PREALLOCATE_BYTES / 2) return;
+    const missing = end + CHECKPOINT_PREALLOCATE_BYTES - this.#allocatedBytes;
     try {
-      await this.#file.write(this.#room, new Uint8Array(missing));
-      this.#room += missing;
+      await this.#file.write(this.#allocatedBytes, new Uint8Array(missing));
+      this.#allocatedBytes += missing;
     } catch (error) {
-      if (!isFull(error)) throw error;
+      if (!isDiskFull(error)) throw error;
     }
   }
 
@@ -161,15 +165,15 @@ class Journal implements Checkpoints {
     for (;;) {
       const frame = frameAt(bytes, this.#size);
       if (frame === null) break;
-      for (const [key, record] of unpackChanges(frame)) this.#remember(key, record);
+      for (const [key, record] of unpackChanges(frame)) this.#applyChange(key, record);
       last = this.#size;
       this.#size += HEADER_BYTES + frame.length;
     }
-    refuseDamage(bytes, this.#size, written);
+    assertNoCorruption(bytes, this.#size, written);
     return last;
   }
 
-  #remember(key: string, record: Uint8Array | null): void {
+  #applyChange(key: string, record: Uint8Array | null): void {
     const old = this.#live.get(key);
     if (record === null && old !== undefined) this.hasDeletedSecrets ||= mayHoldSecret(old);
     this.#liveBytes -= old?.length ?? 0;
@@ -178,7 +182,7 @@ class Journal implements Checkpoints {
     this.#liveBytes += record?.length ?? 0;
   }
 
-  #wantsCompaction(): boolean {
+  #needsCompaction(): boolean {
     const size = Math.max(CHECKPOINT_COMPACT_BYTES_MIN, this.#compactFrom, COMPACT_FACTOR * this.#liveBytes);
     return this.#size > size;
   }
@@ -187,8 +191,8 @@ class Journal implements Checkpoints {
     try {
       await this.#compact();
     } catch (error) {
-      if (!isFull(error)) throw error;
-      await this.#disk.remove(DRAFT);
+      if (!isDiskFull(error)) throw error;
+      await this.#disk.remove(TEMP_PATH);
       this.#compactFrom = this.#size + CHECKPOINT_COMPACT_BYTES_MIN;
     }
   }
@@ -196,27 +200,27 @@ class Journal implements Checkpoints {
   /** Writes the next generation beside the current one. The rename makes it current. */
   async #compact(): Promise<void> {
     const next = this.#generation + 1;
-    await this.#disk.remove(DRAFT);
-    const file = await this.#disk.open(DRAFT);
-    const frame = this.#live.size === 0 ? new Uint8Array(0) : frameOf([...this.#live]);
-    const room = frame.length + CHECKPOINT_ROOM_BYTES;
-    const bytes = new Uint8Array(room);
+    await this.#disk.remove(TEMP_PATH);
+    const file = await this.#disk.open(TEMP_PATH);
+    const frame = this.#live.size === 0 ? new Uint8Array(0) : encodeFrame([...this.#live]);
+    const allocatedBytes = frame.length + CHECKPOINT_PREALLOCATE_BYTES;
+    const bytes = new Uint8Array(allocatedBytes);
     bytes.set(frame);
     await file.write(0, bytes).catch(async (error: unknown) => {
       await file.close();
       throw error;
     });
     await file.sync();
-    await this.#disk.rename(DRAFT, pathOf(next));
-    await this.#disk.syncDirectory(FOLDER);
+    await this.#disk.rename(TEMP_PATH, journalPath(next));
+    await this.#disk.syncDirectory(DIR);
     await this.#file.close();
     this.#file = file;
     this.#generation = next;
     this.#size = frame.length;
-    this.#room = room;
+    this.#allocatedBytes = allocatedBytes;
     this.#compactFrom = 0;
     this.hasDeletedSecrets = false;
-    await this.removeOthers();
+    await this.removeOtherGenerations();
   }
 }
 
@@ -235,21 +239,21 @@ function lengthWithoutZeros(bytes: Uint8Array): number {
 }
 
 /** A write that failed on a full disk leaves the file in a known state, so it can be retried. */
-function isFull(error: unknown): boolean {
+function isDiskFull(error: unknown): boolean {
   const code = error instanceof Error && "code" in error ? error.code : undefined;
   return code === "ENOSPC" || code === "EDQUOT";
 }
 
-function pathOf(generation: number): string {
-  return `${FOLDER}/checkpoints-${generation}`;
+function journalPath(generation: number): string {
+  return `${DIR}/checkpoints-${generation}`;
 }
 
-function generationOf(name: string): number {
+function parseGeneration(name: string): number {
   const match = /^checkpoints-([1-9][0-9]{0,14})$/.exec(name);
   return match === null ? 0 : Number(match[1]);
 }
 
-function frameOf(changes: readonly Change[]): Uint8Array {
+function encodeFrame(changes: readonly Change[]): Uint8Array {
   const payload = packr.pack(changes);
   const frame = new Uint8Array(HEADER_BYTES + payload.length);
   setUint32(frame, 0, payload.length);
@@ -282,10 +286,10 @@ function frameAt(bytes: Uint8Array, offset: number): Uint8Array | null {
  * A batch is written only after the previous one is durable. So the bytes after the last complete frame are a torn
  * write, unless a complete frame starts somewhere in them, which means corruption.
  */
-function refuseDamage(bytes: Uint8Array, from: number, to: number): void {
+function assertNoCorruption(bytes: Uint8Array, from: number, to: number): void {
   for (let offset = from + 1; offset + HEADER_BYTES < to; offset++) {
     if (looksLikeBatch(bytes, offset + HEADER_BYTES) && frameAt(bytes, offset) !== null) {
-      throw new CheckpointDamage(
+      throw new CheckpointCorruptionError(
         `checkpoints are damaged at byte ${from}, before the whole batch at ${offset}`,
       );
     }

@@ -1,32 +1,32 @@
 // Launches, waits for, signals and removes containers on behalf of executors, operators, sessions and checks. As in the
 // agent API, a container is addressed by the names of its ancestors and itself, starting at the root.
-import { uuidFrom } from "../kernel/random.ts";
-import { bareSpec, insideSpec } from "./bare-spec.ts";
-import { answerLaunch, keepWaiting } from "./callers.ts";
-import type { ContainerCall, ContainerOrder, ContainerPath } from "./container-orders.ts";
-import { sandboxAround } from "./container-spec.ts";
+import { randomUuid } from "../kernel/random.ts";
+import { execSpec, tasklessSpec } from "./bare-spec.ts";
+import { addWaitingClient, respondToLaunch } from "./callers.ts";
+import type { ContainerCall, ContainerLaunchRequest, ContainerPath } from "./container-orders.ts";
+import { parentSandbox } from "./container-spec.ts";
 import {
   addContainer,
   asContainerId,
   type Core,
-  childrenIn,
+  emitEffect,
   forgetContainerIfDone,
-  perform,
+  nestedContainers,
 } from "./core.ts";
-import type { ExecutorReply } from "./effects.ts";
-import { end } from "./ending.ts";
-import { launchWithFiles } from "./fetcher/files-first.ts";
-import { gpusOf } from "./gpus.ts";
+import type { CallReply } from "./effects.ts";
+import { terminateContainer } from "./ending.ts";
+import { fetchAndLaunch } from "./fetcher/files-first.ts";
+import { countGpus } from "./gpus.ts";
 import { KILL_GRACE_MS, NESTED_DEPTH_MAX } from "./limits.ts";
-import { filesOf } from "./new-records.ts";
+import { urisToFetch } from "./new-records.ts";
 import { type ContainerRecord, kindOf } from "./records.ts";
-import { faultOfCommand } from "./runtimes/check-spec.ts";
+import { validateCommand } from "./runtimes/check-spec.ts";
 import { nestedSandboxPath, standaloneSandboxPath } from "./sandbox-layout.ts";
-import { unsupportedBy } from "./unsupported.ts";
+import { unsupportedFeatures } from "./unsupported.ts";
 
 /** @returns the response, or null if it is sent later */
-export function containerCall(core: Core, call: ContainerCall, requestId: number): ExecutorReply | null {
-  if (call.do === "launch") return launch(core, call.order, requestId);
+export function handleContainerCall(core: Core, call: ContainerCall, requestId: number): CallReply | null {
+  if (call.do === "launch") return launch(core, call.request, requestId);
   const container = findContainer(core, call.path);
   if (container === undefined)
     return { status: 404, text: `Container '${call.path.join(".")}' cannot be found` };
@@ -44,40 +44,48 @@ export function findContainer(
   core: Core,
   [first = "", ...others]: ContainerPath,
 ): ContainerRecord | undefined {
-  let found = core.containers.get(asContainerId(first)) ?? standaloneCalled(core, first);
+  let found = core.containers.get(asContainerId(first)) ?? findStandalone(core, first);
   if (found?.parent !== undefined) return undefined;
   for (const name of others) {
     if (found === undefined) return undefined;
-    found = childrenIn(core, found.containerId).find((child) => (child.name ?? child.containerId) === name);
+    found = nestedContainers(core, found.containerId).find(
+      (child) => (child.name ?? child.containerId) === name,
+    );
   }
   return found;
 }
 
-function standaloneCalled(core: Core, name: string): ContainerRecord | undefined {
-  return [...core.containers.values()].find((each) => each.parent === undefined && each.name === name);
+function findStandalone(core: Core, name: string): ContainerRecord | undefined {
+  return [...core.containers.values()].find(
+    (container) => container.parent === undefined && container.name === name,
+  );
 }
 
-function launch(core: Core, order: ContainerOrder, requestId: number): ExecutorReply | null {
-  if (core.leaving !== null) return { status: 503, text: "The agent is shutting down" };
-  if (findContainer(core, order.path) !== undefined) return { status: 202, text: "" };
-  const around = order.path.slice(0, -1);
-  const parent = around.length === 0 ? null : (findContainer(core, around) ?? null);
-  const fault = faultOf(order, parent);
-  if (fault !== null) return { status: 400, text: fault };
-  const record = newRecord(core, order, parent);
-  const wrong = faultOfCommand(record.spec);
-  if (wrong !== null) return { status: 400, text: `The container cannot be started: ${wrong}` };
-  const unsupported = record.spec.inside === undefined ? unsupportedOf(core, order, parent) : [];
+function launch(core: Core, request: ContainerLaunchRequest, requestId: number): CallReply | null {
+  if (core.shutdown !== null) return { status: 503, text: "The agent is shutting down" };
+  if (findContainer(core, request.path) !== undefined) return { status: 202, text: "" };
+  const parentPath = request.path.slice(0, -1);
+  const parent = parentPath.length === 0 ? null : (findContainer(core, parentPath) ?? null);
+  const error = validateLaunch(request, parent);
+  if (error !== null) return { status: 400, text: error };
+  const record = newRecord(core, request, parent);
+  const commandError = validateCommand(record.spec);
+  if (commandError !== null) return { status: 400, text: `The container cannot be started: ${commandError}` };
+  const unsupported =
+    record.spec.inside === undefined ? unsupportedLaunchFeatures(core, request, parent) : [];
   if (unsupported.length > 0) {
     return { status: 400, text: `This agent does not support: ${unsupported.join("; ")}` };
   }
   addContainer(core, record);
-  keepWaiting(core, record.containerId, { requestId, until: "running" });
-  launchWithFiles(core, record);
+  addWaitingClient(core, record.containerId, { requestId, until: "running" });
+  fetchAndLaunch(core, record);
   return null;
 }
 
-function faultOf({ path, kind }: ContainerOrder, parent: ContainerRecord | null): string | null {
+function validateLaunch(
+  { path, kind }: ContainerLaunchRequest,
+  parent: ContainerRecord | null,
+): string | null {
   if (path.length > NESTED_DEPTH_MAX)
     return `Containers cannot be nested more than ${NESTED_DEPTH_MAX} levels deep (NESTED_DEPTH_MAX)`;
   if (kind === "standalone") return path.length === 1 ? null : "A standalone container cannot have a parent";
@@ -90,28 +98,35 @@ function faultOf({ path, kind }: ContainerOrder, parent: ContainerRecord | null)
     : null;
 }
 
-function unsupportedOf(
+function unsupportedLaunchFeatures(
   { settings }: Core,
-  { command, container = { type: "MESOS" }, resources = [] }: ContainerOrder,
+  { command, container = { type: "MESOS" }, resources = [] }: ContainerLaunchRequest,
   parent: ContainerRecord | null,
 ): readonly string[] {
-  const around = parent === null ? undefined : sandboxAround(settings, parent);
-  const gpus = gpusOf(resources) > 0 ? ["gpus for a container without a task"] : [];
+  const around = parent === null ? undefined : parentSandbox(settings, parent);
+  const gpus = countGpus(resources) > 0 ? ["gpus for a container without a task"] : [];
   const others = resources.filter(({ name }) => name !== "gpus");
-  return [...gpus, ...unsupportedBy({ command, container, resources: others }, settings.runtime, around)];
+  return [
+    ...gpus,
+    ...unsupportedFeatures({ command, container, resources: others }, settings.runtime, around),
+  ];
 }
 
-function newRecord(core: Core, order: ContainerOrder, parent: ContainerRecord | null): ContainerRecord {
-  const { path, kind, command } = order;
-  const containerId = asContainerId(uuidFrom(core.random));
+function newRecord(
+  core: Core,
+  request: ContainerLaunchRequest,
+  parent: ContainerRecord | null,
+): ContainerRecord {
+  const { path, kind, command } = request;
+  const containerId = asContainerId(randomUuid(core.random));
   const sandbox =
     parent === null ? standaloneSandboxPath(containerId) : nestedSandboxPath(parent.sandbox, containerId);
   const isInside = parent !== null && (kind === "debug" || parent.spec.image !== undefined);
-  const hasImage = order.container?.mesos?.image !== undefined || order.container?.docker !== undefined;
+  const hasImage = request.container?.mesos?.image !== undefined || request.container?.docker !== undefined;
   const spec =
     isInside && !hasImage
-      ? insideSpec(containerId, parent, order)
-      : bareSpec({ settings: core.settings, containerId, sandbox, parent }, order);
+      ? execSpec(containerId, parent, request)
+      : tasklessSpec({ settings: core.settings, containerId, sandbox, parent }, request);
   return {
     containerId,
     kind,
@@ -122,22 +137,22 @@ function newRecord(core: Core, order: ContainerOrder, parent: ContainerRecord | 
     executor: null,
     sandbox: spec.inside === undefined ? sandbox : (parent?.sandbox ?? sandbox),
     spec,
-    ...filesOf(command),
+    ...urisToFetch(command),
     graceMs: KILL_GRACE_MS,
     phase: "launching",
     pid: 0,
     subscribed: false,
     ending: null,
     completeByMs: null,
-    ...(order.isPassing === true ? { isForgotten: true, isPassing: true } : {}),
+    ...(request.isPassing === true ? { isForgotten: true, isPassing: true } : {}),
   };
 }
 
-function wait(core: Core, container: ContainerRecord, requestId: number): ExecutorReply | null {
+function wait(core: Core, container: ContainerRecord, requestId: number): CallReply | null {
   if (container.phase === "ended") {
     return { status: 200, text: "", ...(container.exit === undefined ? {} : { exit: container.exit }) };
   }
-  keepWaiting(core, container.containerId, { requestId, until: "ended" });
+  addWaitingClient(core, container.containerId, { requestId, until: "ended" });
   return null;
 }
 
@@ -146,34 +161,35 @@ function signal(
   core: Core,
   container: ContainerRecord,
   { signal: name, by }: Extract<ContainerCall, { readonly do: "signal" }>,
-): ExecutorReply {
-  if (!isBare(container)) {
-    end(core, container, "kill", name === "SIGKILL" ? 0 : container.graceMs, by);
+): CallReply {
+  if (!isTaskless(container)) {
+    terminateContainer(core, container, "kill", name === "SIGKILL" ? 0 : container.graceMs, by);
     return { status: 200, text: "" };
   }
-  if (container.phase === "launching") end(core, container, "kill", 0);
+  if (container.phase === "launching") terminateContainer(core, container, "kill", 0);
   else if (container.phase === "running")
-    perform(core, { do: "signal", id: container.containerId, signal: name });
+    emitEffect(core, { do: "signal", id: container.containerId, signal: name });
   return { status: 200, text: "" };
 }
 
-function isBare(container: ContainerRecord): boolean {
+function isTaskless(container: ContainerRecord): boolean {
   return ["nested", "debug", "standalone"].includes(kindOf(container));
 }
 
-function remove(core: Core, container: ContainerRecord, isForced: boolean): ExecutorReply {
+function remove(core: Core, container: ContainerRecord, isForced: boolean): CallReply {
   const { containerId: id } = container;
-  if (!isBare(container))
+  if (!isTaskless(container))
     return { status: 400, text: `Container '${id}' belongs to a task or an executor and cannot be removed` };
   if (container.phase !== "ended") {
     if (!isForced) return { status: 400, text: `Container '${container.name ?? id}' is still running` };
     container.isForgotten = true;
-    answerLaunch(core, id, { status: 400, text: "The container was removed" });
-    end(core, container, "kill", 0);
+    respondToLaunch(core, id, { status: 400, text: "The container was removed" });
+    terminateContainer(core, container, "kill", 0);
     return { status: 200, text: "" };
   }
   delete container.exit;
-  if (container.spec.inside === undefined) perform(core, { do: "remove-sandbox", path: container.sandbox });
+  if (container.spec.inside === undefined)
+    emitEffect(core, { do: "remove-sandbox", path: container.sandbox });
   forgetContainerIfDone(core, id);
   return { status: 200, text: "" };
 }

@@ -6,7 +6,7 @@ import type { ContainerSpec } from "./runtime.ts";
 /** The names of a container's ancestors and of the container itself, starting at the root. */
 export type ContainerPath = readonly string[];
 
-export interface ContainerOrder {
+export interface ContainerLaunchRequest {
   readonly path: ContainerPath;
   /** A `debug` container shares everything with its parent. It is killed when it is removed or the agent restarts. */
   readonly kind: Extract<ContainerKind, "nested" | "debug" | "standalone">;
@@ -20,7 +20,7 @@ export interface ContainerOrder {
 
 export type ContainerCall =
   /** Responds when the container is running. */
-  | { readonly do: "launch"; readonly order: ContainerOrder }
+  | { readonly do: "launch"; readonly request: ContainerLaunchRequest }
   /** Responds when the container has exited. */
   | { readonly do: "wait"; readonly path: ContainerPath }
   | {

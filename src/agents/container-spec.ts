@@ -1,7 +1,7 @@
 // Builds a ContainerSpec (command, environment, user, image, limits) from a TaskInfo or an ExecutorInfo. Unlike Mesos,
 // the agent adds no resources to a command task, because it runs no executor process for it.
 
-import { durationMs, durationText } from "../contract/durations.ts";
+import { durationMs, formatMesosDuration } from "../contract/durations.ts";
 import type {
   CommandInfo,
   ContainerInfo,
@@ -10,23 +10,23 @@ import type {
   Resource,
   TaskInfo,
 } from "../contract/types.ts";
-import { addressText } from "../kernel/address.ts";
+import { formatAddress } from "../kernel/address.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { SupervisorSettings } from "./core.ts";
 import { EXECUTOR_BACKOFF_MS_MAX, EXECUTOR_RECOVERY_MS, EXECUTOR_SHUTDOWN_GRACE_MS } from "./limits.ts";
-import { limitsOfExecutor, limitsOfTask } from "./limits-of-tasks.ts";
+import { executorLimits, taskLimits } from "./limits-of-tasks.ts";
 import { sharedNetwork } from "./networks/joined-spec.ts";
-import { networkAsked } from "./networks/wishes.ts";
+import { parseNetworkSpec } from "./networks/wishes.ts";
 import { type ContainerRecord, kindOf } from "./records.ts";
-import { isBounded } from "./resizing.ts";
+import { hasLimits } from "./resizing.ts";
 import type { ContainerLimits, ContainerSpec } from "./runtime.ts";
-import { imageOf, wantsPull } from "./unsupported.ts";
+import { forcesPull, imageOf } from "./unsupported.ts";
 import { mountsInSandbox } from "./volume-parents.ts";
-import { wordsOf } from "./wishes/command.ts";
-import { TERMINAL_VARIABLES, terminalOf } from "./wishes/terminal.ts";
-import type { LinuxWishes } from "./wishes/types.ts";
-import type { Sandboxes } from "./wishes/volumes.ts";
-import { type Wishes, wishesOf } from "./wishes/wishes.ts";
+import { toCommandLine } from "./wishes/command.ts";
+import { requestedTerminal, TERMINAL_VARIABLES } from "./wishes/terminal.ts";
+import type { LinuxOptions } from "./wishes/types.ts";
+import type { SandboxPaths } from "./wishes/volumes.ts";
+import { type ContainerOptions, parseContainerOptions } from "./wishes/wishes.ts";
 
 export const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -50,15 +50,15 @@ export function podSpec(
   limits: ContainerLimits,
 ): ContainerSpec {
   const user = userOf(executor.command ?? {}, placement.framework);
-  const { network } = networkAsked(executor.container, null);
-  const wishes = wishesOf({}, executor.container, true, sandboxesOf(placement));
-  const { sharesIpc, shmBytes } = wishes.linux;
+  const { network } = parseNetworkSpec(executor.container, null);
+  const options = parseContainerOptions({}, executor.container, true, sandboxesOf(placement));
+  const { sharesIpc, shmBytes } = options.linux;
   // Retained for tasks that share their parent's IPC namespace.
   const ipc = {
     ...(sharesIpc === undefined ? {} : { sharesIpc }),
     ...(shmBytes === undefined ? {} : { shmBytes }),
   };
-  const mounts = wishes.mounts.filter(({ target }) => !target.startsWith("/"));
+  const mounts = options.mounts.filter(({ target }) => !target.startsWith("/"));
   return {
     id: placement.containerId,
     argv: [],
@@ -78,7 +78,7 @@ export function commandSpec(
   placement: Placement,
   task: TaskInfo,
   executorId: string = task.task_id.value,
-  limits: ContainerLimits = limitsOfTask(task),
+  limits: ContainerLimits = taskLimits(task),
 ): ContainerSpec {
   const command = task.command ?? {};
   const environment = {
@@ -86,7 +86,7 @@ export function commandSpec(
     ...allocationRole(task.resources, placement.framework),
     MESOS_TASK_ID: task.task_id.value,
   };
-  return specOf(placement, command, task.container, environment, limits);
+  return buildSpec(placement, command, task.container, environment, limits);
 }
 
 /**
@@ -103,10 +103,10 @@ export function executorSpec(
   const environment = {
     ...baseEnvironment(placement, executor.executor_id.value, executor.container),
     MESOS_HTTP_COMMAND_EXECUTOR: "0",
-    MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: durationText(grace),
+    MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: formatMesosDuration(grace),
     ...recoveryEnvironment(placement.framework),
   };
-  return specOf(placement, command, executor.container, environment, limitsOfExecutor(executor, tasks));
+  return buildSpec(placement, command, executor.container, environment, executorLimits(executor, tasks));
 }
 
 /** The user that a container runs as; null for the agent's own. */
@@ -116,16 +116,18 @@ export function userOf(command: CommandInfo, framework: FrameworkInfo): string |
 
 /** Returns the container's own network or its pod's; undefined for the host network. */
 function networkOf({ pod }: Placement, container: ContainerInfo | undefined): ContainerSpec["network"] {
-  return networkAsked(container, null).network ?? (pod === undefined ? undefined : sharedNetwork(pod.spec));
+  return (
+    parseNetworkSpec(container, null).network ?? (pod === undefined ? undefined : sharedNetwork(pod.spec))
+  );
 }
 
 /** Resolves a shared IPC namespace: it is the host's only if the parent itself uses the host's. */
-function withIpcOf(around: ContainerRecord | undefined, linux: LinuxWishes): LinuxWishes {
-  if (linux.sharesIpc !== true || around === undefined) return linux;
-  const { sharesIpc, shmBytes, podIpc } = around.spec.linux ?? {};
-  const isPod = kindOf(around) === "pod" && sharesIpc !== true;
+function withParentIpc(parent: ContainerRecord | undefined, linux: LinuxOptions): LinuxOptions {
+  if (linux.sharesIpc !== true || parent === undefined) return linux;
+  const { sharesIpc, shmBytes, podIpc } = parent.spec.linux ?? {};
+  const isPod = kindOf(parent) === "pod" && sharesIpc !== true;
   const shared = isPod
-    ? { pod: around.containerId, ...(shmBytes === undefined ? {} : { shmBytes }) }
+    ? { pod: parent.containerId, ...(shmBytes === undefined ? {} : { shmBytes }) }
     : podIpc;
   if (shared === undefined) return linux;
   const { sharesIpc: _, ...others } = linux;
@@ -133,74 +135,79 @@ function withIpcOf(around: ContainerRecord | undefined, linux: LinuxWishes): Lin
 }
 
 /** A container nested in a pod's container also counts against the pod's limits. */
-function boundsOf(around: ContainerRecord | undefined): Pick<ContainerSpec, "group"> {
-  if (around === undefined) return {};
-  const group = kindOf(around) === "pod" && isBounded(around) ? around.containerId : around.spec.group;
+function podGroupOf(parent: ContainerRecord | undefined): Pick<ContainerSpec, "group"> {
+  if (parent === undefined) return {};
+  const group = kindOf(parent) === "pod" && hasLimits(parent) ? parent.containerId : parent.spec.group;
   return group === undefined ? {} : { group };
 }
 
 /** @param agentEnvironment the variables that the agent sets; the command's variables override them */
-export function specOf(
+export function buildSpec(
   placement: Placement,
   command: CommandInfo,
   container: ContainerInfo | undefined,
-  given: Readonly<Record<string, string>>,
+  agentEnvironment: Readonly<Record<string, string>>,
   limits: ContainerLimits,
 ): ContainerSpec {
   const { settings, containerId, framework, sandbox } = placement;
   const image = imageOf(container);
   const network = networkOf(placement, container);
-  const terminal = terminalOf(container);
-  const environment = terminal === null ? given : { ...TERMINAL_VARIABLES, ...given };
-  const wishes = wishesOf(command, container, image !== undefined, sandboxesOf(placement));
+  const terminal = requestedTerminal(container);
+  const environment = terminal === null ? agentEnvironment : { ...TERMINAL_VARIABLES, ...agentEnvironment };
+  const options = parseContainerOptions(command, container, image !== undefined, sandboxesOf(placement));
   // As in Mesos, a Docker container ignores the framework's user.
-  const user = wishes.user ?? (container?.type === "DOCKER" ? command.user : userOf(command, framework));
+  const user = options.user ?? (container?.type === "DOCKER" ? command.user : userOf(command, framework));
   return {
     id: containerId,
-    ...wordsOf(command, container, wishes.entrypoint),
-    environment: { ...environment, ...wishes.environment },
+    ...toCommandLine(command, container, options.entrypoint),
+    environment: { ...environment, ...options.environment },
     ...(user == null ? {} : { user }),
     sandbox: settings.absoluteSandbox(sandbox),
     sandboxMount: settings.sandboxMount,
-    ...(image === undefined ? {} : { image, agentVariables: agentVariables(environment, wishes) }),
-    ...(image !== undefined && wantsPull(container) ? { pullAlways: true } : {}),
+    ...(image === undefined ? {} : { image, agentVariables: agentVariables(environment, options) }),
+    ...(image !== undefined && forcesPull(container) ? { pullAlways: true } : {}),
     ...(network === undefined ? {} : { network }),
-    ...groupsOf({ ...wishes, linux: withIpcOf(placement.pod, wishes.linux) }),
-    ...boundsOf(placement.pod),
+    ...nonEmptyOptions({ ...options, linux: withParentIpc(placement.pod, options.linux) }),
+    ...podGroupOf(placement.pod),
     ...(terminal === null ? {} : { terminal }),
-    limits: { ...limits, ...limitsOf(wishes) },
+    limits: { ...limits, ...limitOverrides(options) },
   };
 }
 
-function sandboxesOf({ settings, sandbox, pod }: Placement): Sandboxes {
+function sandboxesOf({ settings, sandbox, pod }: Placement): SandboxPaths {
   const own = settings.absoluteSandbox(sandbox);
-  return pod === undefined ? { own } : { own, ...sandboxAround(settings, pod) };
+  return pod === undefined ? { own } : { own, ...parentSandbox(settings, pod) };
 }
 
 /** Describes a container's sandbox for nested containers that mount parts of it. */
-export function sandboxAround(
+export function parentSandbox(
   settings: SupervisorSettings,
   { sandbox, spec }: ContainerRecord,
-): Omit<Sandboxes, "own"> {
+): Omit<SandboxPaths, "own"> {
   return { parent: settings.absoluteSandbox(sandbox), parentMounts: mountsInSandbox(spec) };
 }
 
-function agentVariables(given: Readonly<Record<string, string>>, { environment }: Wishes): readonly string[] {
-  return Object.keys(given).filter((name) => !Object.hasOwn(environment, name));
+function agentVariables(
+  agentEnvironment: Readonly<Record<string, string>>,
+  { environment }: ContainerOptions,
+): readonly string[] {
+  return Object.keys(agentEnvironment).filter((name) => !Object.hasOwn(environment, name));
 }
 
 /** Omits empty options, to keep checkpoint records small. */
-function groupsOf(wishes: Wishes): Pick<ContainerSpec, "mounts" | "linux" | "workingFolder" | "imageLogins"> {
-  const { mounts, linux, workingFolder, imageLogins } = wishes;
+function nonEmptyOptions(
+  options: ContainerOptions,
+): Pick<ContainerSpec, "mounts" | "linux" | "workingFolder" | "imageLogins"> {
+  const { mounts, linux, workingFolder: workingDir, imageLogins } = options;
   return {
     ...(mounts.length === 0 ? {} : { mounts }),
     ...(Object.keys(linux).length === 0 ? {} : { linux }),
-    ...(workingFolder === undefined ? {} : { workingFolder }),
+    ...(workingDir === undefined ? {} : { workingFolder: workingDir }),
     ...(imageLogins === undefined ? {} : { imageLogins }),
   };
 }
 
-function limitsOf({ limits }: Wishes): Partial<ContainerLimits> {
+function limitOverrides({ limits }: ContainerOptions): Partial<ContainerLimits> {
   return limits.cpuQuotaMillis === undefined ? limits : { ...limits, cpuHard: true };
 }
 
@@ -210,9 +217,9 @@ function baseEnvironment(
   container: ContainerInfo | undefined,
 ): Record<string, string> {
   const { settings } = placement;
-  const folder = settings.absoluteSandbox(placement.sandbox);
+  const dir = settings.absoluteSandbox(placement.sandbox);
   const network = networkOf(placement, container);
-  const agent = addressText({ host: settings.ip, port: settings.port });
+  const agent = formatAddress({ host: settings.ip, port: settings.port });
   return {
     PATH: DEFAULT_PATH,
     // With its own network, the process must discover its address there.
@@ -221,10 +228,10 @@ function baseEnvironment(
     MESOS_AGENT_ENDPOINT: agent,
     ...(placement.pod !== undefined && network === undefined ? { MESOS_CONTAINER_IP: settings.ip } : {}),
     MESOS_CHECKPOINT: placement.framework.checkpoint === true ? "1" : "0",
-    MESOS_DIRECTORY: folder,
+    MESOS_DIRECTORY: dir,
     MESOS_EXECUTOR_ID: executorId,
     MESOS_FRAMEWORK_ID: placement.frameworkId,
-    MESOS_SANDBOX: imageOf(container) === undefined ? folder : settings.sandboxMount,
+    MESOS_SANDBOX: imageOf(container) === undefined ? dir : settings.sandboxMount,
     MESOS_SLAVE_ID: placement.agentId,
     MESOS_SLAVE_PID: `slave(1)@${agent}`,
   };
@@ -233,8 +240,8 @@ function baseEnvironment(
 function recoveryEnvironment(framework: FrameworkInfo): Record<string, string> {
   if (framework.checkpoint !== true) return {};
   return {
-    MESOS_RECOVERY_TIMEOUT: durationText(EXECUTOR_RECOVERY_MS),
-    MESOS_SUBSCRIPTION_BACKOFF_MAX: durationText(EXECUTOR_BACKOFF_MS_MAX),
+    MESOS_RECOVERY_TIMEOUT: formatMesosDuration(EXECUTOR_RECOVERY_MS),
+    MESOS_SUBSCRIPTION_BACKOFF_MAX: formatMesosDuration(EXECUTOR_BACKOFF_MS_MAX),
   };
 }
 

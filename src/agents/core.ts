@@ -1,11 +1,11 @@
 // The supervisor's state and the operations that all its parts share: marking records for checkpointing, queuing
 // effects and lookups. It performs no I/O: time and randomness are passed in.
-import type { DrainOrder } from "../contract/agent-protocol.ts";
+import type { DrainRequest } from "../contract/agent-protocol.ts";
 import type { AgentInfo, ExecutorEvent, FrameworkInfo } from "../contract/types.ts";
-import { present } from "../kernel/assert.ts";
+import { assertDefined } from "../kernel/assert.ts";
 import { asId, type ContainerId } from "../kernel/ids.ts";
-import type { Random, Tracer } from "../kernel/ports.ts";
-import { uuidFrom } from "../kernel/random.ts";
+import type { Logger, Random } from "../kernel/ports.ts";
+import { randomUuid } from "../kernel/random.ts";
 import { type Change, packRecord } from "./checkpoints.ts";
 import { Deadlines } from "./deadlines.ts";
 import type { Effect } from "./effects.ts";
@@ -13,13 +13,13 @@ import {
   AGENT_KEY,
   type AgentRecord,
   CHECKPOINT_FORMAT,
+  type CompletedRecord,
   type ContainerRecord,
   containerKey,
   executorKey,
   frameworkKey,
-  type PastRecord,
-  PLACE_KEY,
-  type PlaceRecord,
+  MACHINE_IDENTITY_KEY,
+  type MachineIdentity,
   REGISTRATION_KEY,
   type RegistrationRecord,
   type SandboxRecord,
@@ -31,12 +31,12 @@ import {
   volumeKey,
 } from "./records.ts";
 import type { RuntimeName } from "./runtime.ts";
-import { noTraffic, type Traffic } from "./traffic.ts";
+import { type AgentCounters, createCounters } from "./traffic.ts";
 import { History } from "./views/history.ts";
 
 export interface SupervisorSettings {
   /** The identity of the machine that the agent runs on. */
-  readonly place: PlaceRecord;
+  readonly place: MachineIdentity;
   readonly runtime: RuntimeName;
   /** As advertised; `id` is not set. */
   readonly info: AgentInfo;
@@ -59,7 +59,7 @@ export interface SupervisorSettings {
   readonly absoluteVolume: (path: string) => string;
 }
 
-export interface Moment {
+export interface ClockReading {
   /** For timestamps that users see. */
   readonly wallMs: number;
   /** For persisted deadlines; see `AgentOptions.steadyMs`. */
@@ -67,7 +67,7 @@ export interface Moment {
   readonly monotonicMs: number;
 }
 
-export interface WaitingCaller {
+export interface WaitingClient {
   readonly requestId: number;
   readonly until: "running" | "ended";
 }
@@ -75,26 +75,26 @@ export interface WaitingCaller {
 export interface Core {
   readonly settings: SupervisorSettings;
   readonly random: Random;
-  readonly tracer: Tracer;
-  now: Moment;
+  readonly logger: Logger;
+  now: ClockReading;
   agentId: string | null;
   /** Identifies this agent process among all processes with the same agent id. */
   readonly instance: string;
   /** The machine on which the agent last registered; null if it was not recorded. */
-  place: PlaceRecord | null;
+  place: MachineIdentity | null;
   /** Set while the agent is draining: its tasks are killed and new ones are dropped. */
-  drain: DrainOrder | null;
+  drain: DrainRequest | null;
   /** Wall-clock time at which the drain started, or at which this process started if that is later. */
   drainSinceMs: number;
   /** Why the agent is shutting down, and whether the master requested it; null while it accepts tasks. */
-  leaving: { readonly reason: string; readonly byMaster: boolean } | null;
+  shutdown: { readonly reason: string; readonly byMaster: boolean } | null;
   readonly frameworks: Map<string, FrameworkInfo>;
   readonly containers: Map<ContainerId, ContainerRecord>;
   readonly tasks: Map<string, TaskRecord>;
   readonly sandboxes: Map<string, SandboxRecord>;
   /** Completed tasks, executors and frameworks. */
   readonly history: History;
-  readonly traffic: Traffic;
+  readonly counters: AgentCounters;
   /** By path. */
   readonly volumes: Map<string, VolumeRecord>;
   /** The registration named in the master's last `volumes` frame; null before the first one. */
@@ -104,7 +104,7 @@ export interface Core {
   /** Keys of the tasks whose volumes are being attached to a running executor. */
   readonly attaching: Set<string>;
   /** Containers that are waiting for their volumes, with the user that each runs as. */
-  readonly waiting: Map<ContainerId, string | null>;
+  readonly awaitingVolumes: Map<ContainerId, string | null>;
   /** Containers of live custom executors, by executorKey. */
   readonly executors: Map<string, ContainerId>;
   readonly tasksOf: Map<ContainerId, Set<string>>;
@@ -112,7 +112,7 @@ export interface Core {
   /** The nested containers of each container, in launch order. */
   readonly childrenOf: Map<ContainerId, Set<ContainerId>>;
   /** Clients that are waiting for a container to start or to exit. */
-  readonly callers: Map<ContainerId, readonly WaitingCaller[]>;
+  readonly waitingClients: Map<ContainerId, readonly WaitingClient[]>;
   /** The event streams of subscribed executors, indexed in both directions. */
   readonly streams: Map<string, ContainerId>;
   readonly streamOf: Map<ContainerId, string>;
@@ -126,35 +126,35 @@ export interface Core {
   effects: Effect[];
 }
 
-export function createCore(settings: SupervisorSettings, random: Random, tracer: Tracer): Core {
+export function createCore(settings: SupervisorSettings, random: Random, logger: Logger): Core {
   const dirty: Core["dirty"] = new Map();
   return {
     settings,
     random,
-    tracer,
+    logger,
     now: { wallMs: 0, steadyMs: 0, monotonicMs: 0 },
     agentId: null,
-    instance: uuidFrom(random),
+    instance: randomUuid(random),
     place: null,
     drain: null,
     drainSinceMs: 0,
-    leaving: null,
+    shutdown: null,
     frameworks: new Map(),
     containers: new Map(),
     tasks: new Map(),
     sandboxes: new Map(),
     history: new History((key, record) => dirty.set(key, record)),
-    traffic: noTraffic(),
+    counters: createCounters(),
     volumes: new Map(),
     registration: null,
     volumesBusy: new Set(),
     attaching: new Set(),
-    waiting: new Map(),
+    awaitingVolumes: new Map(),
     executors: new Map(),
     tasksOf: new Map(),
     containersOf: new Map(),
     childrenOf: new Map(),
-    callers: new Map(),
+    waitingClients: new Map(),
     streams: new Map(),
     streamOf: new Map(),
     retryMs: new Map(),
@@ -179,10 +179,11 @@ function loadRecord(core: Core, key: string, record: unknown): void {
   else if (kind === "framework") core.frameworks.set(key.slice(kind.length + 1), record as FrameworkInfo);
   else if (kind === "container") indexContainer(core, record as ContainerRecord);
   else if (kind === "task") indexTask(core, record as TaskRecord);
-  else if (key === PLACE_KEY) core.place = record as PlaceRecord;
+  else if (key === MACHINE_IDENTITY_KEY) core.place = record as MachineIdentity;
   else if (key === REGISTRATION_KEY) core.registration = (record as RegistrationRecord).registration;
   else if (kind === "volume") core.volumes.set((record as VolumeRecord).path, record as VolumeRecord);
-  else if (kind === "past") core.history.restore(Number(key.slice(kind.length + 1)), record as PastRecord);
+  else if (kind === "past")
+    core.history.restore(Number(key.slice(kind.length + 1)), record as CompletedRecord);
   else if (kind === "sandbox") core.sandboxes.set((record as SandboxRecord).path, record as SandboxRecord);
 }
 
@@ -211,7 +212,7 @@ export function takeEffects(core: Core): readonly Effect[] {
   return effects;
 }
 
-export function perform(core: Core, effect: Effect): void {
+export function emitEffect(core: Core, effect: Effect): void {
   core.effects.push(effect);
 }
 
@@ -220,7 +221,7 @@ export function saveAgent(core: Core, agentId: string | null): void {
   saveDrain(core, core.drain);
 }
 
-export function saveDrain(core: Core, drain: DrainOrder | null): void {
+export function saveDrain(core: Core, drain: DrainRequest | null): void {
   const { agentId } = core;
   if (core.drain === null || core.drainSinceMs === 0) core.drainSinceMs = core.now.wallMs;
   core.drain = drain;
@@ -229,7 +230,7 @@ export function saveDrain(core: Core, drain: DrainOrder | null): void {
 
 export function saveFramework(core: Core, frameworkId: string, framework: FrameworkInfo): void {
   core.frameworks.set(frameworkId, framework);
-  core.history.frameworkBegun(frameworkId);
+  core.history.reactivateFramework(frameworkId);
   core.dirty.set(frameworkKey(frameworkId), framework);
 }
 
@@ -303,7 +304,7 @@ export function forgetTask(core: Core, task: TaskRecord): void {
   core.retryMs.delete(key);
   core.deadlines.clear(`retry:${key}`);
   core.dirty.set(key, null);
-  core.history.taskEnded(task, outermost(core, task.containerId), core.agentId ?? "");
+  core.history.addTask(task, rootContainerId(core, task.containerId), core.agentId ?? "");
   if (task.containerId === null) {
     forgetFrameworkIfIdle(core, task.frameworkId);
     return;
@@ -326,10 +327,10 @@ export function forgetContainerIfDone(core: Core, id: ContainerId): void {
   core.containersOf.get(container.frameworkId)?.delete(id);
   if (container.isPassing !== true) core.dirty.set(containerKey(id), null);
   core.childrenOf.delete(id);
-  core.callers.delete(id);
+  core.waitingClients.delete(id);
   // A nested container's sandbox is a subdirectory of its parent's.
   if (container.parent === undefined) {
-    core.history.containerEnded(container);
+    core.history.addExecutor(container);
     addSandbox(core, { path: container.sandbox, endedMs: core.now.steadyMs });
   } else {
     core.childrenOf.get(container.parent)?.delete(id);
@@ -339,9 +340,9 @@ export function forgetContainerIfDone(core: Core, id: ContainerId): void {
 }
 
 /** Returns the top-level ancestor. For a task in a pod, that is the pod. */
-function outermost(core: Core, id: ContainerId | null): ContainerId | null {
+function rootContainerId(core: Core, id: ContainerId | null): ContainerId | null {
   const parent = id === null ? undefined : core.containers.get(id)?.parent;
-  return parent === undefined ? id : outermost(core, parent);
+  return parent === undefined ? id : rootContainerId(core, parent);
 }
 
 function childIds(core: Core, id: ContainerId): Set<ContainerId> {
@@ -349,26 +350,28 @@ function childIds(core: Core, id: ContainerId): Set<ContainerId> {
 }
 
 /** Returns a container's nested containers, including exited ones that still have a record. */
-export function childrenIn(core: Core, id: ContainerId): readonly ContainerRecord[] {
+export function nestedContainers(core: Core, id: ContainerId): readonly ContainerRecord[] {
   return [...childIds(core, id)].map((child) =>
-    present(core.containers.get(child), "nested container has no record", { id: child }),
+    assertDefined(core.containers.get(child), "nested container has no record", { id: child }),
   );
 }
 
 function forgetFrameworkIfIdle(core: Core, frameworkId: string): void {
   if ((core.containersOf.get(frameworkId)?.size ?? 0) > 0) return;
   core.containersOf.delete(frameworkId);
-  const refused = [...core.tasks.values()].some((task) => task.frameworkId === frameworkId);
+  const hasRejectedTasks = [...core.tasks.values()].some((task) => task.frameworkId === frameworkId);
   const framework = core.frameworks.get(frameworkId);
-  if (refused || framework === undefined) return;
+  if (hasRejectedTasks || framework === undefined) return;
   core.frameworks.delete(frameworkId);
-  core.history.frameworkEnded(frameworkId, framework);
+  core.history.addFramework(frameworkId, framework);
   core.dirty.set(frameworkKey(frameworkId), null);
 }
 
 export function tasksIn(core: Core, id: ContainerId): readonly TaskRecord[] {
   const keys = [...(core.tasksOf.get(id) ?? [])];
-  return keys.map((key) => present(core.tasks.get(key), "container refers to an unknown task", { key }));
+  return keys.map((key) =>
+    assertDefined(core.tasks.get(key), "container refers to an unknown task", { key }),
+  );
 }
 
 export function findTask(core: Core, frameworkId: string, taskId: string): TaskRecord | undefined {
@@ -388,16 +391,16 @@ export function findExecutor(
   return id === undefined ? undefined : core.containers.get(id);
 }
 
-export function frameworkCan(core: Core, frameworkId: string, capability: string): boolean {
+export function hasCapability(core: Core, frameworkId: string, capability: string): boolean {
   const capabilities = core.frameworks.get(frameworkId)?.capabilities ?? [];
   return capabilities.some(({ type }) => type === capability);
 }
 
 /** Sends an event to the executor of a container; false if it is not subscribed. */
-export function tellExecutor(core: Core, container: ContainerRecord, event: ExecutorEvent): boolean {
+export function sendToExecutor(core: Core, container: ContainerRecord, event: ExecutorEvent): boolean {
   const streamId = core.streamOf.get(container.containerId);
   if (streamId === undefined) return false;
-  perform(core, { do: "executor-event", streamId, event });
+  emitEffect(core, { do: "executor-event", streamId, event });
   return true;
 }
 

@@ -8,10 +8,11 @@ const table = Uint32Array.from({ length: 256 }, (_unused, index) => {
   return value >>> 0;
 });
 
-export const crc32: (bytes: Uint8Array) => number = "crc32" in zlib ? (bytes) => zlib.crc32(bytes) : byTable;
+export const crc32: (bytes: Uint8Array) => number =
+  "crc32" in zlib ? (bytes) => zlib.crc32(bytes) : tableCrc32;
 
 /** The fallback for older Node versions. */
-export function byTable(bytes: Uint8Array): number {
+export function tableCrc32(bytes: Uint8Array): number {
   let crc = 0xffffffff;
   for (let i = 0; i < bytes.length; i++) {
     crc = (crc >>> 8) ^ (table[(crc ^ (bytes[i] as number)) & 0xff] as number);

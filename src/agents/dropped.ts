@@ -1,15 +1,15 @@
 // Reports a task that never ran and never will as TASK_DROPPED or TASK_LOST.
 import type { TaskStatusReason } from "../contract/types.ts";
-import { addTask, type Core, findTask, frameworkCan } from "./core.ts";
+import { addTask, type Core, findTask, hasCapability } from "./core.ts";
 import type { TaskRecord } from "./records.ts";
-import { enqueue } from "./status-streams.ts";
+import { enqueueStatus } from "./status-streams.ts";
 import { agentStatus, droppedState } from "./statuses.ts";
 
 export function dropTask(core: Core, task: TaskRecord, reason: TaskStatusReason): void {
-  const state = droppedState(frameworkCan(core, task.frameworkId, "PARTITION_AWARE"));
+  const state = droppedState(hasCapability(core, task.frameworkId, "PARTITION_AWARE"));
   if (findTask(core, task.frameworkId, task.taskId) === undefined) addTask(core, task);
   const message = messages[reason] ?? "Not launched";
-  enqueue(core, task, agentStatus(core, task, { state, reason, message }));
+  enqueueStatus(core, task, agentStatus(core, task, { state, reason, message }));
 }
 
 const messages: Readonly<Partial<Record<TaskStatusReason, string>>> = {

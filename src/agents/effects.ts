@@ -3,8 +3,8 @@
 import type { FromAgent } from "../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, NetworkInfo } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
-import type { Outcome } from "./checks/outcome.ts";
-import type { Asked, Purpose } from "./checks/question.ts";
+import type { CheckOutcome } from "./checks/outcome.ts";
+import type { CheckKind, Probe } from "./checks/question.ts";
 import type { ContainerCall } from "./container-orders.ts";
 import type { FromMaster } from "./frames.ts";
 import type { ContainerRecord } from "./records.ts";
@@ -15,7 +15,7 @@ import type {
   RuntimeFailureCode,
   VolumeMount,
 } from "./runtime.ts";
-import type { VolumePlace } from "./volume-places.ts";
+import type { VolumeLocation } from "./volume-places.ts";
 
 /** Excludes the frames that MasterLink handles itself. */
 export type MasterFrame = Exclude<FromMaster, { readonly kind: "ping" | "redirect" | "revoked" }>;
@@ -60,8 +60,8 @@ export type Input =
   | {
       readonly kind: "checked";
       readonly id: ContainerId;
-      readonly purpose: Purpose;
-      readonly outcome: Outcome;
+      readonly purpose: CheckKind;
+      readonly outcome: CheckOutcome;
     }
   /** Another live agent has this agent's id. */
   | { readonly kind: "twin"; readonly reason: string }
@@ -88,8 +88,8 @@ export type Effect =
       readonly limits: ContainerLimits;
     }
   | { readonly do: "remove-sandbox"; readonly path: string }
-  | { readonly do: "make-volume"; readonly place: VolumePlace }
-  | { readonly do: "remove-volume"; readonly place: VolumePlace }
+  | { readonly do: "make-volume"; readonly place: VolumeLocation }
+  | { readonly do: "remove-volume"; readonly place: VolumeLocation }
   | {
       readonly do: "attach-volumes";
       readonly taskKey: string;
@@ -103,16 +103,16 @@ export type Effect =
   | {
       readonly do: "ask";
       readonly id: ContainerId;
-      readonly purpose: Purpose;
-      readonly asked: Asked;
+      readonly purpose: CheckKind;
+      readonly probe: Probe;
       readonly timeoutMs: number;
     }
   | { readonly do: "executor-event"; readonly streamId: string; readonly event: ExecutorEvent }
   | { readonly do: "executor-close"; readonly streamId: string }
-  | { readonly do: "reply"; readonly requestId: number; readonly reply: ExecutorReply };
+  | { readonly do: "reply"; readonly requestId: number; readonly reply: CallReply };
 
 /** 200 means that the stream has been opened. */
-export interface ExecutorReply {
+export interface CallReply {
   readonly status: 200 | 202 | 400 | 403 | 404 | 501 | 503;
   readonly text: string;
   /** The container's exit information, in the response to a wait call. */

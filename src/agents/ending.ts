@@ -5,29 +5,29 @@ import { durationMs } from "../contract/durations.ts";
 import type { KillPolicy } from "../contract/types.ts";
 import {
   type Core,
-  childrenIn,
   containerOf,
+  emitEffect,
   findExecutor,
   findTask,
   forgetTask,
-  frameworkCan,
-  perform,
+  hasCapability,
+  nestedContainers,
   saveContainer,
   saveTask,
+  sendToExecutor,
   setSteadyDeadline,
   tasksIn,
-  tellExecutor,
 } from "./core.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, SIGKILL_REPEAT_MS } from "./limits.ts";
 import {
   type ContainerRecord,
-  type EndCause,
-  type Ending,
   isTerminal,
   kindOf,
   type TaskRecord,
+  type Termination,
+  type TerminationCause,
 } from "./records.ts";
-import { enqueue } from "./status-streams.ts";
+import { enqueueStatus } from "./status-streams.ts";
 import { agentStatus, commandStatus } from "./statuses.ts";
 import { launchNow } from "./volumes.ts";
 
@@ -42,7 +42,7 @@ export function killTask(core: Core, frameworkId: string, taskId: string, policy
     return;
   }
   const graceMs = durationMs(policy?.grace_period, container.graceMs);
-  end(core, container, "kill", graceMs);
+  terminateContainer(core, container, "kill", graceMs);
 }
 
 function killInExecutor(
@@ -55,8 +55,8 @@ function killInExecutor(
     killUndelivered(core, container, task);
     return;
   }
-  const told = tellExecutor(core, container, killEvent(task, policy));
-  if (told) return;
+  const isSent = sendToExecutor(core, container, killEvent(task, policy));
+  if (isSent) return;
   task.kill = { policy };
   saveTask(core, task);
 }
@@ -70,39 +70,39 @@ export function killEvent(task: TaskRecord, policy: KillPolicy | null) {
 function killUndelivered(core: Core, container: ContainerRecord, task: TaskRecord): void {
   const reason = "REASON_TASK_KILLED_DURING_LAUNCH";
   const message = "Killed before delivery to the executor";
-  enqueue(core, task, agentStatus(core, task, { state: "TASK_KILLED", reason, message }));
-  const wanted = tasksIn(core, container.containerId).some(({ state }) => !isTerminal(state));
-  if (!container.subscribed && !wanted) end(core, container, "executor-shutdown", 0);
+  enqueueStatus(core, task, agentStatus(core, task, { state: "TASK_KILLED", reason, message }));
+  const hasLiveTasks = tasksIn(core, container.containerId).some(({ state }) => !isTerminal(state));
+  if (!container.subscribed && !hasLiveTasks) terminateContainer(core, container, "executor-shutdown", 0);
 }
 
 /**
  * Terminates a container within the grace period. A second call can only shorten the period.
  * @param by the requesting principal, unless the framework made the request
  */
-export function end(
+export function terminateContainer(
   core: Core,
   container: ContainerRecord,
-  cause: EndCause,
+  cause: TerminationCause,
   graceMs: number,
   by?: string,
 ): void {
   if (container.phase === "ended") return;
   if (container.ending !== null) {
-    shorten(core, container, graceMs);
+    shortenGracePeriod(core, container, graceMs);
     return;
   }
   const duringLaunch = container.phase === "launching";
   const sinceMs = core.now.steadyMs;
-  const asked = by === undefined ? {} : { by };
-  container.ending = { cause, duringLaunch, sinceMs, killAtMs: sinceMs + graceMs, ...asked };
+  const requester = by === undefined ? {} : { by };
+  container.ending = { cause, duringLaunch, sinceMs, killAtMs: sinceMs + graceMs, ...requester };
   saveContainer(core, container);
   // A container that is still launching is killed once it has started.
-  if (!duringLaunch) begin(core, container);
-  else if (container.uris !== undefined) perform(core, { do: "cancel-fetch", id: container.containerId });
+  if (!duringLaunch) startTermination(core, container);
+  else if (container.uris !== undefined) emitEffect(core, { do: "cancel-fetch", id: container.containerId });
   else launchNow(core, container.containerId);
 }
 
-function shorten(core: Core, container: ContainerRecord, graceMs: number): void {
+function shortenGracePeriod(core: Core, container: ContainerRecord, graceMs: number): void {
   const { ending } = container;
   if (ending === null || ending.sinceMs + graceMs >= ending.killAtMs) return;
   ending.killAtMs = ending.sinceMs + graceMs;
@@ -110,32 +110,33 @@ function shorten(core: Core, container: ContainerRecord, graceMs: number): void 
   if (container.phase === "running") setSteadyDeadline(core, killDeadline(container), ending.killAtMs);
 }
 
-function begin(core: Core, container: ContainerRecord): void {
-  tellKilling(core, container);
-  askToEnd(core, container);
+function startTermination(core: Core, container: ContainerRecord): void {
+  sendTaskKilling(core, container);
+  signalTermination(core, container);
 }
 
 /** Also called after an agent restart, because the termination may have been checkpointed but not signaled. */
-export function askToEnd(core: Core, container: ContainerRecord): void {
+export function signalTermination(core: Core, container: ContainerRecord): void {
   const { ending } = container;
   if (ending === null) return;
   if (ending.duringLaunch) {
     killNow(core, container);
     return;
   }
-  ask(core, container, ending);
+  requestGracefulExit(core, container, ending);
   setSteadyDeadline(core, killDeadline(container), ending.killAtMs);
 }
 
 /** An executor receives SHUTDOWN, a pod terminates its nested containers, and any other container receives SIGTERM. */
-function ask(core: Core, container: ContainerRecord, { cause, killAtMs }: Ending): void {
+function requestGracefulExit(core: Core, container: ContainerRecord, { cause, killAtMs }: Termination): void {
   const { containerId: id } = container;
   const kind = kindOf(container);
-  if (kind === "executor") tellExecutor(core, container, { type: "SHUTDOWN" });
-  else if (kind !== "pod") perform(core, { do: "signal", id, signal: "SIGTERM" });
+  if (kind === "executor") sendToExecutor(core, container, { type: "SHUTDOWN" });
+  else if (kind !== "pod") emitEffect(core, { do: "signal", id, signal: "SIGTERM" });
   else {
     const graceMs = Math.max(0, killAtMs - core.now.steadyMs);
-    for (const child of childrenIn(core, id)) end(core, child, cause, Math.min(child.graceMs, graceMs));
+    for (const child of nestedContainers(core, id))
+      terminateContainer(core, child, cause, Math.min(child.graceMs, graceMs));
   }
 }
 
@@ -143,26 +144,27 @@ function ask(core: Core, container: ContainerRecord, { cause, killAtMs }: Ending
 export function killNow(core: Core, container: ContainerRecord): void {
   if (container.phase !== "running") return;
   if (kindOf(container) === "pod") {
-    for (const child of childrenIn(core, container.containerId)) end(core, child, "parent-gone", 0);
+    for (const child of nestedContainers(core, container.containerId))
+      terminateContainer(core, child, "parent-gone", 0);
     return;
   }
-  perform(core, { do: "signal", id: container.containerId, signal: "SIGKILL" });
+  emitEffect(core, { do: "signal", id: container.containerId, signal: "SIGKILL" });
   core.deadlines.set(killDeadline(container), core.now.monotonicMs + SIGKILL_REPEAT_MS);
 }
 
 /** Sends TASK_KILLING to frameworks with that capability, except when a time or disk limit caused the kill. */
-function tellKilling(core: Core, container: ContainerRecord): void {
+function sendTaskKilling(core: Core, container: ContainerRecord): void {
   const { executor, ending } = container;
   if (executor !== null || ending?.cause === "completion-time" || ending?.cause === "disk-limit") return;
-  if (!frameworkCan(core, container.frameworkId, "TASK_KILLING_STATE")) return;
+  if (!hasCapability(core, container.frameworkId, "TASK_KILLING_STATE")) return;
   for (const task of tasksIn(core, container.containerId)) {
-    enqueue(core, task, commandStatus(core, task, container, { state: "TASK_KILLING" }));
+    enqueueStatus(core, task, commandStatus(core, task, container, { state: "TASK_KILLING" }));
   }
 }
 
 export function shutdownExecutor(core: Core, frameworkId: string, executorId: string): void {
   const container = findExecutor(core, frameworkId, executorId);
-  if (container !== undefined) end(core, container, "executor-shutdown", container.graceMs);
+  if (container !== undefined) terminateContainer(core, container, "executor-shutdown", container.graceMs);
 }
 
 /** The framework has been removed, so its pending updates are discarded. */
@@ -170,11 +172,11 @@ export function shutdownFramework(core: Core, frameworkId: string): void {
   const containers = [...(core.containersOf.get(frameworkId) ?? [])];
   for (const id of containers) {
     const container = core.containers.get(id);
-    if (container !== undefined) end(core, container, "framework-gone", container.graceMs);
+    if (container !== undefined) terminateContainer(core, container, "framework-gone", container.graceMs);
   }
   const tasks = [...core.tasks.values()].filter((task) => task.frameworkId === frameworkId);
   for (const task of tasks) {
-    leaveVolumes(core, task);
+    transferVolumesToExecutor(core, task);
     forgetTask(core, task);
   }
 }
@@ -183,7 +185,7 @@ export function shutdownFramework(core: Core, frameworkId: string): void {
  * Transfers the task's volumes to the executor's container, which uses them until it exits, even after the task is
  * forgotten.
  */
-function leaveVolumes(core: Core, task: TaskRecord): void {
+function transferVolumesToExecutor(core: Core, task: TaskRecord): void {
   const container = containerOf(core, task);
   if (container === undefined || task.volumes === undefined || isTerminal(task.state)) return;
   container.volumes = [...new Set([...(container.volumes ?? []), ...task.volumes])];
@@ -191,10 +193,15 @@ function leaveVolumes(core: Core, task: TaskRecord): void {
 }
 
 /** Kills every task. The agent exits after the last container has exited. */
-export function leave(core: Core, reason: string, byMaster: boolean): void {
-  core.leaving ??= { reason, byMaster };
+export function shutdownAgent(core: Core, reason: string, byMaster: boolean): void {
+  core.shutdown ??= { reason, byMaster };
   for (const container of core.containers.values()) {
-    end(core, container, "agent-shutdown", Math.min(container.graceMs, EXECUTOR_SHUTDOWN_GRACE_MS));
+    terminateContainer(
+      core,
+      container,
+      "agent-shutdown",
+      Math.min(container.graceMs, EXECUTOR_SHUTDOWN_GRACE_MS),
+    );
   }
 }
 

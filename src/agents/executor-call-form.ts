@@ -7,12 +7,12 @@ const VERSION_BYTE = 6;
 const VERSION_RANDOM = 4;
 
 /** Returns the validation error, or null. */
-export function executorCallFault(call: ExecutorCall): string | null {
+export function validateExecutorCall(call: ExecutorCall): string | null {
   switch (call.type) {
     case undefined:
       return expecting("type");
     case "UPDATE":
-      return call.update === undefined ? expecting("update") : statusFault(call, call.update.status);
+      return call.update === undefined ? expecting("update") : validateStatus(call, call.update.status);
     case "MESSAGE":
       return call.message === undefined ? expecting("message") : null;
     default:
@@ -20,7 +20,7 @@ export function executorCallFault(call: ExecutorCall): string | null {
   }
 }
 
-function statusFault(call: ExecutorCall, status: TaskStatus): string | null {
+function validateStatus(call: ExecutorCall, status: TaskStatus): string | null {
   const executorId = call.executor_id.value;
   const sender = `executor ${executorId} of framework ${call.framework_id.value}`;
   if (status.uuid === undefined) return expecting("uuid");

@@ -16,12 +16,12 @@ const packr = new Packr({ useRecords: false });
 
 /** A frame of more than AGENT_FRAME_BYTES_MAX is an error: it would break the connection. */
 export function packFrame(frame: FromAgent | ToAgent): Result<Uint8Array, string> {
-  const bytes = bytesOf(frame);
+  const bytes = encodeFrame(frame);
   if (bytes.length > AGENT_FRAME_BYTES_MAX) return err(`a ${frame.kind} frame has ${bytes.length} bytes`);
   return ok(bytes);
 }
 
-function bytesOf(frame: FromAgent | ToAgent): Uint8Array {
+function encodeFrame(frame: FromAgent | ToAgent): Uint8Array {
   if (frame.kind === "status") return encodeReports([frame]);
   if (frame.kind === "statuses") return encodeReports(frame.statuses);
   return new Uint8Array(packr.pack(frame));
@@ -41,7 +41,7 @@ export function unpackToAgent(bytes: Uint8Array): Result<FromMaster, string> {
   if (frame === null) return err("not a frame");
   const fields = toAgentFields[String(frame.kind)];
   if (fields === undefined) return err(`unknown frame ${String(frame.kind)}`);
-  const missing = Object.entries(fields).filter(([name, isRight]) => !isRight(frame[name]));
+  const missing = Object.entries(fields).filter(([name, isValid]) => !isValid(frame[name]));
   if (missing.length > 0)
     return err(`${String(frame.kind)} frame without ${missing.map(([name]) => name).join(", ")}`);
   const message = frame as unknown as ToAgent;
@@ -70,64 +70,71 @@ function unpack(bytes: Uint8Array): Readonly<Record<string, unknown>> | null {
 
 type Check = (value: unknown) => boolean;
 
-const isText: Check = (value) => typeof value === "string";
+const isString: Check = (value) => typeof value === "string";
 const isNumber: Check = (value) => typeof value === "number";
-const isNumberOrNone: Check = (value) => value === undefined || isNumber(value);
+const isOptionalNumber: Check = (value) => value === undefined || isNumber(value);
 const isBytes: Check = (value) => value instanceof Uint8Array;
 const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null && !Array.isArray(value);
-const isId: Check = (value) => isMap(value) && isText(value.value);
+const isId: Check = (value) => isMap(value) && isString(value.value);
 const isTask: Check = (value) => isMap(value) && isId(value.task_id);
 const isExecutor: Check = (value) => isMap(value) && isId(value.executor_id);
 const isGroup: Check = (value) => Array.isArray(value) && value.length > 0 && value.every(isTask);
 const isFramework: Check = (value) => isMap(value) && isId(value.id);
-const isTexts: Check = (value) => Array.isArray(value) && value.every(isText);
-const isTextOrNull: Check = (value) => value === null || isText(value);
+const isStrings: Check = (value) => Array.isArray(value) && value.every(isString);
+const isStringOrNull: Check = (value) => value === null || isString(value);
 
 const isVolumes: Check = (value) => Array.isArray(value) && value.every(isVolume);
 const isVolume = (value: unknown): boolean =>
   isMap(value) &&
-  isText(value.role) &&
-  isText(value.id) &&
+  isString(value.role) &&
+  isString(value.id) &&
   isNumber(value.since) &&
-  (value.source === null || (isMap(value.source) && isText(value.source.type) && isText(value.source.root)));
-const isTextOrNone: Check = (value) => value === undefined || isText(value);
-const isBooleanOrNone: Check = (value) => value === undefined || typeof value === "boolean";
+  (value.source === null ||
+    (isMap(value.source) && isString(value.source.type) && isString(value.source.root)));
+const isOptionalString: Check = (value) => value === undefined || isString(value);
+const isOptionalBoolean: Check = (value) => value === undefined || typeof value === "boolean";
 const isDuration: Check = (value) => isMap(value) && typeof value.nanoseconds === "bigint";
-const isDrainOrder: Check = (value) =>
+const isDrainConfig: Check = (value) =>
   isMap(value) &&
   typeof value.markGone === "boolean" &&
   (value.maxGracePeriod === undefined || isDuration(value.maxGracePeriod));
 
-const ofTask = { frameworkId: isText, taskId: isText };
-const ofExecutor = { frameworkId: isText, executorId: isText };
+const taskFields = { frameworkId: isString, taskId: isString };
+const executorFields = { frameworkId: isString, executorId: isString };
 
 const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> = {
   registered: {
-    agentId: isText,
+    agentId: isString,
     silenceMsMax: isNumber,
-    statusesMax: isNumberOrNone,
-    drain: (value) => value === undefined || isDrainOrder(value),
-    names: (value) => value === undefined || (isMap(value) && isText(value.domain) && isTexts(value.servers)),
+    statusesMax: isOptionalNumber,
+    drain: (value) => value === undefined || isDrainConfig(value),
+    names: (value) =>
+      value === undefined || (isMap(value) && isString(value.domain) && isStrings(value.servers)),
   },
-  redirect: { leader: isTextOrNull, reason: isTextOrNone, refused: isBooleanOrNone, twin: isBooleanOrNone },
-  shutdown: { message: isText },
-  run: { framework: isFramework, task: isTask, secretError: isTextOrNone },
-  drain: { order: (value) => value === null || isDrainOrder(value) },
-  "run-tasks": { framework: isFramework, role: isText, tasks: isTexts },
+  redirect: {
+    leader: isStringOrNull,
+    reason: isOptionalString,
+    refused: isOptionalBoolean,
+    twin: isOptionalBoolean,
+  },
+  shutdown: { message: isString },
+  run: { framework: isFramework, task: isTask, secretError: isOptionalString },
+  drain: { order: (value) => value === null || isDrainConfig(value) },
+  "run-tasks": { framework: isFramework, role: isString, tasks: isStrings },
   "run-group": {
     framework: isFramework,
     executor: isExecutor,
-    joinsExecutor: isBooleanOrNone,
+    joinsExecutor: isOptionalBoolean,
     tasks: isGroup,
-    secretError: isTextOrNone,
+    secretError: isOptionalString,
   },
-  kill: ofTask,
-  acknowledge: { ...ofTask, uuid: isBytes },
-  "framework-message": { ...ofExecutor, data: isBytes },
-  "shutdown-executor": ofExecutor,
-  "shutdown-framework": { frameworkId: isText },
-  volumes: { registration: isText, asOf: isNumber, volumes: isVolumes },
-  revoked: { certificates: isTexts },
+  kill: taskFields,
+  acknowledge: { ...taskFields, uuid: isBytes },
+  "framework-message": { ...executorFields, data: isBytes },
+  "shutdown-executor": executorFields,
+  "shutdown-framework": { frameworkId: isString },
+  volumes: { registration: isString, asOf: isNumber, volumes: isVolumes },
+  revoked: { certificates: isStrings },
   ping: {},
 };

@@ -22,7 +22,7 @@ export interface LaunchQueueOptions {
 }
 
 /** A launch that has released its slot while it waits for an external service, such as a registry. */
-interface Absent {
+interface SuspendedLaunch {
   readonly launch: Launch;
   /** Cancels the launch. */
   cancel(): void;
@@ -34,9 +34,9 @@ class LaunchCancelled extends Error {}
 export class LaunchQueue {
   readonly #options: LaunchQueueOptions;
   readonly #waiting: Launch[] = [];
-  readonly #absent = new Set<Absent>();
+  readonly #suspended = new Set<SuspendedLaunch>();
   /** Launches that have finished waiting and need a slot again. They have priority over new ones. */
-  readonly #returning: (() => void)[] = [];
+  readonly #resuming: (() => void)[] = [];
   #inFlight = 0;
 
   constructor(options: LaunchQueueOptions) {
@@ -45,29 +45,29 @@ export class LaunchQueue {
 
   add(launch: Launch): void {
     this.#waiting.push(launch);
-    this.#begin();
+    this.#startNext();
   }
 
   /** True if launches are waiting for a slot. */
-  get isCrowded(): boolean {
+  get hasBacklog(): boolean {
     return this.#waiting.length > 0;
   }
 
   /** Cancels the suspended launches of containers that are being terminated. Call after every batch of inputs. */
-  cancelEnding(): void {
-    for (const absent of this.#absent) if (!this.#isWanted(absent.launch)) absent.cancel();
+  cancelTerminating(): void {
+    for (const suspended of this.#suspended) if (!this.#shouldLaunch(suspended.launch)) suspended.cancel();
   }
 
-  #isWanted({ container }: Launch): boolean {
+  #shouldLaunch({ container }: Launch): boolean {
     return container.ending === null && this.#options.isRunning();
   }
 
-  #begin(): void {
+  #startNext(): void {
     while (this.#inFlight < LAUNCHES_IN_FLIGHT_MAX) {
-      const returned = this.#returning.shift();
-      if (returned !== undefined) {
+      const resume = this.#resuming.shift();
+      if (resume !== undefined) {
         this.#inFlight++;
-        returned();
+        resume();
         continue;
       }
       const launch = this.#waiting.shift();
@@ -76,7 +76,7 @@ export class LaunchQueue {
       void this.#launch(launch).then((input) => {
         this.#inFlight--;
         this.#options.onInput(input);
-        this.#begin();
+        this.#startNext();
       });
     }
   }
@@ -84,17 +84,19 @@ export class LaunchQueue {
   async #launch(launch: Launch): Promise<Input> {
     const { container, user } = launch;
     const { sandbox, containerId: id } = container;
-    if (!this.#isWanted(launch)) return { kind: "launch-cancelled", id };
+    if (!this.#shouldLaunch(launch)) return { kind: "launch-cancelled", id };
     try {
       // A command that runs inside another container uses that container's sandbox.
       if (container.spec.inside === undefined) await this.#options.sandboxes.create(sandbox, user);
-      const spec = await this.#join(launch);
+      const spec = await this.#joinNetwork(launch);
       if (kindOf(container) === "pod") {
         await this.#options.runtime.preparePod?.(spec);
         return { kind: "started", id, pid: 0 };
       }
-      const known = await this.#withToken(container, spec);
-      const { pid } = await this.#options.runtime.launch(known, (work) => this.#aside(launch, work));
+      const specWithToken = await this.#withToken(container, spec);
+      const { pid } = await this.#options.runtime.launch(specWithToken, (work) =>
+        this.#withoutSlot(launch, work),
+      );
       return { kind: "started", id, pid };
     } catch (error) {
       if (error instanceof LaunchCancelled) return { kind: "launch-cancelled", id };
@@ -120,7 +122,7 @@ export class LaunchQueue {
   }
 
   /** Joining can be slow, because some networks get addresses from an external service. */
-  async #join(launch: Launch): Promise<ContainerSpec> {
+  async #joinNetwork(launch: Launch): Promise<ContainerSpec> {
     const { spec, containerId: id } = launch.container;
     const { network } = spec;
     const { networks } = this.#options;
@@ -128,7 +130,7 @@ export class LaunchQueue {
       const resolvConf = spec.image === undefined ? null : await networks.hostResolvConf?.();
       return resolvConf == null ? spec : { ...spec, resolvConf };
     }
-    const joined = await this.#aside(launch, () =>
+    const joined = await this.#withoutSlot(launch, () =>
       network.owner === undefined ? networks.join(id, network) : networks.find(network.owner),
     );
     // Do not recreate the network: its owner is gone, so it would never be removed.
@@ -138,22 +140,22 @@ export class LaunchQueue {
   }
 
   /** Releases the launch's slot during the work and reacquires one afterwards, even if the work fails. */
-  async #aside<T>(launch: Launch, work: () => Promise<T>): Promise<T> {
-    if (!this.#isWanted(launch)) throw new LaunchCancelled();
-    let absent: Absent | undefined;
+  async #withoutSlot<T>(launch: Launch, work: () => Promise<T>): Promise<T> {
+    if (!this.#shouldLaunch(launch)) throw new LaunchCancelled();
+    let suspended: SuspendedLaunch | undefined;
     const cancelled = new Promise<never>((_resolve, reject) => {
-      absent = { launch, cancel: () => reject(new LaunchCancelled()) };
-      this.#absent.add(absent);
+      suspended = { launch, cancel: () => reject(new LaunchCancelled()) };
+      this.#suspended.add(suspended);
     });
     this.#inFlight--;
-    this.#begin();
+    this.#startNext();
     try {
       return await Promise.race([work(), cancelled]);
     } finally {
-      if (absent !== undefined) this.#absent.delete(absent);
+      if (suspended !== undefined) this.#suspended.delete(suspended);
       await new Promise<void>((resolve) => {
-        this.#returning.push(resolve);
-        this.#begin();
+        this.#resuming.push(resolve);
+        this.#startNext();
       });
     }
   }

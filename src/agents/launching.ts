@@ -3,42 +3,56 @@
 import type { RunTask } from "../contract/agent-protocol.ts";
 import { durationMs } from "../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../contract/types.ts";
-import { faultOfChecks } from "./checks/faults.ts";
+import { validateChecks } from "./checks/faults.ts";
 import { commandSpec, executorSpec } from "./container-spec.ts";
 import {
   addContainer,
   addTask,
   type Core,
   containerOf,
+  emitEffect,
   findExecutor,
   findTask,
-  perform,
   saveFramework,
   saveTask,
+  sendToExecutor,
   tasksIn,
-  tellExecutor,
 } from "./core.ts";
 import { dropTask } from "./dropped.ts";
-import { launchWithFiles } from "./fetcher/files-first.ts";
+import { fetchAndLaunch } from "./fetcher/files-first.ts";
 import type { LaunchTasks } from "./frames.ts";
-import { gpusOf, specNow } from "./gpus.ts";
+import { countGpus, currentSpec } from "./gpus.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, KILL_GRACE_MS } from "./limits.ts";
-import { failForSecret, filesOf, newContainer, newTask, place, refuse } from "./new-records.ts";
+import {
+  createPlacement,
+  failForSecret,
+  newContainer,
+  newTask,
+  rejectTask,
+  urisToFetch,
+} from "./new-records.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord, taskKey } from "./records.ts";
 import { resizeExecutor } from "./resizing.ts";
-import { faultOfCommand } from "./runtimes/check-spec.ts";
-import { enqueue } from "./status-streams.ts";
+import { validateCommand } from "./runtimes/check-spec.ts";
+import { enqueueStatus } from "./status-streams.ts";
 import { agentStatus } from "./statuses.ts";
-import { unsupportedBy } from "./unsupported.ts";
-import { attachFault, type Claim, claimVolumes, pathsOf, usesOf, withVolumes } from "./volume-claims.ts";
-import { areReady, releaseVolumes } from "./volumes.ts";
+import { unsupportedFeatures } from "./unsupported.ts";
+import {
+  claimVolumes,
+  taskVolumeFields,
+  type VolumeClaim,
+  validateAttach,
+  volumePaths,
+  withVolumes,
+} from "./volume-claims.ts";
+import { areVolumesReady, releaseVolumes } from "./volumes.ts";
 
 /** Ignores a task that the agent already has, because a new leader may send it again. */
 export function runTask(core: Core, frame: RunTask): void {
   const frameworkId = frame.framework.id?.value;
   const taskId = frame.task.task_id.value;
-  if (frameworkId === undefined || core.agentId === null || core.leaving !== null) {
-    core.tracer.warn("task launch rejected", { frameworkId, taskId, leaving: core.leaving });
+  if (frameworkId === undefined || core.agentId === null || core.shutdown !== null) {
+    core.logger.warn("task launch rejected", { frameworkId, taskId, leaving: core.shutdown });
     return;
   }
   if (findTask(core, frameworkId, taskId) !== undefined) return;
@@ -51,13 +65,13 @@ export function runTask(core: Core, frame: RunTask): void {
     failForSecret(core, frameworkId, frame.task, frame.secretError);
     return;
   }
-  const unsupported = unsupportedBy(frame.task, core.settings.runtime);
+  const unsupported = unsupportedFeatures(frame.task, core.settings.runtime);
   if (unsupported.length > 0) {
-    refuse(core, frameworkId, frame.task, `This agent does not support: ${unsupported.join("; ")}`);
+    rejectTask(core, frameworkId, frame.task, `This agent does not support: ${unsupported.join("; ")}`);
     return;
   }
   const claim = claimVolumes(core, frameworkId, frame.task);
-  if (claim.kind === "invalid") refuse(core, frameworkId, frame.task, claim.fault);
+  if (claim.kind === "invalid") rejectTask(core, frameworkId, frame.task, claim.error);
   else if (claim.kind === "unknown") {
     dropTask(core, newTask(frameworkId, frame.task, null), "REASON_RESOURCES_UNKNOWN");
   } else if (frame.task.executor === undefined) runCommand(core, frameworkId, frame.task, claim);
@@ -69,20 +83,20 @@ export function runTasks(core: Core, { framework, tasks }: LaunchTasks): void {
   for (const task of tasks) runTask(core, { kind: "run", framework, task });
 }
 
-function runCommand(core: Core, frameworkId: string, info: TaskInfo, { task: volumes }: Claim): void {
-  const placement = place(core, frameworkId, info.task_id.value);
+function runCommand(core: Core, frameworkId: string, info: TaskInfo, { task: volumes }: VolumeClaim): void {
+  const placement = createPlacement(core, frameworkId, info.task_id.value);
   const graceMs = durationMs(info.kill_policy?.grace_period, KILL_GRACE_MS);
   const spec = withVolumes(commandSpec(placement, info), volumes);
-  const fault = faultOfCommand(spec) ?? faultOfChecks(info, spec);
-  if (fault !== null) {
-    refuse(core, frameworkId, info, `The task cannot be started: ${fault}`);
+  const error = validateCommand(spec) ?? validateChecks(info, spec);
+  if (error !== null) {
+    rejectTask(core, frameworkId, info, `The task cannot be started: ${error}`);
     return;
   }
   const container = newContainer(placement, info.task_id.value, null, spec, graceMs);
-  const record = { ...container, ...pathsOf(volumes), ...filesOf(info.command) };
+  const record = { ...container, ...volumePaths(volumes), ...urisToFetch(info.command) };
   addContainer(core, record);
   addTask(core, newTask(frameworkId, info, container.containerId));
-  launchWithFiles(core, record);
+  fetchAndLaunch(core, record);
 }
 
 /**
@@ -93,7 +107,7 @@ export function runInExecutor(
   core: Core,
   frameworkId: string,
   info: TaskInfo & { executor: ExecutorInfo },
-  claim: Claim,
+  claim: VolumeClaim,
   group?: string,
 ): void {
   const running = findExecutor(core, frameworkId, info.executor.executor_id.value);
@@ -105,22 +119,22 @@ export function runInExecutor(
     startExecutor(core, frameworkId, info, claim, group);
     return;
   }
-  const fault = attachFault(core, running, claim.task);
-  if (fault !== null) {
-    refuse(core, frameworkId, info, fault);
+  const error = validateAttach(core, running, claim.task);
+  if (error !== null) {
+    rejectTask(core, frameworkId, info, error);
     return;
   }
   const isPlain = running.spec.image === undefined;
-  const attaching = (isPlain ? claim.task.length : gpusOf(info.resources)) > 0 ? { attaching: true } : {};
+  const attaching = (isPlain ? claim.task.length : countGpus(info.resources)) > 0 ? { attaching: true } : {};
   const task = {
     ...newTask(frameworkId, info, running.containerId),
-    ...usesOf(claim.task),
+    ...taskVolumeFields(claim.task),
     ...attaching,
     ...inGroup(group),
   };
   addTask(core, task);
   resizeExecutor(core, running);
-  if (group === undefined) deliver(core, running, task);
+  if (group === undefined) deliverTask(core, running, task);
 }
 
 /** As in Mesos, the first task's volumes are mounted when the executor starts. */
@@ -128,25 +142,25 @@ function startExecutor(
   core: Core,
   frameworkId: string,
   info: TaskInfo & { executor: ExecutorInfo },
-  claim: Claim,
+  claim: VolumeClaim,
   group: string | undefined,
 ): void {
   const { executor } = info;
   const executorId = executor.executor_id.value;
-  const placement = place(core, frameworkId, executorId);
+  const placement = createPlacement(core, frameworkId, executorId);
   const graceMs = durationMs(executor.shutdown_grace_period, EXECUTOR_SHUTDOWN_GRACE_MS);
   const spec = withVolumes(executorSpec(placement, executor, [info]), [...claim.executor, ...claim.task]);
-  const fault = faultOfCommand(spec);
-  if (fault !== null) {
-    refuse(core, frameworkId, info, `The executor cannot be started: ${fault}`);
+  const error = validateCommand(spec);
+  if (error !== null) {
+    rejectTask(core, frameworkId, info, `The executor cannot be started: ${error}`);
     return;
   }
   const container = newContainer(placement, executorId, executor, spec, graceMs);
-  const record = { ...container, ...pathsOf(claim.executor), ...filesOf(executor.command) };
+  const record = { ...container, ...volumePaths(claim.executor), ...urisToFetch(executor.command) };
   addContainer(core, record);
   const task = newTask(frameworkId, info, container.containerId);
-  addTask(core, { ...task, ...usesOf(claim.task), ...inGroup(group) });
-  launchWithFiles(core, record);
+  addTask(core, { ...task, ...taskVolumeFields(claim.task), ...inGroup(group) });
+  fetchAndLaunch(core, record);
 }
 
 function inGroup(group: string | undefined): Pick<TaskRecord, "group"> {
@@ -154,26 +168,26 @@ function inGroup(group: string | undefined): Pick<TaskRecord, "group"> {
 }
 
 /** Sends a task to its executor. Does nothing until the executor has subscribed. */
-export function deliver(core: Core, container: ContainerRecord, task: TaskRecord): void {
+export function deliverTask(core: Core, container: ContainerRecord, task: TaskRecord): void {
   if (task.delivered || !core.streamOf.has(container.containerId)) return;
   if (task.attaching === true) {
     attachVolumes(core, container, task);
     return;
   }
-  const tasks = task.group === undefined ? [task] : groupOf(core, container, task.group);
+  const tasks = task.group === undefined ? [task] : liveGroupTasks(core, container, task.group);
   if (tasks.some(({ attaching }) => attaching === true)) return;
-  for (const each of tasks) {
-    each.delivered = true;
-    saveTask(core, each);
+  for (const member of tasks) {
+    member.delivered = true;
+    saveTask(core, member);
   }
   const infos = tasks.map(({ info }) => info);
   if (task.group === undefined)
-    tellExecutor(core, container, { type: "LAUNCH", launch: { task: task.info } });
+    sendToExecutor(core, container, { type: "LAUNCH", launch: { task: task.info } });
   else
-    tellExecutor(core, container, { type: "LAUNCH_GROUP", launch_group: { task_group: { tasks: infos } } });
+    sendToExecutor(core, container, { type: "LAUNCH_GROUP", launch_group: { task_group: { tasks: infos } } });
 }
 
-function groupOf(core: Core, { containerId }: ContainerRecord, group: string): readonly TaskRecord[] {
+function liveGroupTasks(core: Core, { containerId }: ContainerRecord, group: string): readonly TaskRecord[] {
   return tasksIn(core, containerId).filter((task) => task.group === group && !isTerminal(task.state));
 }
 
@@ -181,47 +195,47 @@ function groupOf(core: Core, { containerId }: ContainerRecord, group: string): r
 function attachVolumes(core: Core, container: ContainerRecord, task: TaskRecord): void {
   const key = taskKey(task.frameworkId, task.taskId);
   releaseVolumes(core, task.volumes);
-  if (core.attaching.has(key) || !areReady(core, task.volumes)) return;
+  if (core.attaching.has(key) || !areVolumesReady(core, task.volumes)) return;
   core.attaching.add(key);
   const mounts = container.spec.image === undefined ? (task.mounts ?? []) : [];
   const { pid } = container;
-  perform(core, { do: "attach-volumes", taskKey: key, spec: specNow(core, container), pid, mounts });
+  emitEffect(core, { do: "attach-volumes", taskKey: key, spec: currentSpec(core, container), pid, mounts });
 }
 
 /** Called after a volume was created, to deliver the tasks that were waiting for it. */
-export function deliverWaiting(core: Core): void {
+export function deliverWaitingTasks(core: Core): void {
   for (const task of core.tasks.values()) {
     if (task.attaching !== true || isTerminal(task.state)) continue;
     const container = containerOf(core, task);
-    if (container !== undefined) deliver(core, container, task);
+    if (container !== undefined) deliverTask(core, container, task);
   }
 }
 
-export function volumesAttached(core: Core, key: string, fault: string | null): void {
+export function onVolumesAttached(core: Core, key: string, error: string | null): void {
   core.attaching.delete(key);
   const task = core.tasks.get(key);
   const container = task === undefined ? undefined : containerOf(core, task);
   if (task === undefined || container === undefined || isTerminal(task.state)) return;
-  if (fault !== null) {
-    failAttachment(core, task, fault);
+  if (error !== null) {
+    failAttachment(core, task, error);
     return;
   }
   task.attaching = false;
   saveTask(core, task);
-  deliver(core, container, task);
+  deliverTask(core, container, task);
 }
 
 /** Fails the tasks that are waiting for a volume that cannot be created. */
-export function failAttachments(core: Core, path: string, fault: string): void {
+export function failAttachments(core: Core, path: string, error: string): void {
   for (const task of core.tasks.values()) {
     const waits = task.attaching === true && !isTerminal(task.state);
-    if (waits && task.volumes?.includes(path) === true) failAttachment(core, task, fault);
+    if (waits && task.volumes?.includes(path) === true) failAttachment(core, task, error);
   }
 }
 
-function failAttachment(core: Core, task: TaskRecord, fault: string): void {
-  const facts = { state: "TASK_FAILED", reason: "REASON_CONTAINER_UPDATE_FAILED", message: fault } as const;
-  enqueue(core, task, agentStatus(core, task, facts));
+function failAttachment(core: Core, task: TaskRecord, error: string): void {
+  const fields = { state: "TASK_FAILED", reason: "REASON_CONTAINER_UPDATE_FAILED", message: error } as const;
+  enqueueStatus(core, task, agentStatus(core, task, fields));
 }
 
 /** The ExecutorInfo that an executor receives includes the framework id and a type (recorded: executor exchanges). */

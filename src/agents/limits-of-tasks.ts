@@ -5,28 +5,28 @@ import type { ContainerLimits } from "./runtime.ts";
 
 const BYTES_PER_MB = 1024 * 1024;
 
-type Limited = Pick<TaskInfo, "resources" | "limits">;
+type ResourceRequest = Pick<TaskInfo, "resources" | "limits">;
 
-export function limitsOfTask(task: Limited): ContainerLimits {
-  return limitsOfAll([task]);
+export function taskLimits(task: ResourceRequest): ContainerLimits {
+  return combinedLimits([task]);
 }
 
-export function limitsOfExecutor(
+export function executorLimits(
   executor: Pick<ExecutorInfo, "resources">,
-  tasks: readonly Limited[],
+  tasks: readonly ResourceRequest[],
 ): ContainerLimits {
   const { resources = [] } = executor;
   // An executor has no CPU limit of its own, which must not remove its tasks' limit.
   const limits = tasks.length === 0 ? {} : { limits: { cpus: { value: totalOf(resources, "cpus") } } };
-  return limitsOfAll([...tasks, { resources, ...limits }]);
+  return combinedLimits([...tasks, { resources, ...limits }]);
 }
 
 /** Returns the limits that a pod's containers share. CPU quota and process count are limited per container. */
-export function limitsOfPod(
+export function podLimits(
   executor: Pick<ExecutorInfo, "resources">,
-  tasks: readonly Limited[],
+  tasks: readonly ResourceRequest[],
 ): ContainerLimits {
-  const { cpuQuotaMillis: _, ...limits } = limitsOfExecutor(executor, tasks);
+  const { cpuQuotaMillis: _, ...limits } = executorLimits(executor, tasks);
   return { ...limits, cpuHard: false, pids: 0 };
 }
 
@@ -35,28 +35,29 @@ export function sharesMemory({ container, limits }: Pick<TaskInfo, "container" |
   return container?.linux_info?.share_cgroups !== false && limits?.mem === undefined;
 }
 
-export function limitsInPod(task: TaskInfo, pod: ContainerLimits): ContainerLimits {
-  const own = limitsOfTask(task);
+export function podMemberLimits(task: TaskInfo, pod: ContainerLimits): ContainerLimits {
+  const own = taskLimits(task);
   if (!sharesMemory(task) || own.memoryBytes === 0) return own;
   return { ...own, memoryBytes: pod.memoryBytes, softMemoryBytes: own.memoryBytes };
 }
 
 /** A limit of `Infinity` on any part removes that limit for the total. */
-function limitsOfAll(parts: readonly Limited[]): ContainerLimits {
-  const sum = (amount: (part: Limited) => number) => parts.reduce((total, part) => total + amount(part), 0);
+function combinedLimits(parts: readonly ResourceRequest[]): ContainerLimits {
+  const sum = (amount: (part: ResourceRequest) => number) =>
+    parts.reduce((total, part) => total + amount(part), 0);
   const cpus = sum(({ limits }) => limits?.cpus?.value ?? Number.POSITIVE_INFINITY);
   const request = memoryBytes(sum(({ resources }) => totalOf(resources, "mem")));
   const limit = memoryBytes(sum(({ limits, resources }) => limits?.mem?.value ?? totalOf(resources, "mem")));
   return {
-    cpuMillis: millisOf(sum(({ resources }) => totalOf(resources, "cpus"))),
+    cpuMillis: toMillicpus(sum(({ resources }) => totalOf(resources, "cpus"))),
     cpuHard: Number.isFinite(cpus),
-    ...(Number.isFinite(cpus) ? { cpuQuotaMillis: millisOf(cpus) } : {}),
+    ...(Number.isFinite(cpus) ? { cpuQuotaMillis: toMillicpus(cpus) } : {}),
     memoryBytes: limit,
     ...(limit === request ? {} : { softMemoryBytes: request }),
   };
 }
 
-function millisOf(cpus: number): number {
+function toMillicpus(cpus: number): number {
   return Math.round(cpus * 1000);
 }
 

@@ -2,7 +2,7 @@
 // The values in `AgentSettings` can be overridden.
 
 /** Delay after which the master learns of a task's terminal state, even if earlier updates are still unacknowledged. */
-export const END_SAID_MS = 500;
+export const TERMINAL_STATE_REPORT_MS = 500;
 /** Initial retry interval for an unacknowledged status update. */
 export const STATUS_RETRY_MS_MIN = 10_000;
 /** Maximum retry interval for a status update. */
@@ -10,7 +10,7 @@ export const STATUS_RETRY_MS_MAX = 600_000;
 /** Maximum number of unacknowledged updates per task. Further non-terminal updates are dropped. */
 export const UPDATES_PENDING_MAX = 1_000;
 /** Number of recent update UUIDs retained per task, to detect duplicates from an executor. */
-export const UPDATE_UUIDS_KEPT = 16;
+export const UPDATE_UUIDS_RETAINED = 16;
 
 /** Default grace period between SIGTERM and SIGKILL. */
 export const KILL_GRACE_MS = 3_000;
@@ -52,11 +52,11 @@ export const TIMER_MS_MAX = 3_600_000;
 /** Maximum number of concurrent launches in the runtime. */
 export const LAUNCHES_IN_FLIGHT_MAX = 16;
 /** While launches are queued, their results are batched for this long before they are checkpointed. */
-export const LAUNCHES_GATHERED_MS = 50;
+export const LAUNCH_BATCH_MS = 50;
 /** The checkpoint journal is compacted when it exceeds both this size and four times the size of the live records. */
 export const CHECKPOINT_COMPACT_BYTES_MIN = 4 * 1024 * 1024;
 /** Disk space that the journal preallocates. */
-export const CHECKPOINT_ROOM_BYTES = 256 * 1024;
+export const CHECKPOINT_PREALLOCATE_BYTES = 256 * 1024;
 /** Retry interval for a checkpoint write on a full disk. */
 export const FULL_DISK_RETRY_MS = 1_000;
 /** A larger journal frame is treated as corrupt. */
@@ -72,11 +72,11 @@ export const REGISTRATION_MS_MAX = 5_000;
  * A timer that fires this much late means that the event loop was blocked. The master's frames may then be waiting
  * unread, so the silence check is repeated after the same delay.
  */
-export const BUSY_MS = 100;
+export const EVENT_LOOP_LAG_MS = 100;
 /** How long an agent that has unregistered waits for the master to close the connection. */
-export const FAREWELL_MS_MAX = 1_000;
+export const UNREGISTER_MS_MAX = 1_000;
 /** Maximum number of consecutive redirects that are followed without backoff. */
-export const REDIRECTS_AT_ONCE_MAX = 3;
+export const IMMEDIATE_REDIRECTS_MAX = 3;
 /** A connection to a master is closed if more unsent bytes are buffered. */
 export const CONNECTION_BUFFERED_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -85,14 +85,14 @@ export const AGENT_CONNECTIONS_MAX = 20_000;
 /** Maximum body size of one call. */
 export const REQUEST_BYTES_MAX = 8 * 1024 * 1024;
 /** Number of completed frameworks that are listed (Mesos: 50). The oldest is removed first. */
-export const FRAMEWORKS_REMEMBERED_MAX = 50;
+export const AGENT_COMPLETED_FRAMEWORKS_MAX = 50;
 /** Number of completed executors that are listed per framework (Mesos: 150). A command task counts as one. */
-export const EXECUTORS_REMEMBERED_MAX = 150;
+export const AGENT_COMPLETED_EXECUTORS_MAX = 150;
 /** Number of completed tasks that are listed per executor (Mesos: 200). */
-export const TASKS_REMEMBERED_MAX = 200;
+export const AGENT_COMPLETED_TASKS_MAX = 200;
 
 /** Number of containers whose resource usage is measured concurrently for one request. */
-export const MEASURED_AT_ONCE_MAX = 32;
+export const MEASUREMENTS_IN_FLIGHT_MAX = 32;
 
 /** An executor whose stream holds more unread bytes is disconnected; it may subscribe again. */
 export const STREAM_BUFFERED_BYTES_MAX = 64 * 1024 * 1024;
@@ -100,15 +100,15 @@ export const STREAM_BUFFERED_BYTES_MAX = 64 * 1024 * 1024;
 export const FILES_LISTED_MAX = 20_000;
 
 /** Read size for following a file. */
-export const FOLLOWED_PIECE_BYTES = 64 * 1024;
+export const FOLLOW_CHUNK_BYTES = 64 * 1024;
 /** Polling interval for a followed file, in case no change notification arrives. */
-export const FOLLOWED_FILE_LOOK_MS = 500;
+export const FOLLOW_POLL_MS = 500;
 /** Interval between HEARTBEAT messages on a container's output stream. */
 export const PROCESS_IO_HEARTBEAT_MS = 30_000;
 /** How long to wait for output after a session exits, if another process holds the output open. */
 export const SESSION_OUTPUT_MS_MAX = 1_000;
 /** How long a session's exit status stays available. */
-export const SESSION_KEPT_MS = 10_000;
+export const SESSION_RETENTION_MS = 10_000;
 
 /**
  * Delay before the journal is compacted to erase a removed task's secrets. Also the minimum interval between such

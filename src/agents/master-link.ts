@@ -2,26 +2,26 @@
 // backoff. Only the latest connection is used; frames from older ones are ignored.
 import type { FromAgent, RegisterAgent, StatusReport } from "../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../contract/agent-protocol.ts";
-import type { Clock, Connection, Network, Random, Timer, Tracer } from "../kernel/ports.ts";
+import type { Clock, Connection, Logger, Network, Random, Timer } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
 import type { Result } from "../kernel/result.ts";
 import type { MasterFrame } from "./effects.ts";
 import { type FromMaster, packFrame, unpackToAgent } from "./frames.ts";
 import {
-  BUSY_MS,
   CONNECT_BACKOFF_MS_MAX,
   CONNECT_BACKOFF_MS_MIN,
   CONNECTION_BUFFERED_BYTES_MAX,
-  FAREWELL_MS_MAX,
-  REDIRECTS_AT_ONCE_MAX,
+  EVENT_LOOP_LAG_MS,
+  IMMEDIATE_REDIRECTS_MAX,
   REGISTRATION_MS_MAX,
+  UNREGISTER_MS_MAX,
 } from "./limits.ts";
 
 /**
  * Older masters have no `refused` flag and reject a registration with a `shutdown` frame that has one of these
  * messages.
  */
-const REFUSED_BY_TEXT = /^Agent \S+ came back with |^The cluster (has \d+ agents|cannot count)/;
+const LEGACY_REJECTION_PATTERN = /^Agent \S+ came back with |^The cluster (has \d+ agents|cannot count)/;
 
 export interface MasterLinkOptions {
   /** `host:port` of every master, tried in turn. Not empty. */
@@ -30,7 +30,7 @@ export interface MasterLinkOptions {
   readonly network: Pick<Network, "dial">;
   readonly clock: Clock;
   readonly random: Random;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly backoffMsMax?: number;
   /**
    * Called for every new connection. Call `register` with this attempt once all frames from older connections are
@@ -44,9 +44,9 @@ export interface MasterLinkOptions {
    * The master rejected the agent's configuration, and the link has stopped. Never called after a successful
    * registration.
    */
-  readonly onRefused: (reason: string) => void;
+  readonly onRejected: (reason: string) => void;
   /** Another live agent has the same id. The link keeps retrying. */
-  readonly onTwin: (reason: string) => void;
+  readonly onDuplicateId: (reason: string) => void;
 }
 
 export interface MasterLinkStatus {
@@ -74,9 +74,9 @@ export class MasterLink {
   #statuses: StatusReport[] = [];
   #silenceMsMax = REGISTRATION_MS_MAX;
   #lastFrameMs = 0;
-  #watch: Timer | null = null;
-  #retry: Timer | null = null;
-  #onDropped: () => void = () => undefined;
+  #silenceTimer: Timer | null = null;
+  #retryTimer: Timer | null = null;
+  #onClosed: () => void = () => undefined;
 
   constructor(options: MasterLinkOptions) {
     this.#options = options;
@@ -89,8 +89,8 @@ export class MasterLink {
 
   stop(): void {
     this.#stopped = true;
-    this.#retry?.cancel();
-    this.#drop();
+    this.#retryTimer?.cancel();
+    this.#closeConnection();
   }
 
   status(): MasterLinkStatus {
@@ -105,7 +105,7 @@ export class MasterLink {
   /** Drops the frame unless registered. Important frames are resent after the next registration. */
   send(frame: FromAgent): void {
     if (!this.#registered) return;
-    if (frame.kind === "status" && this.#statusesMax > 1) this.#gather(frame);
+    if (frame.kind === "status" && this.#statusesMax > 1) this.#batchStatus(frame);
     else {
       this.#writeStatuses();
       this.#write(frame);
@@ -116,14 +116,14 @@ export class MasterLink {
    * Unregisters permanently. Resolves when the master closes the connection, or after a short timeout. Call `stop`
    * afterwards.
    */
-  farewell(): Promise<void> {
+  unregister(): Promise<void> {
     this.#stopped = true;
     if (!this.#registered) return Promise.resolve();
     this.#writeStatuses();
     this.#write({ kind: "unregister" });
     return new Promise((resolve) => {
-      this.#onDropped = resolve;
-      this.#options.clock.after(FAREWELL_MS_MAX, resolve);
+      this.#onClosed = resolve;
+      this.#options.clock.after(UNREGISTER_MS_MAX, resolve);
     });
   }
 
@@ -135,17 +135,17 @@ export class MasterLink {
   }
 
   #dial(address: string): void {
-    this.#options.tracer.debug("dialing master", { address });
+    this.#options.logger.debug("dialing master", { address });
     this.#address = address;
     this.#silenceMsMax = REGISTRATION_MS_MAX;
     this.#lastFrameMs = this.#options.clock.monotonicMs();
     const attempt = ++this.#attempt;
     const connection = this.#options.network.dial(address, {
       onFrame: (bytes) => {
-        if (attempt === this.#attempt) this.#take(bytes);
+        if (attempt === this.#attempt) this.#receive(bytes);
       },
       onClose: (reason) => {
-        if (attempt === this.#attempt) this.#lost(reason);
+        if (attempt === this.#attempt) this.#onConnectionLost(reason);
       },
     });
     // The connection closed before `dial` returned.
@@ -155,7 +155,7 @@ export class MasterLink {
     this.#watchSilence();
   }
 
-  #gather({ kind: _kind, ...report }: { readonly kind: "status" } & StatusReport): void {
+  #batchStatus({ kind: _kind, ...report }: { readonly kind: "status" } & StatusReport): void {
     if (this.#statuses.length === 0) void Promise.resolve().then(() => this.#writeStatuses());
     this.#statuses.push(report);
     if (this.#statuses.length >= this.#statusesMax) this.#writeStatuses();
@@ -180,39 +180,39 @@ export class MasterLink {
     const connection = this.#connection;
     if (connection === null) return;
     if (!packed.ok) {
-      this.#options.tracer.error("frame not sent", { reason: packed.error });
+      this.#options.logger.error("frame not sent", { reason: packed.error });
       return;
     }
     if (connection.bufferedBytes() > CONNECTION_BUFFERED_BYTES_MAX) {
-      this.#lost("the master is not reading from the connection");
+      this.#onConnectionLost("the master is not reading from the connection");
       return;
     }
     connection.send(packed.value);
   }
 
-  #take(bytes: Uint8Array): void {
+  #receive(bytes: Uint8Array): void {
     this.#lastFrameMs = this.#options.clock.monotonicMs();
     const frame = unpackToAgent(bytes);
-    if (frame.ok) this.#obey(frame.value);
-    else this.#lost(frame.error);
+    if (frame.ok) this.#handleFrame(frame.value);
+    else this.#onConnectionLost(frame.error);
   }
 
-  #obey(frame: FromMaster): void {
+  #handleFrame(frame: FromMaster): void {
     if (frame.kind === "ping") {
       this.#write({ kind: "pong" });
       return;
     }
     if (frame.kind === "redirect") {
-      if (frame.reason !== undefined && frame.twin === true) this.#options.onTwin(frame.reason);
+      if (frame.reason !== undefined && frame.twin === true) this.#options.onDuplicateId(frame.reason);
       if (frame.reason !== undefined) this.#onNotAdmitted(frame.reason, frame.refused === true);
-      else this.#follow(frame.leader);
+      else this.#followRedirect(frame.leader);
       return;
     }
     if (frame.kind === "revoked") {
       this.#options.onRevoked(frame.certificates);
       return;
     }
-    if (frame.kind === "shutdown" && !this.#registered && REFUSED_BY_TEXT.test(frame.message)) {
+    if (frame.kind === "shutdown" && !this.#registered && LEGACY_REJECTION_PATTERN.test(frame.message)) {
       this.#onNotAdmitted(frame.message, true);
       return;
     }
@@ -227,7 +227,7 @@ export class MasterLink {
     this.#redirects = 0;
     this.#failures = 0;
     this.#silenceMsMax = silenceMsMax;
-    this.#options.tracer.info("registered", { master: this.#address });
+    this.#options.logger.info("registered", { master: this.#address });
     this.#watchSilence();
   }
 
@@ -236,45 +236,45 @@ export class MasterLink {
    * changed.
    */
   #onNotAdmitted(reason: string, refused: boolean): void {
-    this.#options.tracer.warn("the master rejected this agent", { master: this.#address, reason });
+    this.#options.logger.warn("the master rejected this agent", { master: this.#address, reason });
     if (refused && !this.#wasRegistered) {
       this.stop();
-      this.#options.onRefused(reason);
-    } else this.#lost(reason);
+      this.#options.onRejected(reason);
+    } else this.#onConnectionLost(reason);
   }
 
   /** Follows a redirect immediately, up to a limit: during an election, masters may redirect to each other. */
-  #follow(leader: string | null): void {
+  #followRedirect(leader: string | null): void {
     this.#redirects++;
-    if (leader === null || this.#redirects > REDIRECTS_AT_ONCE_MAX) {
-      this.#lost("no leader");
+    if (leader === null || this.#redirects > IMMEDIATE_REDIRECTS_MAX) {
+      this.#onConnectionLost("no leader");
       return;
     }
-    this.#drop();
+    this.#closeConnection();
     this.#dial(leader);
   }
 
   /** @param dueMs when the timer was due to fire */
   #watchSilence(dueMs = Number.POSITIVE_INFINITY): void {
-    this.#watch?.cancel();
+    this.#silenceTimer?.cancel();
     if (this.#connection === null) return;
     const { clock } = this.#options;
     const now = clock.monotonicMs();
     const left = this.#lastFrameMs + this.#silenceMsMax - now;
-    const waitMs = left > 0 ? left : now - dueMs > BUSY_MS ? BUSY_MS : 0;
-    if (waitMs === 0) this.#lost("silence");
-    else this.#watch = clock.after(waitMs, () => this.#watchSilence(now + waitMs));
+    const waitMs = left > 0 ? left : now - dueMs > EVENT_LOOP_LAG_MS ? EVENT_LOOP_LAG_MS : 0;
+    if (waitMs === 0) this.#onConnectionLost("silence");
+    else this.#silenceTimer = clock.after(waitMs, () => this.#watchSilence(now + waitMs));
   }
 
-  #lost(reason: string): void {
+  #onConnectionLost(reason: string): void {
     const master = this.#address;
-    this.#drop();
+    this.#closeConnection();
     if (this.#stopped) return;
     this.#redirects = 0;
     const waitMs = this.#nextWaitMs();
-    this.#options.tracer.info("master lost", { master, reason, waitMs });
-    this.#retry?.cancel();
-    this.#retry = this.#options.clock.after(waitMs, () => this.#dialNext());
+    this.#options.logger.info("master lost", { master, reason, waitMs });
+    this.#retryTimer?.cancel();
+    this.#retryTimer = this.#options.clock.after(waitMs, () => this.#dialNext());
   }
 
   /**
@@ -288,15 +288,15 @@ export class MasterLink {
     return backoffMs + below(this.#options.random, backoffMs);
   }
 
-  #drop(): void {
+  #closeConnection(): void {
     const connection = this.#connection;
     this.#attempt++;
     this.#connection = null;
     this.#address = null;
     this.#registered = false;
     this.#statuses = [];
-    this.#watch?.cancel();
+    this.#silenceTimer?.cancel();
     connection?.close();
-    this.#onDropped();
+    this.#onClosed();
   }
 }

@@ -1,18 +1,18 @@
 // Creates the initial records of tasks and containers.
 import type { CommandInfo, ExecutorInfo, TaskInfo, TaskStatusReason } from "../contract/types.ts";
-import { present } from "../kernel/assert.ts";
+import { assertDefined } from "../kernel/assert.ts";
 import type { ContainerId } from "../kernel/ids.ts";
-import { uuidFrom } from "../kernel/random.ts";
+import { randomUuid } from "../kernel/random.ts";
 import type { Placement } from "./container-spec.ts";
 import { addTask, asContainerId, type Core } from "./core.ts";
 import type { ContainerRecord, TaskRecord } from "./records.ts";
 import type { ContainerSpec } from "./runtime.ts";
 import { sandboxPath } from "./sandbox-layout.ts";
-import { enqueue } from "./status-streams.ts";
+import { enqueueStatus } from "./status-streams.ts";
 import { agentStatus } from "./statuses.ts";
 
 /** Rejects an invalid task with TASK_ERROR. */
-export function refuse(
+export function rejectTask(
   core: Core,
   frameworkId: string,
   info: TaskInfo,
@@ -21,7 +21,7 @@ export function refuse(
 ): void {
   const task = newTask(frameworkId, info, null);
   addTask(core, task);
-  enqueue(core, task, agentStatus(core, task, { state: "TASK_ERROR", reason, message }));
+  enqueueStatus(core, task, agentStatus(core, task, { state: "TASK_ERROR", reason, message }));
 }
 
 /** A task with a secret that the master could not resolve. It fails like a task whose image is missing, as in Mesos. */
@@ -29,17 +29,17 @@ export function failForSecret(core: Core, frameworkId: string, info: TaskInfo, m
   const task = newTask(frameworkId, info, null);
   addTask(core, task);
   const reason = "REASON_CONTAINER_LAUNCH_FAILED";
-  enqueue(core, task, agentStatus(core, task, { state: "TASK_FAILED", reason, message }));
+  enqueueStatus(core, task, agentStatus(core, task, { state: "TASK_FAILED", reason, message }));
 }
 
-export function filesOf({ uris = [] }: CommandInfo = {}): Pick<ContainerRecord, "uris"> {
+export function urisToFetch({ uris = [] }: CommandInfo = {}): Pick<ContainerRecord, "uris"> {
   return uris.length === 0 ? {} : { uris };
 }
 
-export function place(core: Core, frameworkId: string, executorId: string): Placement {
-  const agentId = present(core.agentId ?? undefined, "received a task before registration");
-  const framework = present(core.frameworks.get(frameworkId), "framework not saved", { frameworkId });
-  const containerId = asContainerId(uuidFrom(core.random));
+export function createPlacement(core: Core, frameworkId: string, executorId: string): Placement {
+  const agentId = assertDefined(core.agentId ?? undefined, "received a task before registration");
+  const framework = assertDefined(core.frameworks.get(frameworkId), "framework not saved", { frameworkId });
+  const containerId = asContainerId(randomUuid(core.random));
   const sandbox = sandboxPath(agentId, frameworkId, executorId, containerId);
   return { settings: core.settings, agentId, containerId, framework, frameworkId, sandbox };
 }

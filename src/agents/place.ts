@@ -1,22 +1,22 @@
 // Tracks the machine on which the agent registered, to detect a reboot or a work directory that was moved or copied.
 import type { Core } from "./core.ts";
-import { PLACE_KEY } from "./records.ts";
+import { MACHINE_IDENTITY_KEY } from "./records.ts";
 
 /** Both ids must differ: a containerized agent may get a new machine id at each start on the same running kernel. */
-export function isMoved({ place, settings }: Core): boolean {
+export function hasMovedMachine({ place, settings }: Core): boolean {
   if (place === null || place.machineId === null || settings.place.machineId === null) return false;
   return place.machineId !== settings.place.machineId && place.bootId !== settings.place.bootId;
 }
 
 /** Whether the machine has rebooted since the last registration with this work directory. */
-export function hasBooted({ place, settings }: Core): boolean {
+export function hasRebooted({ place, settings }: Core): boolean {
   return place !== null && place.bootId !== settings.place.bootId;
 }
 
 /** Records the current machine after a successful registration. */
-export function savePlace(core: Core): void {
+export function saveMachineIdentity(core: Core): void {
   const { machineId, bootId } = core.settings.place;
   if (core.place?.machineId === machineId && core.place.bootId === bootId) return;
   core.place = { machineId, bootId };
-  core.dirty.set(PLACE_KEY, core.place);
+  core.dirty.set(MACHINE_IDENTITY_KEY, core.place);
 }

@@ -3,24 +3,31 @@
 import type { RunGroup } from "../contract/agent-protocol.ts";
 import { durationMs } from "../contract/durations.ts";
 import type { ExecutorInfo, TaskInfo } from "../contract/types.ts";
-import { uuidFrom } from "../kernel/random.ts";
-import { faultOfChecks } from "./checks/faults.ts";
-import { commandSpec, podSpec, sandboxAround } from "./container-spec.ts";
+import { randomUuid } from "../kernel/random.ts";
+import { validateChecks } from "./checks/faults.ts";
+import { commandSpec, parentSandbox, podSpec } from "./container-spec.ts";
 import { addContainer, addTask, type Core, findExecutor, findTask, saveFramework, tasksIn } from "./core.ts";
 import { dropTask } from "./dropped.ts";
-import { launchWithFiles } from "./fetcher/files-first.ts";
-import { deliver, runInExecutor } from "./launching.ts";
+import { fetchAndLaunch } from "./fetcher/files-first.ts";
+import { deliverTask, runInExecutor } from "./launching.ts";
 import { EXECUTOR_SHUTDOWN_GRACE_MS, KILL_GRACE_MS } from "./limits.ts";
-import { limitsInPod, limitsOfPod } from "./limits-of-tasks.ts";
-import { failForSecret, filesOf, newContainer, newTask, place, refuse } from "./new-records.ts";
+import { podLimits, podMemberLimits } from "./limits-of-tasks.ts";
+import {
+  createPlacement,
+  failForSecret,
+  newContainer,
+  newTask,
+  rejectTask,
+  urisToFetch,
+} from "./new-records.ts";
 import { type ContainerRecord, isTerminal } from "./records.ts";
 import { resizeExecutor } from "./resizing.ts";
 import type { ContainerLimits } from "./runtime.ts";
-import { faultOfCommand } from "./runtimes/check-spec.ts";
+import { validateCommand } from "./runtimes/check-spec.ts";
 import { nestedSandboxPath } from "./sandbox-layout.ts";
-import { unsupportedBy, unsupportedPod } from "./unsupported.ts";
+import { unsupportedFeatures, unsupportedPodFeatures } from "./unsupported.ts";
 import { tasksWithin } from "./views/facts.ts";
-import { type Claim, claimVolumes, pathsOf, withVolumes } from "./volume-claims.ts";
+import { claimVolumes, type VolumeClaim, volumePaths, withVolumes } from "./volume-claims.ts";
 
 interface Group {
   readonly frameworkId: string;
@@ -32,29 +39,29 @@ interface Group {
 export function runGroup(core: Core, frame: RunGroup): void {
   const { framework, executor, joinsExecutor, tasks, secretError } = frame;
   const frameworkId = framework.id?.value;
-  if (frameworkId === undefined || core.agentId === null || core.leaving !== null) {
-    core.tracer.warn("task group launch rejected", { frameworkId, leaving: core.leaving });
+  if (frameworkId === undefined || core.agentId === null || core.shutdown !== null) {
+    core.logger.warn("task group launch rejected", { frameworkId, leaving: core.shutdown });
     return;
   }
   if (tasks.some(({ task_id }) => findTask(core, frameworkId, task_id.value) !== undefined)) return;
   saveFramework(core, frameworkId, framework);
   const group = { frameworkId, executor, tasks: tasks.map((task) => ({ ...task, executor })) };
   const running = findExecutor(core, frameworkId, executor.executor_id.value);
-  if (core.drain !== null) drop(core, group, "REASON_AGENT_DRAINING");
+  if (core.drain !== null) dropGroup(core, group, "REASON_AGENT_DRAINING");
   else if (running?.ending || (running === undefined && joinsExecutor))
-    drop(core, group, "REASON_EXECUTOR_TERMINATED");
+    dropGroup(core, group, "REASON_EXECUTOR_TERMINATED");
   else if (secretError !== undefined)
     for (const task of group.tasks) failForSecret(core, frameworkId, task, secretError);
   else if (executor.type === "DEFAULT") runInPod(core, group, running);
   else runInCustomExecutor(core, group);
 }
 
-function drop(core: Core, { frameworkId, tasks }: Group, reason: Parameters<typeof dropTask>[2]): void {
+function dropGroup(core: Core, { frameworkId, tasks }: Group, reason: Parameters<typeof dropTask>[2]): void {
   for (const task of tasks) dropTask(core, newTask(frameworkId, task, null), reason);
 }
 
-function refuseAll(core: Core, { frameworkId, tasks }: Group, message: string): void {
-  for (const task of tasks) refuse(core, frameworkId, task, message, "REASON_TASK_GROUP_INVALID");
+function rejectGroup(core: Core, { frameworkId, tasks }: Group, message: string): void {
+  for (const task of tasks) rejectTask(core, frameworkId, task, message, "REASON_TASK_GROUP_INVALID");
 }
 
 /**
@@ -63,23 +70,23 @@ function refuseAll(core: Core, { frameworkId, tasks }: Group, message: string): 
  */
 function runInCustomExecutor(core: Core, group: Group): void {
   const { frameworkId, tasks } = group;
-  const unsupported = tasks.flatMap((task) => unsupportedBy(task, core.settings.runtime));
+  const unsupported = tasks.flatMap((task) => unsupportedFeatures(task, core.settings.runtime));
   if (unsupported.length > 0) {
-    refuseAll(core, group, `This agent does not support: ${[...new Set(unsupported)].join("; ")}`);
+    rejectGroup(core, group, `This agent does not support: ${[...new Set(unsupported)].join("; ")}`);
     return;
   }
   const claims = claimAll(core, group, tasks);
   if (claims === null) return;
-  const id = uuidFrom(core.random);
-  tasks.forEach((task, at) => {
-    const claim = claims[at];
+  const id = randomUuid(core.random);
+  tasks.forEach((task, index) => {
+    const claim = claims[index];
     if (claim !== undefined)
       runInExecutor(core, frameworkId, { ...task, executor: group.executor }, claim, id);
   });
   const container = findExecutor(core, frameworkId, group.executor.executor_id.value);
   if (container === undefined) return;
   for (const task of tasksIn(core, container.containerId)) {
-    if (task.group === id) deliver(core, container, task);
+    if (task.group === id) deliverTask(core, container, task);
   }
 }
 
@@ -88,49 +95,51 @@ function claimAll(
   core: Core,
   group: Group,
   tasks: readonly Parameters<typeof claimVolumes>[2][],
-): readonly Claim[] | null {
-  const claims: Claim[] = [];
+): readonly VolumeClaim[] | null {
+  const claims: VolumeClaim[] = [];
   for (const task of tasks) {
     const claim = claimVolumes(core, group.frameworkId, task);
     if (claim.kind === "known") claims.push(claim);
-    else if (claim.kind === "invalid") refuseAll(core, group, claim.fault);
-    else drop(core, group, "REASON_RESOURCES_UNKNOWN");
+    else if (claim.kind === "invalid") rejectGroup(core, group, claim.error);
+    else dropGroup(core, group, "REASON_RESOURCES_UNKNOWN");
     if (claim.kind !== "known") return null;
   }
   return claims;
 }
 
 function runInPod(core: Core, group: Group, running: ContainerRecord | undefined): void {
-  const alone = group.tasks.map(({ executor: _, ...task }) => task);
-  const claims = claimAll(core, group, alone);
+  const commandTasks = group.tasks.map(({ executor: _, ...task }) => task);
+  const claims = claimAll(core, group, commandTasks);
   if (claims === null) return;
-  const limits = limitsOfPod(group.executor, [...liveTasksIn(core, running), ...alone]);
+  const limits = podLimits(group.executor, [...liveTasksIn(core, running), ...commandTasks]);
   const pod = running ?? newPod(core, group, limits);
   if (pod === null) return;
-  const unsupported = unsupportedIn(core, group.executor, pod, alone);
+  const unsupported = unsupportedGroupFeatures(core, group.executor, pod, commandTasks);
   if (unsupported.length > 0) {
-    refuseAll(core, group, `This agent does not support: ${unsupported.join("; ")}`);
+    rejectGroup(core, group, `This agent does not support: ${unsupported.join("; ")}`);
     return;
   }
-  const id = uuidFrom(core.random);
-  const members = alone.map((task, at) =>
-    newMember(core, pod, id, task, limitsInPod(task, limits), claims[at]),
+  const id = randomUuid(core.random);
+  const members = commandTasks.map((task, index) =>
+    newMember(core, pod, id, task, podMemberLimits(task, limits), claims[index]),
   );
-  const faults = members.map(({ spec }, at) => faultOfCommand(spec) ?? faultOfChecks(alone[at] ?? {}, spec));
-  const fault = faults.find((each) => each !== null);
-  if (fault === undefined) launchMembers(core, group, pod, members);
-  else refuseAll(core, group, `The group cannot be started: ${fault}`);
+  const errors = members.map(
+    ({ spec }, index) => validateCommand(spec) ?? validateChecks(commandTasks[index] ?? {}, spec),
+  );
+  const error = errors.find((candidate) => candidate !== null);
+  if (error === undefined) launchMembers(core, group, pod, members);
+  else rejectGroup(core, group, `The group cannot be started: ${error}`);
 }
 
-function unsupportedIn(
+function unsupportedGroupFeatures(
   { settings }: Core,
   executor: ExecutorInfo,
   pod: ContainerRecord,
   tasks: readonly TaskInfo[],
 ): readonly string[] {
-  const around = sandboxAround(settings, pod);
-  const ofTasks = tasks.flatMap((task) => unsupportedBy(task, settings.runtime, around));
-  return [...new Set([...unsupportedPod(executor), ...ofTasks])];
+  const podSandbox = parentSandbox(settings, pod);
+  const taskFeatures = tasks.flatMap((task) => unsupportedFeatures(task, settings.runtime, podSandbox));
+  return [...new Set([...unsupportedPodFeatures(executor), ...taskFeatures])];
 }
 
 function liveTasksIn(core: Core, pod: ContainerRecord | undefined): readonly TaskInfo[] {
@@ -147,15 +156,15 @@ function launchMembers(
 ): void {
   const isNew = !core.containers.has(pod.containerId);
   if (isNew) addContainer(core, pod);
-  members.forEach((member, at) => {
-    const task = tasks[at];
+  members.forEach((member, index) => {
+    const task = tasks[index];
     if (task === undefined) return;
     addContainer(core, member);
     addTask(core, newTask(frameworkId, task, member.containerId));
   });
   resizeExecutor(core, pod);
-  if (isNew) launchWithFiles(core, pod);
-  else if (pod.phase === "running") for (const member of members) launchWithFiles(core, member);
+  if (isNew) fetchAndLaunch(core, pod);
+  else if (pod.phase === "running") for (const member of members) fetchAndLaunch(core, member);
 }
 
 /** Returns null, after rejecting or dropping the group, if the pod's volumes are unavailable. */
@@ -165,11 +174,11 @@ function newPod(core: Core, group: Group, limits: ContainerLimits): ContainerRec
   if (claims === null) return null;
   const volumes = claims.flatMap((claim) => claim.executor);
   const executorId = executor.executor_id.value;
-  const placement = place(core, frameworkId, executorId);
+  const placement = createPlacement(core, frameworkId, executorId);
   const spec = withVolumes(podSpec(placement, executor, limits), volumes);
   const graceMs = durationMs(executor.shutdown_grace_period, EXECUTOR_SHUTDOWN_GRACE_MS);
   const record = newContainer(placement, executorId, executor, spec, graceMs);
-  return { ...record, ...pathsOf(volumes), kind: "pod" };
+  return { ...record, ...volumePaths(volumes), kind: "pod" };
 }
 
 function newMember(
@@ -178,18 +187,18 @@ function newMember(
   group: string,
   task: TaskInfo,
   limits: ContainerLimits,
-  claim: Claim | undefined,
+  claim: VolumeClaim | undefined,
 ): ContainerRecord {
   const { frameworkId, executorId } = pod;
-  const placement = place(core, frameworkId, executorId);
+  const placement = createPlacement(core, frameworkId, executorId);
   const inPod = { ...placement, sandbox: nestedSandboxPath(pod.sandbox, placement.containerId), pod };
   const volumes = claim?.task ?? [];
   const spec = withVolumes(commandSpec(inPod, task, executorId, limits), volumes);
   const graceMs = durationMs(task.kill_policy?.grace_period, KILL_GRACE_MS);
   return {
     ...newContainer(inPod, executorId, null, spec, graceMs),
-    ...pathsOf(volumes),
-    ...filesOf(task.command),
+    ...volumePaths(volumes),
+    ...urisToFetch(task.command),
     kind: "member",
     parent: pod.containerId,
     group,

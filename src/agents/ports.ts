@@ -2,10 +2,10 @@
 // fetcher, probes, DNS and networks.
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
-import type { Outcome } from "./checks/outcome.ts";
-import type { ServerQuestion } from "./checks/question.ts";
-import type { JoinedNetwork, NetworkWishes } from "./networks/types.ts";
-import type { VolumePlace } from "./volume-places.ts";
+import type { CheckOutcome } from "./checks/outcome.ts";
+import type { ServerProbe } from "./checks/question.ts";
+import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
+import type { VolumeLocation } from "./volume-places.ts";
 
 /** Sandboxes on the host's file system. Paths are relative to the work directory; see sandboxes/layout.ts. */
 export interface Sandboxes {
@@ -24,12 +24,12 @@ export interface Sandboxes {
 export interface Volumes {
   absolute(path: string): string;
   /** Keeps existing contents. Rejects with a message for the framework (disk full, disk not mounted). */
-  make(place: VolumePlace): Promise<void>;
+  make(place: VolumeLocation): Promise<void>;
   /** Removes the volume and all its contents. Never touches anything outside it, whatever a task left inside. */
-  remove(place: VolumePlace): Promise<void>;
+  remove(place: VolumeLocation): Promise<void>;
 }
 
-export interface FetchOrder {
+export interface FetchRequest {
   /** Absolute path of an empty sandbox that the agent's user owns. */
   readonly sandbox: string;
   /** The user who reads local files and owns the fetched ones; null for the agent's user. */
@@ -43,7 +43,7 @@ export interface Fetcher {
    * Resolves when all files are in the sandbox. On failure, leaves only the sandbox's `stderr` and rejects with a
    * message for the framework that contains no secrets.
    */
-  fetch(order: FetchOrder, signal: AbortSignal): Promise<void>;
+  fetch(request: FetchRequest, signal: AbortSignal): Promise<void>;
 }
 
 /** Runs HTTP and TCP probes against tasks. */
@@ -52,16 +52,16 @@ export interface Probes {
    * An HTTP probe reports the status code. It does not follow redirects or verify certificates. Rejects if there is no
    * valid response.
    */
-  ask(question: ServerQuestion, signal: AbortSignal): Promise<Outcome>;
+  probe(probe: ServerProbe, signal: AbortSignal): Promise<CheckOutcome>;
   /**
    * Runs the probe in another network namespace.
    * @param namespace absolute path of the namespace file
    */
-  askInside(namespace: string, question: ServerQuestion, timeoutMs: number): Promise<Outcome>;
+  probeInNamespace(namespace: string, probe: ServerProbe, timeoutMs: number): Promise<CheckOutcome>;
 }
 
 /** DNS servers that resolve task names for containers with their own network. */
-export interface NameServers {
+export interface DnsServers {
   /**
    * Ensures that DNS is served for a container behind these gateways.
    * @returns the server addresses in order of preference; empty if the cluster has no DNS or no server is reachable
@@ -80,7 +80,7 @@ export interface Networks {
    * Creates the owner's network, or returns the existing one. On failure, cleans up and rejects with a message for the
    * framework.
    */
-  join(owner: ContainerId, wishes: NetworkWishes): Promise<JoinedNetwork>;
+  join(owner: ContainerId, options: NetworkSpec): Promise<JoinedNetwork>;
   /** Returns the result of an earlier `join`, or null. */
   find(owner: ContainerId): Promise<JoinedNetwork | null>;
   /** Tears down the network, even a partially created one. Succeeds if it does not exist. */

@@ -1,7 +1,7 @@
 // The agent's checkpoint records: one per framework, container, task, volume and retained sandbox. The supervisor
 // changes records in place and marks their keys; the driver writes them before it performs any effect. Property names
 // are part of the disk format.
-import type { DrainOrder } from "../contract/agent-protocol.ts";
+import type { DrainRequest } from "../contract/agent-protocol.ts";
 import type {
   CommandInfoURI,
   ExecutorInfo,
@@ -29,7 +29,7 @@ export interface AgentRecord {
   /** Assigned by the master; null before the first registration. */
   readonly agentId: string | null;
   /** Set while the agent is draining. */
-  readonly drain?: DrainOrder;
+  readonly drain?: DrainRequest;
 }
 
 export interface TaskRecord {
@@ -66,7 +66,7 @@ export interface TaskRecord {
 
 export type ContainerPhase = "launching" | "running" | "ended";
 
-export type EndCause =
+export type TerminationCause =
   | "kill"
   | "completion-time"
   /** Too many health checks have failed. */
@@ -81,8 +81,8 @@ export type EndCause =
   | "reregistration-timeout";
 
 /** A requested termination of a container. */
-export interface Ending {
-  readonly cause: EndCause;
+export interface Termination {
+  readonly cause: TerminationCause;
   /** The termination was requested before the container started. */
   readonly duringLaunch: boolean;
   /** When the termination was requested, on the steady clock. */
@@ -142,7 +142,7 @@ export interface ContainerRecord {
   pid: number;
   /** The executor has subscribed at least once. */
   subscribed: boolean;
-  ending: Ending | null;
+  ending: Termination | null;
   /** The `max_completion_time` deadline, on the steady clock; null if there is none. */
   completeByMs: number | null;
   /** The exit status is not retained, because the container was removed while running or is ephemeral. */
@@ -201,7 +201,7 @@ export interface RegistrationRecord {
 }
 
 /** Identifies a machine and its current boot. A field is null if the machine does not provide it. */
-export interface PlaceRecord {
+export interface MachineIdentity {
   /** Stable across reboots. */
   readonly machineId: string | null;
   /** Changes at every reboot. */
@@ -212,12 +212,12 @@ export interface PlaceRecord {
  * A completed task, executor or framework that is still listed. Records are numbered in order; a task precedes its
  * executor.
  */
-export type PastRecord =
+export type CompletedRecord =
   | { readonly kind: "task"; readonly containerId: ContainerId; readonly task: Task }
-  | { readonly kind: "executor"; readonly frameworkId: string; readonly executor: PastExecutorFacts }
+  | { readonly kind: "executor"; readonly frameworkId: string; readonly executor: CompletedExecutorRecord }
   | { readonly kind: "framework"; readonly frameworkId: string; readonly info: FrameworkInfo };
 
-export interface PastExecutorFacts {
+export interface CompletedExecutorRecord {
   readonly containerId: ContainerId;
   readonly info: ExecutorInfo;
   /** Sandbox path, relative to the work directory. */
@@ -232,18 +232,18 @@ export type StoredRecord =
   | SandboxRecord
   | VolumeRecord
   | RegistrationRecord
-  | PlaceRecord
-  | PastRecord;
+  | MachineIdentity
+  | CompletedRecord;
 
 export const AGENT_KEY = "agent";
 export const REGISTRATION_KEY = "registration";
-export const PLACE_KEY = "place";
+export const MACHINE_IDENTITY_KEY = "place";
 export const volumeKey = (path: string): string => `volume/${path}`;
 export const frameworkKey = (frameworkId: string): string => `framework/${frameworkId}`;
 export const containerKey = (containerId: string): string => `container/${containerId}`;
 /** Ids cannot contain a slash. */
 export const taskKey = (frameworkId: string, taskId: string): string => `task/${frameworkId}/${taskId}`;
-export const pastKey = (number: number): string => `past/${number}`;
+export const completedKey = (number: number): string => `past/${number}`;
 export const sandboxKey = (path: string): string => `sandbox/${path}`;
 export const executorKey = (frameworkId: string, executorId: string): string =>
   `${frameworkId}/${executorId}`;

@@ -1,7 +1,7 @@
 // Resizes the containers of executors and pods as their tasks are added and terminate.
-import { type Core, childrenIn, perform, saveContainer, tasksIn } from "./core.ts";
-import { followGpus } from "./gpus.ts";
-import { limitsOfExecutor, limitsOfPod, sharesMemory } from "./limits-of-tasks.ts";
+import { type Core, emitEffect, nestedContainers, saveContainer, tasksIn } from "./core.ts";
+import { updateExecutorGpus } from "./gpus.ts";
+import { executorLimits, podLimits, sharesMemory } from "./limits-of-tasks.ts";
 import { type ContainerRecord, isTerminal, kindOf } from "./records.ts";
 import type { ContainerLimits } from "./runtime.ts";
 import { tasksWithin } from "./views/facts.ts";
@@ -11,8 +11,8 @@ export function resizeExecutor(core: Core, container: ContainerRecord): void {
   const pod = podOf(core, container);
   if (pod !== undefined) resizePod(core, pod);
   else if (kindOf(container) === "executor") {
-    follow(core, container, limitsOfExecutor);
-    followGpus(core, container);
+    resizeToFitTasks(core, container, executorLimits);
+    updateExecutorGpus(core, container);
   }
 }
 
@@ -24,35 +24,39 @@ function podOf(core: Core, container: ContainerRecord): ContainerRecord | undefi
 }
 
 function resizePod(core: Core, pod: ContainerRecord): void {
-  if (!isBounded(pod)) return;
-  follow(core, pod, limitsOfPod);
-  const { memoryBytes } = limitsNow(pod);
-  for (const member of childrenIn(core, pod.containerId)) {
+  if (!hasLimits(pod)) return;
+  resizeToFitTasks(core, pod, podLimits);
+  const { memoryBytes } = currentLimits(pod);
+  for (const member of nestedContainers(core, pod.containerId)) {
     const isSharing = tasksIn(core, member.containerId).some(({ info }) => sharesMemory(info));
-    if (isSharing) resize(core, member, { ...limitsNow(member), memoryBytes });
+    if (isSharing) resize(core, member, { ...currentLimits(member), memoryBytes });
   }
 }
 
 /** Older agents created pods without limits. */
-export function isBounded({ spec }: ContainerRecord): boolean {
+export function hasLimits({ spec }: ContainerRecord): boolean {
   return spec.limits.cpuMillis > 0;
 }
 
-function follow(core: Core, container: ContainerRecord, limitsOf: typeof limitsOfExecutor): void {
+function resizeToFitTasks(
+  core: Core,
+  container: ContainerRecord,
+  computeLimits: typeof executorLimits,
+): void {
   const tasks = tasksWithin(core, container.containerId).filter(({ state }) => !isTerminal(state));
   const infos = tasks.map(({ info }) => info);
-  const wished = limitsOf(container.executor ?? {}, infos);
-  resize(core, container, withoutShrinking(wished, limitsNow(container)));
+  const desired = computeLimits(container.executor ?? {}, infos);
+  resize(core, container, withoutShrinking(desired, currentLimits(container)));
 }
 
 function resize(core: Core, container: ContainerRecord, limits: ContainerLimits): void {
-  if (container.phase !== "running" || isSame(limits, limitsNow(container))) return;
+  if (container.phase !== "running" || areLimitsEqual(limits, currentLimits(container))) return;
   container.limits = limits;
   saveContainer(core, container);
-  perform(core, { do: "resize", id: container.containerId, pid: container.pid, limits });
+  emitEffect(core, { do: "resize", id: container.containerId, pid: container.pid, limits });
 }
 
-function limitsNow({ limits, spec }: ContainerRecord): ContainerLimits {
+function currentLimits({ limits, spec }: ContainerRecord): ContainerLimits {
   return limits ?? spec.limits;
 }
 
@@ -60,22 +64,22 @@ function limitsNow({ limits, spec }: ContainerRecord): ContainerLimits {
  * The hard memory limit never shrinks: a finished task's memory may still be in use, and the executor would be
  * OOM-killed. A container without a limit stays unlimited.
  */
-function withoutShrinking(wished: ContainerLimits, before: ContainerLimits): ContainerLimits {
-  const isLifted = before.memoryBytes === 0 || wished.memoryBytes === 0;
+function withoutShrinking(desired: ContainerLimits, before: ContainerLimits): ContainerLimits {
+  const isUnlimited = before.memoryBytes === 0 || desired.memoryBytes === 0;
   const { pids } = before;
   return {
-    ...wished,
-    memoryBytes: isLifted ? 0 : Math.max(before.memoryBytes, wished.memoryBytes),
-    softMemoryBytes: softOf(wished),
+    ...desired,
+    memoryBytes: isUnlimited ? 0 : Math.max(before.memoryBytes, desired.memoryBytes),
+    softMemoryBytes: softMemoryLimit(desired),
     ...(pids === undefined ? {} : { pids }),
   };
 }
 
-function softOf({ memoryBytes, softMemoryBytes }: ContainerLimits): number {
+function softMemoryLimit({ memoryBytes, softMemoryBytes }: ContainerLimits): number {
   return softMemoryBytes ?? memoryBytes;
 }
 
-function isSame(one: ContainerLimits, other: ContainerLimits): boolean {
+function areLimitsEqual(a: ContainerLimits, b: ContainerLimits): boolean {
   const keys = ["cpuMillis", "cpuHard", "cpuQuotaMillis", "memoryBytes"] as const;
-  return keys.every((key) => one[key] === other[key]) && softOf(one) === softOf(other);
+  return keys.every((key) => a[key] === b[key]) && softMemoryLimit(a) === softMemoryLimit(b);
 }

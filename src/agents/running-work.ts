@@ -6,7 +6,7 @@ import { type ContainerRecord, isTerminal } from "./records.ts";
 import type { Runtime } from "./runtime.ts";
 
 /** A running container. */
-export interface RunningWork {
+export interface RunningWorkload {
   /** A description for messages: the task, or the executor and its tasks. */
   readonly name: string;
   /** The resources that the framework requested for it. */
@@ -16,24 +16,32 @@ export interface RunningWork {
   /** The `host:port` at which the executor connects to the agent; null for a command task. */
   readonly agentEndpoint: string | null;
   /** The agent's current runtime manages the container. */
-  readonly isWithinReach: boolean;
+  readonly isManagedByRuntime: boolean;
 }
 
 /**
  * The configuration is incompatible with the running workloads, or the master rejected it. Nothing has been modified.
  */
-export class AgentRefused extends Error {}
+export class AgentRejected extends Error {}
 
-export async function runningWork(core: Core, runtime: Runtime): Promise<readonly RunningWork[]> {
-  const begun = [...core.containers.values()].filter(({ phase }) => phase !== "ended");
-  const looks = begun.map(async (container): Promise<readonly RunningWork[]> => {
-    const sight = await runtime.look(container.containerId, container.pid);
-    return sight === "ended" ? [] : [{ ...workOf(core, container), isWithinReach: sight === "running" }];
+export async function listRunningWorkloads(
+  core: Core,
+  runtime: Runtime,
+): Promise<readonly RunningWorkload[]> {
+  const live = [...core.containers.values()].filter(({ phase }) => phase !== "ended");
+  const inspections = live.map(async (container): Promise<readonly RunningWorkload[]> => {
+    const presence = await runtime.inspect(container.containerId, container.pid);
+    return presence === "ended"
+      ? []
+      : [{ ...describeWorkload(core, container), isManagedByRuntime: presence === "running" }];
   });
-  return (await Promise.all(looks)).flat();
+  return (await Promise.all(inspections)).flat();
 }
 
-function workOf(core: Core, container: ContainerRecord): Omit<RunningWork, "isWithinReach"> {
+function describeWorkload(
+  core: Core,
+  container: ContainerRecord,
+): Omit<RunningWorkload, "isManagedByRuntime"> {
   const { executor, spec, sandbox } = container;
   const tasks = tasksIn(core, container.containerId).filter(({ state }) => !isTerminal(state));
   const names = tasks.map(({ taskId }) => `task "${taskId}"`);

@@ -4,8 +4,8 @@
 import type { Readable, Writable } from "node:stream";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
-import type { JoinedNetwork, NetworkWishes } from "./networks/types.ts";
-import type { LinuxWishes, Mount } from "./wishes/types.ts";
+import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
+import type { LinuxOptions, Mount } from "./wishes/types.ts";
 
 export type RuntimeName = "containerd" | "process";
 
@@ -19,7 +19,7 @@ export interface Runtime {
    * resolves before the exit is reported.
    * @param withoutSlot wraps waits for external services, such as a registry
    */
-  launch(spec: ContainerSpec, aside?: Aside): Promise<ContainerStarted>;
+  launch(spec: ContainerSpec, withoutSlot?: WithoutSlot): Promise<ContainerStarted>;
   /**
    * Prepares the resources that a pod's containers share. Rejects with a RuntimeFailure that says what is missing.
    * Absent in a runtime that leaves this to another runtime.
@@ -41,13 +41,13 @@ export interface Runtime {
    * GPU support.
    * @param pid the container's init process
    */
-  showGpus?(spec: ContainerSpec, pid: number): Promise<void>;
+  updateGpus?(spec: ContainerSpec, pid: number): Promise<void>;
   /**
    * Checks whether a container is running, without taking it over or changing anything. `elsewhere` means that its
    * process is alive but a different runtime started it.
    * @param pid the container's last known pid, or 0
    */
-  look(id: ContainerId, pid: number): Promise<ContainerSight>;
+  inspect(id: ContainerId, pid: number): Promise<ContainerPresence>;
   /**
    * Returns the streams of a container that this agent process launched with `io`, or undefined. The streams support
    * only one consumer.
@@ -58,7 +58,7 @@ export interface Runtime {
    * terminal or has exited. Absent if the runtime has no terminal support.
    * @param pid the container's init process
    */
-  keyboard?(id: ContainerId, pid: number): ContainerKeyboard | undefined;
+  terminalInput?(id: ContainerId, pid: number): TerminalInput | undefined;
   /**
    * Measures a container's resource usage. Resolves to null if the container has exited or cannot be measured. Absent
    * if the runtime does not support it.
@@ -100,7 +100,7 @@ export interface ContainerStreams {
   resize(size: TerminalSize): Promise<void>;
 }
 
-export interface ContainerKeyboard {
+export interface TerminalInput {
   /** Ending this stream does not close the container's input. */
   readonly keys: Writable;
   resize(size: TerminalSize): Promise<void>;
@@ -115,7 +115,7 @@ export interface TerminalSize {
  * Runs slow work that uses few local resources outside the launch concurrency limit, so that other launches can
  * proceed.
  */
-export type Aside = <T>(work: () => Promise<T>) => Promise<T>;
+export type WithoutSlot = <T>(work: () => Promise<T>) => Promise<T>;
 
 export interface ContainerSpec {
   readonly id: ContainerId;
@@ -148,14 +148,14 @@ export interface ContainerSpec {
   /** The persistent volumes to mount. */
   readonly volumes?: readonly VolumeMount[];
   /** Defaults to the host network. */
-  readonly network?: NetworkWishes;
+  readonly network?: NetworkSpec;
   /** The network that was set up for `network`. Set at launch. */
   readonly joined?: JoinedNetwork;
   /** On the host's network: the file to mount in place of the host's resolv.conf. Set at launch, like `joined`. */
   readonly resolvConf?: string;
   /** Other mounts. */
   readonly mounts?: readonly Mount[];
-  readonly linux?: LinuxWishes;
+  readonly linux?: LinuxOptions;
   /** The number of requested GPUs (`wished`) and the assigned ones, by their Container Device Interface names. */
   readonly gpus?: {
     readonly wished: number;
@@ -213,7 +213,7 @@ export interface ContainerStarted {
   readonly pid: number;
 }
 
-export type ContainerSight = "running" | "elsewhere" | "ended";
+export type ContainerPresence = "running" | "elsewhere" | "ended";
 
 export interface ContainerExit {
   readonly id: ContainerId;

@@ -1,26 +1,31 @@
 // Reliable, ordered delivery of each task's status updates. Only the oldest unacknowledged update is in flight. It is
 // retried after 10 s, then with exponential backoff, and immediately after every registration.
 import type { TaskStatus } from "../contract/types.ts";
-import { type Core, containerOf, forgetTask, perform, saveTask } from "./core.ts";
-import { END_SAID_MS, STATUS_RETRY_MS_MAX, STATUS_RETRY_MS_MIN, UPDATES_PENDING_MAX } from "./limits.ts";
+import { type Core, containerOf, emitEffect, forgetTask, saveTask } from "./core.ts";
+import {
+  STATUS_RETRY_MS_MAX,
+  STATUS_RETRY_MS_MIN,
+  TERMINAL_STATE_REPORT_MS,
+  UPDATES_PENDING_MAX,
+} from "./limits.ts";
 import { isTerminal, type TaskRecord, taskKey } from "./records.ts";
 import { resizeExecutor } from "./resizing.ts";
-import { hexOf, toldOfDraining } from "./statuses.ts";
+import { toHex, withDrainingReason } from "./statuses.ts";
 import { withStatus } from "./views/tasks.ts";
 import { releaseVolumes } from "./volumes.ts";
 
 /** Appends an update. Returns false if it was dropped because the task is terminal or its queue is full. */
-export function enqueue(core: Core, task: TaskRecord, given: TaskStatus): boolean {
-  const status = toldOfDraining(core, task, given);
+export function enqueueStatus(core: Core, task: TaskRecord, update: TaskStatus): boolean {
+  const status = withDrainingReason(core, task, update);
   const isFull = task.updates.length >= UPDATES_PENDING_MAX && !isTerminal(status.state);
-  const isWanted = !isTerminal(task.state) && !isFull;
-  core.traffic.statusUpdates[isWanted ? "valid" : "invalid"] += 1;
-  if (!isWanted) return false;
+  const isAccepted = !isTerminal(task.state) && !isFull;
+  core.counters.statusUpdates[isAccepted ? "valid" : "invalid"] += 1;
+  if (!isAccepted) return false;
   task.updates.push(status);
   task.state = status.state;
   saveTask(core, task);
   if (task.updates.length === 1) sendFirst(core, task, STATUS_RETRY_MS_MIN);
-  else if (isTerminal(status.state)) sayEndSoon(core, task);
+  else if (isTerminal(status.state)) scheduleTerminalReport(core, task);
   if (isTerminal(status.state)) {
     releaseVolumes(core, task.volumes);
     const container = containerOf(core, task);
@@ -31,7 +36,7 @@ export function enqueue(core: Core, task: TaskRecord, given: TaskStatus): boolea
 
 export function acknowledge(core: Core, task: TaskRecord, uuid: Uint8Array): void {
   const first = task.updates[0];
-  if (first === undefined || hexOf(first.uuid) !== hexOf(uuid)) return;
+  if (first === undefined || toHex(first.uuid) !== toHex(uuid)) return;
   task.updates.shift();
   task.settled = withStatus(task.settled ?? [], first);
   if (isTerminal(first.state)) {
@@ -48,7 +53,7 @@ export function acknowledge(core: Core, task: TaskRecord, uuid: Uint8Array): voi
 }
 
 /** Called when the deadline `retry:<task key>` expires. */
-export function retry(core: Core, key: string): void {
+export function retryStatus(core: Core, key: string): void {
   const task = core.tasks.get(key);
   if (task === undefined || task.updates.length === 0) return;
   const last = core.retryMs.get(key) ?? STATUS_RETRY_MS_MIN;
@@ -66,15 +71,15 @@ export function resendAll(core: Core): void {
  * Retries the in-flight update early, with the latest state, so that the master frees the task's resources before the
  * framework acknowledges.
  */
-function sayEndSoon(core: Core, task: TaskRecord): void {
-  core.deadlines.set(`retry:${keyOf(task)}`, core.now.monotonicMs + END_SAID_MS);
+function scheduleTerminalReport(core: Core, task: TaskRecord): void {
+  core.deadlines.set(`retry:${keyOf(task)}`, core.now.monotonicMs + TERMINAL_STATE_REPORT_MS);
 }
 
 function sendFirst(core: Core, task: TaskRecord, retryMs: number): void {
   const status = task.updates[0];
   if (status === undefined) return;
   const key = keyOf(task);
-  perform(core, {
+  emitEffect(core, {
     do: "send",
     frame: { kind: "status", frameworkId: task.frameworkId, status, latestState: task.state },
   });

@@ -10,14 +10,14 @@ import type {
   TaskStatusReason,
 } from "../contract/types.ts";
 import { ipVersionOf } from "../kernel/address.ts";
-import { uuidFrom } from "../kernel/random.ts";
-import { emptyResult } from "./checks/outcome.ts";
-import { type Core, frameworkCan } from "./core.ts";
+import { randomUuid } from "../kernel/random.ts";
+import { emptyCheckStatus } from "./checks/outcome.ts";
+import { type Core, hasCapability } from "./core.ts";
 import type { ContainerRecord, TaskRecord } from "./records.ts";
 
 const MS_PER_SECOND = 1000;
 
-export interface StatusFacts {
+export interface StatusFields {
   readonly state: TaskState;
   readonly message?: string;
   readonly reason?: TaskStatusReason;
@@ -31,12 +31,12 @@ export function commandStatus(
   core: Core,
   task: TaskRecord,
   container: ContainerRecord,
-  facts: StatusFacts,
+  fields: StatusFields,
 ): TaskStatus {
   const { check } = task.info;
   return {
-    ...(check === undefined ? {} : { check_status: emptyResult(check) }),
-    ...baseStatus(core, task, facts),
+    ...(check === undefined ? {} : { check_status: emptyCheckStatus(check) }),
+    ...baseStatus(core, task, fields),
     source: "SOURCE_EXECUTOR",
     executor_id: { value: container.executorId },
     container_status: containerStatus(core, container, undefined),
@@ -44,10 +44,10 @@ export function commandStatus(
 }
 
 /** Builds an update whose source is the agent. */
-export function agentStatus(core: Core, task: TaskRecord, facts: StatusFacts): TaskStatus {
+export function agentStatus(core: Core, task: TaskRecord, fields: StatusFields): TaskStatus {
   const executorId = task.info.executor?.executor_id.value ?? task.taskId;
   return {
-    ...baseStatus(core, task, facts),
+    ...baseStatus(core, task, fields),
     source: "SOURCE_AGENT",
     executor_id: { value: executorId },
   };
@@ -68,13 +68,13 @@ export function executorStatus(core: Core, status: TaskStatus, container: Contai
  * TASK_GONE_BY_OPERATOR instead of TASK_KILLED. Mesos also converts TASK_KILLING, which results in two terminal
  * updates.
  */
-export function toldOfDraining(core: Core, task: TaskRecord, status: TaskStatus): TaskStatus {
+export function withDrainingReason(core: Core, task: TaskRecord, status: TaskStatus): TaskStatus {
   const { state } = status;
   if (core.drain === null || (state !== "TASK_KILLING" && state !== "TASK_KILLED")) return status;
-  const told = { ...status, reason: "REASON_AGENT_DRAINING" } as const;
+  const draining = { ...status, reason: "REASON_AGENT_DRAINING" } as const;
   const isGone = state === "TASK_KILLED" && core.drain.markGone;
-  const knows = isGone && frameworkCan(core, task.frameworkId, "PARTITION_AWARE");
-  return knows ? { ...told, state: "TASK_GONE_BY_OPERATOR" } : told;
+  const reportsGone = isGone && hasCapability(core, task.frameworkId, "PARTITION_AWARE");
+  return reportsGone ? { ...draining, state: "TASK_GONE_BY_OPERATOR" } : draining;
 }
 
 /** The state of a task that never ran: TASK_DROPPED for partition-aware frameworks, otherwise TASK_LOST. */
@@ -83,7 +83,7 @@ export function droppedState(partitionAware: boolean): TaskState {
 }
 
 export function newUuid(core: Core): Uint8Array {
-  return uuidBytes(uuidFrom(core.random));
+  return uuidBytes(randomUuid(core.random));
 }
 
 /** Copies into a Uint8Array, because a small Buffer retains its whole pool. */
@@ -91,14 +91,14 @@ export function uuidBytes(uuid: string): Uint8Array {
   return new Uint8Array(Buffer.from(uuid.replaceAll("-", ""), "hex"));
 }
 
-export function hexOf(bytes: Uint8Array | undefined): string {
+export function toHex(bytes: Uint8Array | undefined): string {
   return Buffer.from(bytes ?? []).toString("hex");
 }
 
-function baseStatus(core: Core, task: TaskRecord, facts: StatusFacts): TaskStatus {
+function baseStatus(core: Core, task: TaskRecord, fields: StatusFields): TaskStatus {
   return {
     task_id: { value: task.taskId },
-    ...facts,
+    ...fields,
     ...agentIdOf(core),
     timestamp: core.now.wallMs / MS_PER_SECOND,
     uuid: newUuid(core),
@@ -110,27 +110,30 @@ function agentIdOf(core: Core): Pick<TaskStatus, "agent_id"> {
 }
 
 /** Builds the ContainerID, including its parents. */
-export function wireId(
+export function toContainerID(
   core: Pick<Core, "containers">,
   { containerId, name, parent }: ContainerRecord,
 ): ContainerID {
-  const around = parent === undefined ? undefined : core.containers.get(parent);
-  return { value: name ?? containerId, ...(around === undefined ? {} : { parent: wireId(core, around) }) };
+  const parentContainer = parent === undefined ? undefined : core.containers.get(parent);
+  return {
+    value: name ?? containerId,
+    ...(parentContainer === undefined ? {} : { parent: toContainerID(core, parentContainer) }),
+  };
 }
 
 /** A container on the host network reports the agent's address. */
 export function containerStatus(
   core: Pick<Core, "containers" | "settings">,
   container: ContainerRecord,
-  given: ContainerStatus | undefined,
+  reported: ContainerStatus | undefined,
 ): ContainerStatus {
   const { ip } = core.settings;
   return {
     network_infos: container.networks ?? [
       { ip_addresses: [{ protocol: ipVersionOf(ip) === 6 ? "IPv6" : "IPv4", ip_address: ip }] },
     ],
-    ...given,
-    container_id: wireId(core, container),
+    ...reported,
+    container_id: toContainerID(core, container),
     ...(container.pid > 0 ? { executor_pid: container.pid } : {}),
   };
 }

@@ -5,54 +5,54 @@ import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../contract/agent-protocol.
 import { assertNever } from "../kernel/assert.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Change } from "./checkpoints.ts";
-import { checkDue, checked } from "./checks/checks.ts";
-import { containerCall } from "./container-calls.ts";
+import { onCheckCompleted, onCheckDue } from "./checks/checks.ts";
+import { handleContainerCall } from "./container-calls.ts";
 import {
   asContainerId,
+  type ClockReading,
   type Core,
+  emitEffect,
   forgetContainerIfDone,
   forgetSandbox,
   forgetTask,
-  type Moment,
-  perform,
   saveAgent,
   takeChanges,
   takeEffects,
 } from "./core.ts";
-import { drain, drainOver } from "./draining.ts";
+import { onHandoverExpired, setDrain } from "./draining.ts";
 import type { Effect, Input, MasterFrame } from "./effects.ts";
-import { killNow, killTask, leave, shutdownExecutor, shutdownFramework } from "./ending.ts";
-import { executorCall, heartbeat, messageToExecutor, streamClosed } from "./executor-calls.ts";
-import { deliverWaiting, failAttachments, runTask, runTasks, volumesAttached } from "./launching.ts";
+import { killNow, killTask, shutdownAgent, shutdownExecutor, shutdownFramework } from "./ending.ts";
+import { handleExecutorCall, messageToExecutor, onStreamClosed, sendHeartbeat } from "./executor-calls.ts";
+import { deliverWaitingTasks, failAttachments, onVolumesAttached, runTask, runTasks } from "./launching.ts";
 import {
-  completionTimeReached,
-  diskExceeded,
-  exited,
-  fetched,
-  fetchFailed,
-  launchCancelled,
-  launchFailed,
-  recovered,
-  started,
-  subscriptionTimedOut,
+  onCompletionTimeReached,
+  onDiskExceeded,
+  onExited,
+  onFetched,
+  onFetchFailed,
+  onLaunchCanceled,
+  onLaunchFailed,
+  onRecovered,
+  onStarted,
+  onSubscriptionTimeout,
 } from "./lifecycle.ts";
 import { SANDBOX_SWEEP_MS, SANDBOXES_KEPT_MAX } from "./limits.ts";
 import { networkJoined } from "./networks/recovery.ts";
-import { isMoved, savePlace } from "./place.ts";
+import { hasMovedMachine, saveMachineIdentity } from "./place.ts";
 import { runGroup } from "./pods.ts";
 import type { ContainerRecord, VolumeIdentity } from "./records.ts";
 import { isTerminal } from "./records.ts";
-import { acknowledge, resendAll, retry } from "./status-streams.ts";
+import { acknowledge, resendAll, retryStatus } from "./status-streams.ts";
 import {
+  applyVolumeList,
+  onVolumeCreated,
+  onVolumeFailed,
+  onVolumeRemoved,
+  retainAllVolumes,
   retryVolume,
-  setAsideVolumes,
-  takeVolumes,
-  volumeFailed,
-  volumeMade,
-  volumeRemoved,
 } from "./volumes.ts";
 
-export function handle(core: Core, input: Input, now: Moment): void {
+export function handle(core: Core, input: Input, now: ClockReading): void {
   core.now = now;
   dispatch(core, input);
   fireDeadlines(core);
@@ -72,68 +72,68 @@ export function takeOutput(core: Core): {
 function dispatch(core: Core, input: Input): void {
   switch (input.kind) {
     case "frame":
-      takeFrame(core, input.frame);
+      handleFrame(core, input.frame);
       return;
     case "dialed":
-      perform(core, { do: "register", attempt: input.attempt });
+      emitEffect(core, { do: "register", attempt: input.attempt });
       return;
     case "joined":
       networkJoined(core, input.id, input.networks);
       return;
     case "started":
-      started(core, input.id, input.pid);
+      onStarted(core, input.id, input.pid);
       return;
     case "launch-failed":
-      core.traffic.launchFailures += 1;
-      launchFailed(core, input.id, input.code, input.message);
+      core.counters.launchFailures += 1;
+      onLaunchFailed(core, input.id, input.code, input.message);
       return;
     case "fetched":
-      fetched(core, input.id);
+      onFetched(core, input.id);
       return;
     case "fetch-failed":
-      fetchFailed(core, input.id, input.message);
+      onFetchFailed(core, input.id, input.message);
       return;
     case "launch-cancelled":
-      launchCancelled(core, input.id);
+      onLaunchCanceled(core, input.id);
       return;
     case "disk-exceeded":
-      diskExceeded(core, input.id);
+      onDiskExceeded(core, input.id);
       return;
     case "exited":
-      exited(core, input.exit);
+      onExited(core, input.exit);
       return;
     case "recovered":
-      recovered(core, input.id, input.pid);
+      onRecovered(core, input.id, input.pid);
       return;
     case "executor-call": {
-      const reply = executorCall(core, input.call, input.streamId);
-      perform(core, { do: "reply", requestId: input.requestId, reply });
+      const reply = handleExecutorCall(core, input.call, input.streamId);
+      emitEffect(core, { do: "reply", requestId: input.requestId, reply });
       return;
     }
     case "container-call": {
-      const reply = containerCall(core, input.call, input.requestId);
-      if (reply !== null) perform(core, { do: "reply", requestId: input.requestId, reply });
+      const reply = handleContainerCall(core, input.call, input.requestId);
+      if (reply !== null) emitEffect(core, { do: "reply", requestId: input.requestId, reply });
       return;
     }
     case "executor-disconnected":
-      streamClosed(core, input.streamId);
+      onStreamClosed(core, input.streamId);
       return;
     case "volume-made":
     case "volume-removed":
     case "volume-failed":
     case "volumes-attached":
-      takeVolumeNews(core, input);
+      handleVolumeResult(core, input);
       return;
     case "checked":
-      checked(core, input.id, input.purpose, input.outcome);
+      onCheckCompleted(core, input.id, input.purpose, input.outcome);
       return;
     case "twin":
-      if (isIdle(core)) beAnother(core, input.reason);
+      if (isIdle(core)) resetIdentity(core, input.reason);
       return;
     case "tick":
       return;
     case "leave":
-      leave(core, input.reason, false);
+      shutdownAgent(core, input.reason, false);
       return;
     default:
       assertNever(input);
@@ -141,48 +141,50 @@ function dispatch(core: Core, input: Input): void {
 }
 
 /** Applies the result of a volume operation to the tasks that are waiting for it. */
-function takeVolumeNews(core: Core, news: Extract<Input, { kind: `volume${string}` }>): void {
-  switch (news.kind) {
+function handleVolumeResult(core: Core, result: Extract<Input, { kind: `volume${string}` }>): void {
+  switch (result.kind) {
     case "volume-made":
-      volumeMade(core, news.path);
-      deliverWaiting(core);
+      onVolumeCreated(core, result.path);
+      deliverWaitingTasks(core);
       return;
     case "volume-removed":
-      for (const id of volumeRemoved(core, news.path)) failWaiting(core, id, `no volume at ${news.path}`);
+      for (const id of onVolumeRemoved(core, result.path))
+        failWaiting(core, id, `no volume at ${result.path}`);
       return;
     case "volume-failed":
-      for (const id of volumeFailed(core, news.path, news.message)) failWaiting(core, id, news.message);
-      failAttachments(core, news.path, news.message);
+      for (const id of onVolumeFailed(core, result.path, result.message))
+        failWaiting(core, id, result.message);
+      failAttachments(core, result.path, result.message);
       return;
     case "volumes-attached":
-      volumesAttached(core, news.taskKey, news.fault);
+      onVolumesAttached(core, result.taskKey, result.fault);
       return;
     default:
-      assertNever(news);
+      assertNever(result);
   }
 }
 
 function failWaiting(core: Core, id: ContainerId, message: string): void {
-  core.waiting.delete(id);
-  launchFailed(core, id, "volume-unavailable", message);
+  core.awaitingVolumes.delete(id);
+  onLaunchFailed(core, id, "volume-unavailable", message);
 }
 
-function takeFrame(core: Core, frame: MasterFrame): void {
+function handleFrame(core: Core, frame: MasterFrame): void {
   switch (frame.kind) {
     case "registered":
       if (core.agentId !== frame.agentId) {
-        if (core.agentId !== null) setAsideVolumes(core);
+        if (core.agentId !== null) retainAllVolumes(core);
         saveAgent(core, frame.agentId);
       }
-      savePlace(core);
+      saveMachineIdentity(core);
       resendAll(core);
-      drain(core, frame.drain ?? null);
+      setDrain(core, frame.drain ?? null);
       return;
     case "drain":
-      drain(core, frame.order);
+      setDrain(core, frame.order);
       return;
     case "shutdown":
-      leave(core, frame.message, true);
+      shutdownAgent(core, frame.message, true);
       return;
     case "run":
       runTask(core, frame);
@@ -197,7 +199,7 @@ function takeFrame(core: Core, frame: MasterFrame): void {
       killTask(core, frame.frameworkId, frame.taskId, frame.killPolicy ?? null);
       return;
     case "acknowledge":
-      takeAcknowledgement(core, frame);
+      handleAcknowledgement(core, frame);
       return;
     case "framework-message":
       messageToExecutor(core, frame.frameworkId, frame.executorId, frame.data);
@@ -209,14 +211,14 @@ function takeFrame(core: Core, frame: MasterFrame): void {
       shutdownFramework(core, frame.frameworkId);
       return;
     case "volumes":
-      takeVolumes(core, frame);
+      applyVolumeList(core, frame);
       return;
     default:
       assertNever(frame);
   }
 }
 
-function takeAcknowledgement(core: Core, frame: Extract<MasterFrame, { kind: "acknowledge" }>): void {
+function handleAcknowledgement(core: Core, frame: Extract<MasterFrame, { kind: "acknowledge" }>): void {
   const task = core.tasks.get(`task/${frame.frameworkId}/${frame.taskId}`);
   if (task !== undefined) acknowledge(core, task, frame.uuid);
 }
@@ -234,7 +236,7 @@ function fire(core: Core, name: string): void {
   const kind = name.slice(0, colon);
   const subject = name.slice(colon + 1);
   if (kind === "retry") {
-    retry(core, subject);
+    retryStatus(core, subject);
     return;
   }
   if (kind === "volume") {
@@ -242,7 +244,7 @@ function fire(core: Core, name: string): void {
     return;
   }
   if (kind === "drain") {
-    drainOver(core, subject);
+    onHandoverExpired(core, subject);
     return;
   }
   if (kind === "sweep") {
@@ -255,11 +257,11 @@ function fire(core: Core, name: string): void {
 
 const containerDeadlines: Readonly<Record<string, (core: Core, container: ContainerRecord) => void>> = {
   kill: killNow,
-  complete: completionTimeReached,
-  register: subscriptionTimedOut,
-  heartbeat,
-  health: (core, container) => checkDue(core, container, "health"),
-  check: (core, container) => checkDue(core, container, "check"),
+  complete: onCompletionTimeReached,
+  register: onSubscriptionTimeout,
+  heartbeat: sendHeartbeat,
+  health: (core, container) => onCheckDue(core, container, "health"),
+  check: (core, container) => onCheckDue(core, container, "check"),
 };
 
 /** Garbage-collects the sandboxes that exceed the retention period or count, and schedules the next run. */
@@ -268,7 +270,7 @@ export function sweepSandboxes(core: Core): void {
   const surplus = oldestFirst.length - SANDBOXES_KEPT_MAX;
   oldestFirst.forEach((sandbox, index) => {
     if (index >= surplus && sandbox.endedMs + core.settings.sandboxKeptMs > core.now.steadyMs) return;
-    perform(core, { do: "remove-sandbox", path: sandbox.path });
+    emitEffect(core, { do: "remove-sandbox", path: sandbox.path });
     forgetSandbox(core, sandbox.path);
   });
   core.deadlines.set("sweep:", core.now.monotonicMs + SANDBOX_SWEEP_MS);
@@ -278,11 +280,13 @@ export function sweepSandboxes(core: Core): void {
  * Builds a connection's first frame, which lists all tasks and executors. The master treats unlisted ones as lost, so
  * build it only after all frames from older connections have been handled and checkpointed.
  */
-export function registration(core: Core, version: string): RegisterAgent {
+export function buildRegistration(core: Core, version: string): RegisterAgent {
   return {
     kind: "register",
     protocolVersion: PROTOCOL_VERSION,
-    ...(core.agentId === null ? {} : { agentId: core.agentId, ...(isMoved(core) ? { moved: true } : {}) }),
+    ...(core.agentId === null
+      ? {}
+      : { agentId: core.agentId, ...(hasMovedMachine(core) ? { moved: true } : {}) }),
     instance: core.instance,
     info: core.settings.info,
     ip: core.settings.ip,
@@ -314,30 +318,30 @@ export function isIdle(core: Core): boolean {
  * The work directory is a copy of another live agent's. Discards the id and the records, which belong to that agent,
  * but keeps the volumes' data.
  */
-function beAnother(core: Core, reason: string): void {
-  core.tracer.warn("duplicate agent id; registering as a new agent", { before: core.agentId, reason });
+function resetIdentity(core: Core, reason: string): void {
+  core.logger.warn("duplicate agent id; registering as a new agent", { before: core.agentId, reason });
   for (const task of [...core.tasks.values()]) forgetTask(core, task);
   for (const id of [...core.containers.keys()]) forgetContainerIfDone(core, id);
   core.drain = null;
   saveAgent(core, null);
-  setAsideVolumes(core);
+  retainAllVolumes(core);
 }
 
 /** Discards the agent id and the task records. The master reports the tasks' final states. */
 export function forgetAll(core: Core): void {
   core.drain = null;
   saveAgent(core, null);
-  setAsideVolumes(core);
+  retainAllVolumes(core);
   for (const key of core.tasks.keys()) core.dirty.set(key, null);
   for (const id of core.containers.keys()) core.dirty.set(`container/${id}`, null);
   for (const id of core.frameworks.keys()) core.dirty.set(`framework/${id}`, null);
 }
 
-export function summary(core: Core): SupervisorSummary {
+export function summarize(core: Core): SupervisorSummary {
   const states = [...core.tasks.values()].map(({ state }) => state);
   return {
     agentId: core.agentId,
-    leaving: core.leaving?.reason ?? null,
+    leaving: core.shutdown?.reason ?? null,
     tasks: [...core.tasks.values()].map((task) => ({
       frameworkId: task.frameworkId,
       taskId: task.taskId,

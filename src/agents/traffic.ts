@@ -1,19 +1,19 @@
 // Counters for monitoring, since the start of the agent process.
-export interface Traffic {
+export interface AgentCounters {
   /** Invalid: the task was already terminal, or its queue was full. */
-  readonly statusUpdates: Judged;
+  readonly statusUpdates: ValidityCounts;
   /** Framework messages in both directions. Invalid: the executor was not connected. */
-  readonly messages: Judged;
+  readonly messages: ValidityCounts;
   /** Containers that failed to launch. */
   launchFailures: number;
 }
 
-interface Judged {
+interface ValidityCounts {
   valid: number;
   invalid: number;
 }
 
-export function noTraffic(): Traffic {
+export function createCounters(): AgentCounters {
   return {
     statusUpdates: { valid: 0, invalid: 0 },
     messages: { valid: 0, invalid: 0 },

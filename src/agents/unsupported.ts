@@ -1,12 +1,12 @@
 // The task and executor features that this agent does not support. A task that requests one gets TASK_ERROR rather than
 // running without it. docs/reference/mesos-compatibility.md lists the same features.
 import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../contract/types.ts";
-import { faultOfGpus, GPUS_IN_PARTS, gpusOf } from "./gpus.ts";
-import { networkAsked } from "./networks/wishes.ts";
+import { countGpus, FRACTIONAL_GPUS, validateGpus } from "./gpus.ts";
+import { parseNetworkSpec } from "./networks/wishes.ts";
 import type { RuntimeName } from "./runtime.ts";
-import { faultOfForm } from "./wishes/command.ts";
-import type { Sandboxes } from "./wishes/volumes.ts";
-import { wishesOf } from "./wishes/wishes.ts";
+import { validateCommandInfo } from "./wishes/command.ts";
+import type { SandboxPaths } from "./wishes/volumes.ts";
+import { parseContainerOptions } from "./wishes/wishes.ts";
 
 type Row<Subject> = readonly [what: string, asks: (subject: Subject) => boolean];
 
@@ -18,7 +18,7 @@ const containerRows: readonly Row<ContainerInfo>[] = [
 /**
  * For nested containers. Sharing a PID namespace would require a parent process that lives as long as the container.
  */
-const innerRows: readonly Row<Pick<ContainerInfo, "linux_info">>[] = [
+const nestedRows: readonly Row<Pick<ContainerInfo, "linux_info">>[] = [
   ["sharing the parent's PID namespace", ({ linux_info }) => linux_info?.share_pid_namespace === true],
 ];
 
@@ -38,33 +38,33 @@ const executorRows: readonly Row<ExecutorInfo>[] = [
  * Returns the descriptions of the unsupported features that the task requests.
  * @param parentSandbox the sandbox of the task's pod
  */
-export function unsupportedBy(
+export function unsupportedFeatures(
   task: Pick<TaskInfo, "command" | "container" | "executor" | "resources">,
   runtime: RuntimeName,
-  around?: Omit<Sandboxes, "own">,
+  parentSandbox?: Omit<SandboxPaths, "own">,
 ): readonly string[] {
-  const resources = (task.resources ?? []).flatMap((resource) => asked(resourceRows, resource));
+  const resources = (task.resources ?? []).flatMap((resource) => requestedFeatures(resourceRows, resource));
   // Checks and the container of a custom executor's task are for that executor to interpret.
-  const gpus = faultOfGpus(task, imageOf(task.executor?.container ?? task.container) !== undefined);
+  const gpus = validateGpus(task, imageOf(task.executor?.container ?? task.container) !== undefined);
   const common = [...resources, ...(gpus === null ? [] : [gpus])];
   if (task.executor !== undefined) return [...common, ...unsupportedExecutor(task.executor, task, runtime)];
   return [
     ...common,
-    ...unsupportedContainer(task.command ?? {}, task.container, task.resources ?? [], runtime, around),
+    ...unsupportedContainer(task.command ?? {}, task.container, task.resources ?? [], runtime, parentSandbox),
   ];
 }
 
 /** The same check for an executor of type DEFAULT, which runs no command. */
-export function unsupportedPod({ resources = [], container }: ExecutorInfo): readonly string[] {
-  const whose = "of the executor of a task group";
+export function unsupportedPodFeatures({ resources = [], container }: ExecutorInfo): readonly string[] {
+  const suffix = "of the executor of a task group";
   return [
-    ...resources.flatMap((resource) => asked(resourceRows, resource)),
-    ...(container === undefined ? [] : asked(containerRows, container)),
-    ...networkAsked(container, resources).faults,
-    ...wishesOf({}, container, true, NO_PARENT).faults,
-    ...(imageOf(container) === undefined ? [] : [`an image ${whose}`]),
-    ...(container?.tty_info === undefined ? [] : [`tty_info ${whose}`]),
-    ...(Number.isInteger(gpusOf(resources)) ? [] : [GPUS_IN_PARTS]),
+    ...resources.flatMap((resource) => requestedFeatures(resourceRows, resource)),
+    ...(container === undefined ? [] : requestedFeatures(containerRows, container)),
+    ...parseNetworkSpec(container, resources).unsupported,
+    ...parseContainerOptions({}, container, true, NO_PARENT).unsupported,
+    ...(imageOf(container) === undefined ? [] : [`an image ${suffix}`]),
+    ...(container?.tty_info === undefined ? [] : [`tty_info ${suffix}`]),
+    ...(Number.isInteger(countGpus(resources)) ? [] : [FRACTIONAL_GPUS]),
   ];
 }
 
@@ -74,8 +74,8 @@ function unsupportedExecutor(
   runtime: RuntimeName,
 ): readonly string[] {
   return [
-    ...asked(executorRows, executor),
-    ...(executor.resources ?? []).flatMap((resource) => asked(resourceRows, resource)),
+    ...requestedFeatures(executorRows, executor),
+    ...(executor.resources ?? []).flatMap((resource) => requestedFeatures(resourceRows, resource)),
     ...(executor.command === undefined
       ? []
       : unsupportedContainer(
@@ -92,17 +92,17 @@ function unsupportedContainer(
   container: ContainerInfo | undefined,
   resources: readonly Resource[],
   runtime: RuntimeName,
-  around?: Omit<Sandboxes, "own">,
+  parentSandbox?: Omit<SandboxPaths, "own">,
 ): readonly string[] {
   const hasImage = imageOf(container) !== undefined;
-  const form = faultOfForm(command, hasImage);
+  const commandError = validateCommandInfo(command, hasImage);
   return [
-    ...(container === undefined ? [] : asked(containerRows, container)),
-    ...networkAsked(container, resources).faults,
-    ...(form === null ? [] : [form]),
-    ...wishesOf(command, container, hasImage, { ...NO_PARENT, ...around }).faults,
+    ...(container === undefined ? [] : requestedFeatures(containerRows, container)),
+    ...parseNetworkSpec(container, resources).unsupported,
+    ...(commandError === null ? [] : [commandError]),
+    ...parseContainerOptions(command, container, hasImage, { ...NO_PARENT, ...parentSandbox }).unsupported,
     ...(hasImage && runtime === "process" ? ["an image (this agent runs plain processes)"] : []),
-    ...(hasImage && around !== undefined ? asked(innerRows, container ?? {}) : []),
+    ...(hasImage && parentSandbox !== undefined ? requestedFeatures(nestedRows, container ?? {}) : []),
   ];
 }
 
@@ -115,10 +115,10 @@ export function imageOf(container: ContainerInfo | undefined): string | undefine
 }
 
 /** Whether the image must be pulled even if it is cached. */
-export function wantsPull(container: ContainerInfo | undefined): boolean {
+export function forcesPull(container: ContainerInfo | undefined): boolean {
   return container?.mesos?.image?.cached === false || container?.docker?.force_pull_image === true;
 }
 
-function asked<Subject>(rows: readonly Row<Subject>[], subject: Subject): readonly string[] {
-  return rows.filter(([, asks]) => asks(subject)).map(([what]) => what);
+function requestedFeatures<Subject>(rows: readonly Row<Subject>[], subject: Subject): readonly string[] {
+  return rows.filter(([, isRequested]) => isRequested(subject)).map(([feature]) => feature);
 }

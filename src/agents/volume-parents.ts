@@ -17,25 +17,33 @@ export function mountsInSandbox({
  * @param sandboxMounts the mounts inside the source sandbox
  * @returns the resolved mount, or a description of the unsupported request
  */
-export function throughVolumes(wanted: SandboxMount, around: readonly Mount[]): Mount | string {
-  const { path, target } = wanted;
-  const volume = around.find((each) => path === each.target || path.startsWith(`${each.target}/`));
-  if (volume === undefined) return wanted;
-  const readOnly = wanted.readOnly || ("readOnly" in volume && volume.readOnly);
-  const below = path.slice(volume.target.length + 1);
+export function resolveSandboxMount(
+  requested: SandboxMount,
+  sandboxMounts: readonly Mount[],
+): Mount | string {
+  const { path, target } = requested;
+  const volume = sandboxMounts.find((mount) => path === mount.target || path.startsWith(`${mount.target}/`));
+  if (volume === undefined) return requested;
+  const readOnly = requested.readOnly || ("readOnly" in volume && volume.readOnly);
+  const subpath = path.slice(volume.target.length + 1);
   switch (volume.kind) {
     case "host":
       // A volume may contain symlinks left by tasks, so its subpaths get the same checks as a sandbox's.
-      return below === ""
+      return subpath === ""
         ? { ...volume, target, readOnly }
-        : { kind: "sandbox", sandbox: volume.source, path: below, target, readOnly };
+        : { kind: "sandbox", sandbox: volume.source, path: subpath, target, readOnly };
     case "sandbox":
-      return { ...volume, path: below === "" ? volume.path : `${volume.path}/${below}`, target, readOnly };
+      return {
+        ...volume,
+        path: subpath === "" ? volume.path : `${volume.path}/${subpath}`,
+        target,
+        readOnly,
+      };
     case "image":
-      if (below === "") return { ...volume, target, readOnly };
+      if (subpath === "") return { ...volume, target, readOnly };
       break;
     default:
-      if (below === "") return { ...volume, target };
+      if (subpath === "") return { ...volume, target };
   }
   return `the path "${path}", which is inside the parent container's ${volume.kind} volume,`;
 }

@@ -13,7 +13,7 @@ export interface VolumeUse {
   readonly readOnly: boolean;
 }
 
-export interface VolumePlace {
+export interface VolumeLocation {
   /** Absolute, or relative to the work directory. */
   readonly path: string;
   /** A MOUNT disk. The agent neither creates nor removes its mount point. */
@@ -21,24 +21,27 @@ export interface VolumePlace {
 }
 
 /** @param disks the agent's resources, which must include the volume's disk */
-export function placeOf(volume: AgentVolume, disks: readonly Resource[]): Result<VolumePlace, string> {
+export function locateVolume(
+  volume: AgentVolume,
+  disks: readonly Resource[],
+): Result<VolumeLocation, string> {
   const { role, id, source } = volume;
-  if (!isName(id)) return err(`"${id}" is not a valid directory name`);
-  if (!role.split("/").every(isName) || role.includes(" ")) return err(`"${role}" is not a valid role`);
-  if (source === null) return ok({ path: folderBelow("", role, id), mounted: false });
+  if (!isSafeName(id)) return err(`"${id}" is not a valid directory name`);
+  if (!role.split("/").every(isSafeName) || role.includes(" ")) return err(`"${role}" is not a valid role`);
+  if (source === null) return ok({ path: volumeDir("", role, id), mounted: false });
   const { type, root } = source;
   if (type !== "PATH" && type !== "MOUNT") return err(`volumes on ${type} disks are not supported`);
   if (!isOwnDisk(disks, type, root)) return err(`the agent has no ${type} disk at "${root}"`);
-  const bare = root.length > 1 ? root.replace(/\/+$/, "") : root;
+  const trimmedRoot = root.length > 1 ? root.replace(/\/+$/, "") : root;
   return type === "MOUNT"
-    ? ok({ path: bare, mounted: true })
-    : ok({ path: folderBelow(bare, role, id), mounted: false });
+    ? ok({ path: trimmedRoot, mounted: true })
+    : ok({ path: volumeDir(trimmedRoot, role, id), mounted: false });
 }
 
 /** As in Mesos, slashes in a role become spaces, which roles cannot contain. */
-function folderBelow(root: string, role: string, id: string): string {
-  const folder = `volumes/roles/${role.replaceAll("/", " ")}/${id}`;
-  return root === "" ? folder : `${root}/${folder}`;
+function volumeDir(root: string, role: string, id: string): string {
+  const dir = `volumes/roles/${role.replaceAll("/", " ")}/${id}`;
+  return root === "" ? dir : `${root}/${dir}`;
 }
 
 function isOwnDisk(disks: readonly Resource[], type: "PATH" | "MOUNT", root: string): boolean {
@@ -49,7 +52,7 @@ function isOwnDisk(disks: readonly Resource[], type: "PATH" | "MOUNT", root: str
   });
 }
 
-function isName(name: string): boolean {
+function isSafeName(name: string): boolean {
   const safe = name !== "" && name !== "." && name !== ".." && !/[/\\\p{Cc}]/u.test(name);
   return safe && name.length <= VOLUME_NAME_CHARACTERS_MAX;
 }
@@ -74,10 +77,10 @@ function hasSize({ type, scalar }: Resource): boolean {
 }
 
 /** Returns the validation error, or null. An absolute container path requires an image. */
-export function faultOfUses(uses: readonly VolumeUse[], hasImage: boolean): string | null {
+export function validateVolumeUses(uses: readonly VolumeUse[], hasImage: boolean): string | null {
   const targets = new Set<string>();
   for (const { id, containerPath } of uses) {
-    const target = normalTarget(containerPath);
+    const target = normalizeTarget(containerPath);
     if (target === null) {
       return `The container_path "${containerPath}" of persistent volume "${id}" is not a path within the container`;
     }
@@ -95,13 +98,13 @@ export function faultOfUses(uses: readonly VolumeUse[], hasImage: boolean): stri
 }
 
 /** Removes empty and `.` components. Returns null if the path is empty, or contains `..` or control characters. */
-export function normalTarget(containerPath: string): string | null {
+export function normalizeTarget(containerPath: string): string | null {
   if (/\p{Cc}/u.test(containerPath)) return null;
   const parts = containerPath.split("/").filter((part) => part !== "" && part !== ".");
   if (parts.length === 0 || parts.includes("..")) return null;
   return (containerPath.startsWith("/") ? "/" : "") + parts.join("/");
 }
 
-function isWithin(path: string, above: string): boolean {
-  return path === above || path.startsWith(`${above}/`);
+function isWithin(path: string, ancestor: string): boolean {
+  return path === ancestor || path.startsWith(`${ancestor}/`);
 }

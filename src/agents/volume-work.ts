@@ -8,14 +8,14 @@ type VolumeEffect = Extract<Effect, { readonly do: "make-volume" | "remove-volum
 
 type Attachment = Extract<Effect, { readonly do: "attach-volumes" }>;
 
-interface Parts {
+interface Dependencies {
   readonly volumes: Volumes;
   readonly runtime: Runtime;
 }
 
 /** Never rejects. */
-export async function volumeWork(parts: Parts, effect: VolumeEffect): Promise<Input> {
-  const fault = await doWork(parts, effect).then(
+export async function performVolumeEffect(dependencies: Dependencies, effect: VolumeEffect): Promise<Input> {
+  const fault = await execute(dependencies, effect).then(
     () => null,
     (error: unknown) => (error instanceof Error ? error.message : String(error)),
   );
@@ -27,13 +27,13 @@ export async function volumeWork(parts: Parts, effect: VolumeEffect): Promise<In
 
 /** Attaches a task's GPUs and volumes to its executor before the task is delivered. */
 async function attach(runtime: Runtime, { spec, pid, mounts }: Attachment): Promise<void> {
-  if (spec.gpus !== undefined) await runtime.showGpus?.(spec, pid);
+  if (spec.gpus !== undefined) await runtime.updateGpus?.(spec, pid);
   if (mounts.length === 0) return;
   if (runtime.attach === undefined) throw new Error(CANNOT_ATTACH);
   await runtime.attach(spec, mounts);
 }
 
-async function doWork({ volumes, runtime }: Parts, effect: VolumeEffect): Promise<void> {
+async function execute({ volumes, runtime }: Dependencies, effect: VolumeEffect): Promise<void> {
   switch (effect.do) {
     case "make-volume":
       return volumes.make(effect.place);

@@ -5,35 +5,35 @@ import type { AgentVolume, AgentVolumes } from "../contract/agent-protocol.ts";
 import { assertNever } from "../kernel/assert.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import { ok, type Result } from "../kernel/result.ts";
-import { type Core, forgetVolume, perform, saveRegistration, saveVolume, tasksIn } from "./core.ts";
-import { holdGpus } from "./gpus.ts";
+import { type Core, emitEffect, forgetVolume, saveRegistration, saveVolume, tasksIn } from "./core.ts";
+import { assignGpus } from "./gpus.ts";
 import { VOLUME_RETRY_MS } from "./limits.ts";
 import { isSameVolume, isTerminal, type VolumeIdentity, type VolumeRecord } from "./records.ts";
-import { placeOf, type VolumePlace, type VolumeUse } from "./volume-places.ts";
+import { locateVolume, type VolumeLocation, type VolumeUse } from "./volume-places.ts";
 
-type Wanted = VolumeIdentity & VolumePlace;
+type DesiredVolume = VolumeIdentity & VolumeLocation;
 
 /** Applies the master's authoritative list. Volumes that it no longer contains are destroyed. */
-export function takeVolumes(core: Core, { registration, asOf, volumes }: AgentVolumes): void {
+export function applyVolumeList(core: Core, { registration, asOf, volumes }: AgentVolumes): void {
   if (core.registration !== registration) {
-    setAsideVolumes(core);
+    retainAllVolumes(core);
     saveRegistration(core, registration);
   }
-  for (const record of core.volumes.values()) if (record.knownBy === registration) takeBack(core, record);
-  const wanted = new Map<string, Wanted>();
+  for (const record of core.volumes.values()) if (record.knownBy === registration) reactivate(core, record);
+  const desired = new Map<string, DesiredVolume>();
   for (const volume of volumes) {
-    const place = findPlace(core, volume);
-    if (place.ok) wanted.set(place.value.path, { ...identityOf(volume), ...place.value });
-    else core.tracer.error("volume rejected", { role: volume.role, id: volume.id, reason: place.error });
+    const place = findLocation(core, volume);
+    if (place.ok) desired.set(place.value.path, { ...identityOf(volume), ...place.value });
+    else core.logger.error("volume rejected", { role: volume.role, id: volume.id, reason: place.error });
   }
   for (const record of core.volumes.values()) {
-    if (!wanted.has(record.path)) giveUp(core, record, asOf);
+    if (!desired.has(record.path)) handleUnlisted(core, record, asOf);
   }
-  for (const volume of wanted.values()) want(core, volume, asOf);
+  for (const volume of desired.values()) ensureVolume(core, volume, asOf);
 }
 
 /** The agent is back with the cluster that knows the retained volume, so that cluster's list applies again. */
-function takeBack(core: Core, record: VolumeRecord): void {
+function reactivate(core: Core, record: VolumeRecord): void {
   delete record.knownBy;
   record.phase = "making";
   saveVolume(core, record);
@@ -43,16 +43,16 @@ function takeBack(core: Core, record: VolumeRecord): void {
  * A cluster restored from an older state does not know the volumes created since. It did not destroy them, so they are
  * retained.
  */
-function giveUp(core: Core, record: VolumeRecord, asOf: number): void {
-  if (record.identity.since > asOf) setAside(core, record);
+function handleUnlisted(core: Core, record: VolumeRecord, asOf: number): void {
+  if (record.identity.since > asOf) retain(core, record);
   else destroy(core, record);
 }
 
 /** An existing volume keeps its location, even if the agent's disks were reconfigured. */
-function findPlace(core: Core, volume: AgentVolume): Result<VolumePlace, string> {
+function findLocation(core: Core, volume: AgentVolume): Result<VolumeLocation, string> {
   const [record] = findVolumes(core, [volume]) ?? [];
-  const isThere = record?.phase === "ready" && isSameVolume(record.identity, volume);
-  return isThere ? ok(record) : placeOf(volume, core.settings.info.resources ?? []);
+  const exists = record?.phase === "ready" && isSameVolume(record.identity, volume);
+  return exists ? ok(record) : locateVolume(volume, core.settings.info.resources ?? []);
 }
 
 function identityOf({ role, id, since }: AgentVolume): VolumeIdentity {
@@ -60,19 +60,19 @@ function identityOf({ role, id, since }: AgentVolume): VolumeIdentity {
 }
 
 /** Retains all volumes when the cluster no longer knows them, because no request to delete their data was made. */
-export function setAsideVolumes(core: Core): void {
+export function retainAllVolumes(core: Core): void {
   for (const record of core.volumes.values()) {
     if (core.registration !== null && (record.phase === "making" || record.phase === "ready")) {
       record.knownBy = core.registration;
     }
-    setAside(core, record);
+    retain(core, record);
   }
 }
 
-function setAside(core: Core, record: VolumeRecord): void {
+function retain(core: Core, record: VolumeRecord): void {
   record.next = null;
   if (record.phase === "making" || record.phase === "ready") {
-    core.tracer.warn("retaining a volume that the cluster does not know", { path: record.path });
+    core.logger.warn("retaining a volume that the cluster does not know", { path: record.path });
     record.phase = "kept";
   }
   saveVolume(core, record);
@@ -84,7 +84,7 @@ function destroy(core: Core, record: VolumeRecord): void {
   record.phase = "removing";
   record.next = null;
   saveVolume(core, record);
-  advance(core, record);
+  advanceVolume(core, record);
 }
 
 /**
@@ -92,54 +92,58 @@ function destroy(core: Core, record: VolumeRecord): void {
  * and id that was created after the state that the cluster was restored from is adopted, because the older one's data
  * is already gone.
  */
-function want(core: Core, { path, mounted, ...identity }: Wanted, asOf: number): void {
+function ensureVolume(core: Core, { path, mounted, ...identity }: DesiredVolume, asOf: number): void {
   const record = core.volumes.get(path);
   if (record === undefined) {
     const fresh: VolumeRecord = { path, mounted, identity, phase: "making", next: null };
     saveVolume(core, fresh);
-    advance(core, fresh);
+    advanceVolume(core, fresh);
     return;
   }
-  const due = record.phase === "removing" ? record.next : record.phase === "kept" ? null : record.identity;
-  if (due !== null && isLater(due, identity, asOf)) take(core, record, identity);
-  if (due !== null && (isSameVolume(due, identity) || isLater(due, identity, asOf))) {
-    advance(core, record);
+  const expected =
+    record.phase === "removing" ? record.next : record.phase === "kept" ? null : record.identity;
+  if (expected !== null && isNewerThanCluster(expected, identity, asOf)) adopt(core, record, identity);
+  if (
+    expected !== null &&
+    (isSameVolume(expected, identity) || isNewerThanCluster(expected, identity, asOf))
+  ) {
+    advanceVolume(core, record);
     return;
   }
   record.phase = "removing";
   record.next = identity;
   saveVolume(core, record);
-  advance(core, record);
+  advanceVolume(core, record);
 }
 
-function take(core: Core, record: VolumeRecord, identity: VolumeIdentity): void {
+function adopt(core: Core, record: VolumeRecord, identity: VolumeIdentity): void {
   if (record.phase === "removing") record.next = identity;
   else record.identity = identity;
   saveVolume(core, record);
 }
 
-function isLater(due: VolumeIdentity, { role, id }: VolumeIdentity, asOf: number): boolean {
-  return due.role === role && due.id === id && due.since > asOf;
+function isNewerThanCluster(expected: VolumeIdentity, { role, id }: VolumeIdentity, asOf: number): boolean {
+  return expected.role === role && expected.id === id && expected.since > asOf;
 }
 
 /** Resumes the operations that were in progress when the previous agent process exited. */
 export function resumeVolumes(core: Core): void {
-  for (const record of core.volumes.values()) advance(core, record);
+  for (const record of core.volumes.values()) advanceVolume(core, record);
 }
 
 /** Starts the volume's pending operation, unless one is in progress or the volume is in use. */
-export function advance(core: Core, record: VolumeRecord): void {
+export function advanceVolume(core: Core, record: VolumeRecord): void {
   const { path, mounted, phase } = record;
   if (core.volumesBusy.has(path)) return;
   switch (phase) {
     case "making":
       core.volumesBusy.add(path);
-      perform(core, { do: "make-volume", place: { path, mounted } });
+      emitEffect(core, { do: "make-volume", place: { path, mounted } });
       return;
     case "removing":
-      if (isUsed(core, path)) return;
+      if (isVolumeInUse(core, path)) return;
       core.volumesBusy.add(path);
-      perform(core, { do: "remove-volume", place: { path, mounted } });
+      emitEffect(core, { do: "remove-volume", place: { path, mounted } });
       return;
     case "ready":
     case "kept":
@@ -152,22 +156,22 @@ export function advance(core: Core, record: VolumeRecord): void {
 /** Called when the deadline `volume:<path>` expires. */
 export function retryVolume(core: Core, path: string): void {
   const record = core.volumes.get(path);
-  if (record !== undefined) advance(core, record);
+  if (record !== undefined) advanceVolume(core, record);
 }
 
-export function volumeMade(core: Core, path: string): void {
-  const record = settled(core, path);
+export function onVolumeCreated(core: Core, path: string): void {
+  const record = finishOperation(core, path);
   if (record === undefined) return;
   if (record.phase === "making") {
     record.phase = "ready";
     saveVolume(core, record);
     launchWaiting(core);
-  } else advance(core, record);
+  } else advanceVolume(core, record);
 }
 
 /** @returns the containers that were waiting for the volume, if it will not be created again */
-export function volumeRemoved(core: Core, path: string): readonly ContainerId[] {
-  const record = settled(core, path);
+export function onVolumeRemoved(core: Core, path: string): readonly ContainerId[] {
+  const record = finishOperation(core, path);
   if (record?.phase !== "removing") return [];
   if (record.next === null) {
     forgetVolume(core, path);
@@ -177,11 +181,11 @@ export function volumeRemoved(core: Core, path: string): readonly ContainerId[] 
   record.next = null;
   record.phase = "making";
   saveVolume(core, record);
-  advance(core, record);
+  advanceVolume(core, record);
   return [];
 }
 
-function settled(core: Core, path: string): VolumeRecord | undefined {
+function finishOperation(core: Core, path: string): VolumeRecord | undefined {
   core.volumesBusy.delete(path);
   core.deadlines.clear(`volume:${path}`);
   return core.volumes.get(path);
@@ -191,16 +195,16 @@ function settled(core: Core, path: string): VolumeRecord | undefined {
  * Schedules a retry.
  * @returns the waiting containers, which must now fail
  */
-export function volumeFailed(core: Core, path: string, message: string): readonly ContainerId[] {
-  const record = settled(core, path);
+export function onVolumeFailed(core: Core, path: string, message: string): readonly ContainerId[] {
+  const record = finishOperation(core, path);
   if (record === undefined) return [];
-  core.tracer.error("volume operation failed", { path, phase: record.phase, message });
+  core.logger.error("volume operation failed", { path, phase: record.phase, message });
   core.deadlines.set(`volume:${path}`, core.now.monotonicMs + VOLUME_RETRY_MS);
   return waitingFor(core, path);
 }
 
 function waitingFor(core: Core, path: string): readonly ContainerId[] {
-  return [...core.waiting.keys()].filter((id) => neededBy(core, id).includes(path));
+  return [...core.awaitingVolumes.keys()].filter((id) => neededBy(core, id).includes(path));
 }
 
 /** Returns the records of the given volumes, or null if any is unknown. */
@@ -210,28 +214,28 @@ export function findVolumes(
 ): readonly VolumeRecord[] | null {
   const found: VolumeRecord[] = [];
   for (const { role, id } of uses) {
-    const record = [...core.volumes.values()].find((volume) => names(volume, role, id));
+    const record = [...core.volumes.values()].find((volume) => matchesVolume(volume, role, id));
     if (record === undefined) return null;
     found.push(record);
   }
   return found;
 }
 
-function names({ phase, identity, next }: VolumeRecord, role: string, id: string): boolean {
-  const due = phase === "removing" ? next : phase === "kept" ? null : identity;
-  return due !== null && due.role === role && due.id === id;
+function matchesVolume({ phase, identity, next }: VolumeRecord, role: string, id: string): boolean {
+  const expected = phase === "removing" ? next : phase === "kept" ? null : identity;
+  return expected !== null && expected.role === role && expected.id === id;
 }
 
 /** Launches the container as soon as its volumes are ready. */
 export function launchWithVolumes(core: Core, id: ContainerId, user: string | null): void {
-  core.waiting.set(id, user);
+  core.awaitingVolumes.set(id, user);
   for (const path of neededBy(core, id)) retryVolume(core, path);
   launchWaiting(core);
 }
 
 function launchWaiting(core: Core): void {
-  for (const id of [...core.waiting.keys()]) {
-    if (areReady(core, neededBy(core, id))) launchNow(core, id);
+  for (const id of [...core.awaitingVolumes.keys()]) {
+    if (areVolumesReady(core, neededBy(core, id))) launchNow(core, id);
   }
 }
 
@@ -239,10 +243,10 @@ function launchWaiting(core: Core): void {
  * Stops waiting for volumes and queues the launch. The launch queue cancels it if the container is being terminated.
  */
 export function launchNow(core: Core, id: ContainerId): void {
-  const user = core.waiting.get(id);
+  const user = core.awaitingVolumes.get(id);
   const container = core.containers.get(id);
-  if (user === undefined || !core.waiting.delete(id) || container === undefined) return;
-  perform(core, { do: "launch", container: holdGpus(core, container), user });
+  if (user === undefined || !core.awaitingVolumes.delete(id) || container === undefined) return;
+  emitEffect(core, { do: "launch", container: assignGpus(core, container), user });
 }
 
 /** Called when a user of the volumes terminates, so that pending removals can proceed. */
@@ -254,9 +258,9 @@ export function releaseVolumes(core: Core, paths: readonly string[] | undefined)
  * Whether a launching or running container uses the volume. A container that is still waiting for volumes does not
  * count.
  */
-export function isUsed(core: Core, path: string): boolean {
+export function isVolumeInUse(core: Core, path: string): boolean {
   for (const { containerId, phase } of core.containers.values()) {
-    if (phase === "ended" || core.waiting.has(containerId)) continue;
+    if (phase === "ended" || core.awaitingVolumes.has(containerId)) continue;
     if (neededBy(core, containerId).includes(path)) return true;
   }
   return false;
@@ -269,6 +273,6 @@ function neededBy(core: Core, id: ContainerId): readonly string[] {
   return [...own, ...tasks.flatMap(({ volumes = [] }) => volumes)];
 }
 
-export function areReady(core: Core, paths: readonly string[] | undefined): boolean {
+export function areVolumesReady(core: Core, paths: readonly string[] | undefined): boolean {
   return (paths ?? []).every((path) => core.volumes.get(path)?.phase === "ready");
 }

@@ -33,23 +33,23 @@ export function describeWaitStatus(waitStatus: number): string {
   return `terminated with signal ${signalNames[signal] ?? `Unknown signal ${signal}`}${core}`;
 }
 
-const ENDED_BY_SIGNAL = 128;
+const SIGNAL_EXIT_CODE_BASE = 128;
 
 /** Converts a wait status to the exit code that a shell would report. */
-export function shellCodeOfStatus(waitStatus: number): number {
+export function toShellExitCode(waitStatus: number): number {
   const signal = waitStatus & SIGNAL_BITS;
-  return signal === 0 ? (waitStatus >> 8) & 0xff : ENDED_BY_SIGNAL + signal;
+  return signal === 0 ? (waitStatus >> 8) & 0xff : SIGNAL_EXIT_CODE_BASE + signal;
 }
 
 /**
  * Parses a status message to the exit code that a shell would report; undefined if the message contains no exit status.
  */
-export function shellCodeOf(text: string): number | undefined {
+export function parseShellExitCode(text: string): number | undefined {
   const [, status] = /exited with status (\d+)/.exec(text) ?? [];
   if (status !== undefined) return Number(status);
   const [, name] = /terminated with signal (.+?)(?: \(core dumped\))?$/.exec(text) ?? [];
   if (name === undefined) return undefined;
   const known = Object.keys(signalNames).find((number) => signalNames[Number(number)] === name);
   const number = known ?? /^Unknown signal (\d+)$/.exec(name)?.[1];
-  return number === undefined ? undefined : ENDED_BY_SIGNAL + Number(number);
+  return number === undefined ? undefined : SIGNAL_EXIT_CODE_BASE + Number(number);
 }

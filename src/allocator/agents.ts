@@ -1,25 +1,25 @@
 // Tracks each agent's total, allocated and free resources.
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
-import { addAmounts, takeAmounts } from "./amounts.ts";
+import { addQuantities, subtractQuantities } from "./amounts.ts";
 import { recountBlocked, refreshBlocks } from "./blocking.ts";
-import { ensureClient, forgetIfUnused } from "./clients.ts";
+import { ensureClient, removeClientIfUnused } from "./clients.ts";
 import { clearFiltersOfAgent } from "./filters.ts";
 import { agentOf, clientOf, frameworkOf } from "./lookups.ts";
 import { isPlain } from "./meta.ts";
 import type { AgentEntry, AllocatorState, ClientNumber } from "./model.ts";
-import { noteOfferable } from "./offerable-sums.ts";
+import { updateOfferableSums } from "./offerable-sums.ts";
 import { add, NO_RESOURCES, overlap, type Resources, scalarOf, subtract } from "./resources.ts";
-import { addToRole, noteGiven, replaceReservedFree, takeFromRole } from "./role-tree.ts";
+import { addToRole, incrementAllocationCount, replaceReservedFree, subtractFromRole } from "./role-tree.ts";
 import {
-  countShared,
+  canAllocate,
   exclusiveOf,
   freeOf,
-  has,
-  isHoldable,
+  hasResource,
   oneCopyEach,
   sharedOf,
-  unheldOf,
+  unallocatedOf,
+  updateSharedSums,
 } from "./shared.ts";
 
 /** Adds a newly registered agent as active. Check `canAddToTotals` first. */
@@ -45,11 +45,11 @@ export function addAgent(s: AllocatorState, agentId: AgentId, total: Resources):
  */
 export function updateAgent(s: AllocatorState, agentId: AgentId, total: Resources): void {
   const agent = agentOf(s, agentId);
-  const lost = sharedOf(agent.allocated).find((resource) => !has(total, resource));
+  const lost = sharedOf(agent.allocated).find((resource) => !hasResource(total, resource));
   assert(lost === undefined, "the new total lacks an allocated shared resource", { agentId, lost });
-  const before = unheldOf(agent);
-  takeAmounts(s.totals, agent.total);
-  addAmounts(s.totals, total);
+  const before = unallocatedOf(agent);
+  subtractQuantities(s.totals, agent.total);
+  addQuantities(s.totals, total);
   agent.total = total;
   agent.gpu = scalarOf(total, "gpus") > 0;
   refreshFree(s, agentId, agent, before);
@@ -60,11 +60,11 @@ export function updateAgent(s: AllocatorState, agentId: AgentId, total: Resource
 export function removeAgent(s: AllocatorState, agentId: AgentId): void {
   const agent = agentOf(s, agentId);
   clearFiltersOfAgent(s, agentId, agent);
-  const before = unheldOf(agent);
-  for (const [number, held] of [...agent.allocations]) release(s, agent, number, held);
+  const before = unallocatedOf(agent);
+  for (const [clientNumber, allocated] of [...agent.allocations]) release(s, agent, clientNumber, allocated);
   replaceReservedFree(s, before, NO_RESOURCES);
-  takeAmounts(s.totals, agent.total);
-  if (s.withFree.has(agentId)) noteOfferable(s, agent.free, NO_RESOURCES);
+  subtractQuantities(s.totals, agent.total);
+  if (s.withFree.has(agentId)) updateOfferableSums(s, agent.free, NO_RESOURCES);
   s.withFree.delete(agentId);
   s.agents.delete(agentId);
 }
@@ -73,7 +73,7 @@ export function removeAgent(s: AllocatorState, agentId: AgentId): void {
 export function setAgentActive(s: AllocatorState, agentId: AgentId, active: boolean): void {
   const agent = agentOf(s, agentId);
   agent.active = active;
-  refreshFree(s, agentId, agent, unheldOf(agent));
+  refreshFree(s, agentId, agent, unallocatedOf(agent));
 }
 
 /** An agent outside the leading master's region is offered only to region-aware frameworks. */
@@ -88,12 +88,12 @@ export function setAgentRemote(s: AllocatorState, agentId: AgentId, remote: bool
  * Whether the cluster totals remain safe integers after adding `total`. Call this before admitting an agent or
  * replacing its total.
  */
-export function hasRoomFor(s: AllocatorState, total: Resources): boolean {
-  const more = new Map<string, number>();
+export function canAddToTotals(s: AllocatorState, total: Resources): boolean {
+  const added = new Map<string, number>();
   for (const { name, value } of total) {
-    if (value.kind === "scalar") more.set(name, (more.get(name) ?? 0) + value.millis);
+    if (value.kind === "scalar") added.set(name, (added.get(name) ?? 0) + value.millis);
   }
-  for (const [name, millis] of more) {
+  for (const [name, millis] of added) {
     if (!Number.isSafeInteger((s.totals.get(name) ?? 0) + millis)) return false;
   }
   return true;
@@ -113,11 +113,11 @@ export function allocateTo(
   if (resources.length === 0) return;
   const agent = agentOf(s, agentId);
   const { free } = agent;
-  assert(isHoldable(agent, resources), "resources to allocate are not free", { agentId, free, resources });
-  hold(s, frameworkId, role, agentId, resources);
-  const number = ensureClient(s, frameworkId, role);
-  clientOf(s, number).given++;
-  noteGiven(s, role);
+  assert(canAllocate(agent, resources), "resources to allocate are not free", { agentId, free, resources });
+  trackAllocation(s, frameworkId, role, agentId, resources);
+  const clientNumber = ensureClient(s, frameworkId, role);
+  clientOf(s, clientNumber).given++;
+  incrementAllocationCount(s, role);
   s.lastGiven = agentId;
 }
 
@@ -126,7 +126,7 @@ export function allocateTo(
  * Does not increment the allocation count. The resources may exceed what is free, because an agent can reregister with
  * less than its tasks use. Ranges and sets must not overlap existing allocations.
  */
-export function hold(
+export function trackAllocation(
   s: AllocatorState,
   frameworkId: FrameworkId,
   role: RoleName,
@@ -136,22 +136,22 @@ export function hold(
   if (resources.length === 0) return;
   const agent = agentOf(s, agentId);
   assert(!overlap(agent.allocated, resources), "resources are already allocated", { agentId, resources });
-  const before = unheldOf(agent);
-  const number = ensureClient(s, frameworkId, role);
-  const client = clientOf(s, number);
-  countShared(s, agent, number, sharedOf(resources), addAmounts);
-  const held = agent.allocations.get(number);
-  if (held === undefined) client.agentCount++;
-  agent.allocations.set(number, add(held ?? NO_RESOURCES, resources));
+  const before = unallocatedOf(agent);
+  const clientNumber = ensureClient(s, frameworkId, role);
+  const client = clientOf(s, clientNumber);
+  updateSharedSums(s, agent, clientNumber, sharedOf(resources), addQuantities);
+  const allocated = agent.allocations.get(clientNumber);
+  if (allocated === undefined) client.agentCount++;
+  agent.allocations.set(clientNumber, add(allocated ?? NO_RESOURCES, resources));
   agent.allocated = add(agent.allocated, resources);
   const exclusive = exclusiveOf(resources);
-  addAmounts(client.allocated, exclusive);
+  addQuantities(client.allocated, exclusive);
   addToRole(s, role, exclusive);
   refreshFree(s, agentId, agent, before);
 }
 
 /** Frees resources, which must be allocated to the framework's role on this agent. */
-export function recover(
+export function recoverResources(
   s: AllocatorState,
   frameworkId: FrameworkId,
   role: RoleName,
@@ -160,16 +160,20 @@ export function recover(
 ): void {
   if (resources.length === 0) return;
   const agent = agentOf(s, agentId);
-  const number = frameworkOf(s, frameworkId).clients.get(role);
-  assert(number !== undefined, "resources to recover were not allocated", { frameworkId, role, agentId });
-  const before = unheldOf(agent);
-  release(s, agent, number, resources);
+  const clientNumber = frameworkOf(s, frameworkId).clients.get(role);
+  assert(clientNumber !== undefined, "resources to recover were not allocated", {
+    frameworkId,
+    role,
+    agentId,
+  });
+  const before = unallocatedOf(agent);
+  release(s, agent, clientNumber, resources);
   refreshFree(s, agentId, agent, before);
 }
 
 /** Returns the agent's unallocated resources, whether or not they can be offered. Never negative. */
 export function availableOn(s: AllocatorState, agentId: AgentId): Resources {
-  return unheldOf(agentOf(s, agentId));
+  return unallocatedOf(agentOf(s, agentId));
 }
 
 /** Returns the agent's offered and used resources. A shared resource is included once per allocated copy. */
@@ -177,33 +181,38 @@ export function allocatedOn(s: AllocatorState, agentId: AgentId): Resources {
   return agentOf(s, agentId).allocated;
 }
 
-function release(s: AllocatorState, agent: AgentEntry, number: ClientNumber, resources: Resources): void {
-  const client = clientOf(s, number);
-  const rest = subtract(agent.allocations.get(number) ?? NO_RESOURCES, resources);
+function release(
+  s: AllocatorState,
+  agent: AgentEntry,
+  clientNumber: ClientNumber,
+  resources: Resources,
+): void {
+  const client = clientOf(s, clientNumber);
+  const rest = subtract(agent.allocations.get(clientNumber) ?? NO_RESOURCES, resources);
   if (rest.length > 0) {
-    agent.allocations.set(number, rest);
+    agent.allocations.set(clientNumber, rest);
   } else {
-    agent.allocations.delete(number);
+    agent.allocations.delete(clientNumber);
     client.agentCount--;
   }
   agent.allocated = agent.allocations.size === 0 ? NO_RESOURCES : subtract(agent.allocated, resources);
   const exclusive = exclusiveOf(resources);
-  takeAmounts(client.allocated, exclusive);
-  takeFromRole(s, client.role, exclusive);
-  countShared(s, agent, number, oneCopyEach(agent, sharedOf(resources)), takeAmounts);
-  forgetIfUnused(s, number);
+  subtractQuantities(client.allocated, exclusive);
+  subtractFromRole(s, client.role, exclusive);
+  updateSharedSums(s, agent, clientNumber, oneCopyEach(agent, sharedOf(resources)), subtractQuantities);
+  removeClientIfUnused(s, clientNumber);
 }
 
 /** @param before the unallocated resources before the change */
 function refreshFree(s: AllocatorState, agentId: AgentId, agent: AgentEntry, before: Resources): void {
   const offeredBefore = s.withFree.has(agentId) ? agent.free : NO_RESOURCES;
   agent.free = agent.allocated.length === 0 ? agent.total : freeOf(agent.total, agent.allocated);
-  if (!isPlain(before) || !isPlain(agent.free)) replaceReservedFree(s, before, unheldOf(agent));
+  if (!isPlain(before) || !isPlain(agent.free)) replaceReservedFree(s, before, unallocatedOf(agent));
   if (agent.free.length > 0) refreshBlocks(s, agent);
   if (agent.active && agent.free.length > 0) {
     if (!s.withFree.has(agentId)) s.withFree.set(agentId, true);
   } else {
     s.withFree.delete(agentId);
   }
-  noteOfferable(s, offeredBefore, s.withFree.has(agentId) ? agent.free : NO_RESOURCES);
+  updateOfferableSums(s, offeredBefore, s.withFree.has(agentId) ? agent.free : NO_RESOURCES);
 }

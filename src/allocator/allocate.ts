@@ -7,42 +7,49 @@
 // Roles with unsatisfied quota guarantees are served first. On each agent, the first framework in sort order gets
 // everything it is eligible for. The remainder (reserved for other roles, or over quota) goes to the next framework.
 import type { AgentId, Millis } from "../kernel/ids.ts";
-import { mayHave } from "./access.ts";
+import { isEligible } from "./access.ts";
 import { offerable } from "./blocking.ts";
-import type { CycleWatcher } from "./cycle-watcher.ts";
-import { Demands } from "./demands.ts";
+import type { CycleObserver } from "./cycle-watcher.ts";
+import { RequirementsChecker } from "./demands.ts";
 import { GRANT_WORK, OFFERS_PER_CYCLE_MAX, OPTIMISTIC_OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import { agentOf } from "./lookups.ts";
-import { isPlain, MetaReader } from "./meta.ts";
+import { isPlain, TraitsCache } from "./meta.ts";
 import type { AgentEntry, AllocateOptions, Allocation, AllocatorState, ClientNumber } from "./model.ts";
-import { type CycleFacts, obstaclesTo } from "./obstacles.ts";
-import { gate, type OpenAgent, openAgents } from "./open-agents.ts";
-import { clientsIn, OptimisticOffers, type OptimisticTerms } from "./optimistic.ts";
-import type { OptimisticPlace, Shown } from "./optimistic-place.ts";
-import { QuotaRoom } from "./quota-room.ts";
-import { type Grant, giveToFirst, type Pass, type RankedClient, type Ranking, rank } from "./ranking.ts";
-import type { Minimum } from "./requirements.ts";
+import { type ObstacleContext, obstaclesTo } from "./obstacles.ts";
+import { type CandidateAgent, createSkipCheck, findCandidateAgents } from "./open-agents.ts";
+import { clientsIn, type OptimisticContext, OptimisticOffers } from "./optimistic.ts";
+import type { OptimisticCursor, SliceResult } from "./optimistic-place.ts";
+import { QuotaHeadroom } from "./quota-room.ts";
+import {
+  allocateToFirst,
+  type Grant,
+  type RankedClient,
+  type Ranking,
+  rank,
+  type SorterPass,
+} from "./ranking.ts";
+import type { MinAllocatable } from "./requirements.ts";
 import { add, contains, NO_RESOURCES, type Resources, without } from "./resources.ts";
-import { isCountedFor, isHeldAnyway } from "./shared.ts";
-import { Work } from "./work.ts";
+import { isAlreadyCharged, isOnlySharedInUse } from "./shared.ts";
+import { WorkCounter } from "./work.ts";
 
 /** Mesos' `--min_allocatable_resources`: 0.01 CPUs or 32 MB of memory. */
-export const DEFAULT_MINIMUM: Minimum = [{ cpus: 10 }, { mem: 32_000 }];
+export const DEFAULT_MINIMUM: MinAllocatable = [{ cpus: 10 }, { mem: 32_000 }];
 
 /** Returns the allocations to offer, at most one per agent, framework and role. Ignores filters with `until <= now`. */
 export function allocate(
   s: AllocatorState,
   now: Millis,
   options: AllocateOptions = {},
-  watcher: CycleWatcher | null = null,
+  observer: CycleObserver | null = null,
 ): readonly Allocation[] {
   const minimum = options.minimum ?? DEFAULT_MINIMUM;
-  const demands = new Demands(s, options.requirements ?? null, minimum);
-  const open = openAgents(s, now, demands, { ...options, minimum }, watcher);
+  const checker = new RequirementsChecker(s, options.requirements ?? null, minimum);
+  const candidates = findCandidateAgents(s, now, checker, { ...options, minimum }, observer);
   const isOptimistic = (options.optimisticAfterMs ?? null) !== null;
-  if (open.length === 0 && watcher === null && !isOptimistic) return [];
-  const cycle = new Cycle(s, now, options, demands, watcher);
-  cycle.run(open);
+  if (candidates.length === 0 && observer === null && !isOptimistic) return [];
+  const cycle = new AllocationCycle(s, now, options, checker, observer);
+  cycle.run(candidates);
   return cycle.finish();
 }
 
@@ -51,64 +58,64 @@ export interface AgentRemainder {
   readonly agentId: AgentId;
   readonly agent: AgentEntry;
   resources: Resources;
-  /** Set for optimistic offers: `resources` exceeds the agent's free resources, so `Filter.blocks` does not apply. */
-  readonly isView?: true;
+  /** Set for optimistic offers: `resources` exceeds the agent's free resources, so `OfferFilter.blocks` does not apply. */
+  readonly isOptimistic?: true;
 }
 
 /** Optional inputs of a sliced cycle. */
-export interface CycleParts {
-  readonly work?: Work;
+export interface CycleContext {
+  readonly work?: WorkCounter;
   /** The work limit per agent. Unlimited by default. */
   readonly agentWorkMax?: number;
   /** An earlier ranking of the same state to reuse; see `rank`. */
   readonly ranking?: Ranking | null;
 }
 
-export class Cycle {
+export class AllocationCycle {
   readonly #s: AllocatorState;
   readonly #now: Millis;
   readonly #options: AllocateOptions;
   readonly #offersMax: number;
-  readonly #demands: Demands;
-  readonly #watcher: CycleWatcher | null;
+  readonly #checker: RequirementsChecker;
+  readonly #observer: CycleObserver | null;
   readonly #ranking: Ranking;
-  readonly #meta = new MetaReader();
+  readonly #meta = new TraitsCache();
   /** Null if no role has a quota. */
-  readonly #room: QuotaRoom | null;
-  readonly #given = new Given();
+  readonly #headroom: QuotaHeadroom | null;
+  readonly #allocations = new AllocationList();
   /** Null if optimistic offers are disabled. */
   readonly #optimistic: OptimisticOffers | null;
-  readonly #work: Work;
+  readonly #work: WorkCounter;
   readonly #agentWorkMax: number;
 
   constructor(
     s: AllocatorState,
     now: Millis,
     options: AllocateOptions,
-    demands: Demands,
-    watcher: CycleWatcher | null,
-    parts: CycleParts = {},
+    checker: RequirementsChecker,
+    observer: CycleObserver | null,
+    context: CycleContext = {},
   ) {
     this.#s = s;
     this.#now = now;
     this.#options = options;
-    this.#work = parts.work ?? new Work();
-    this.#agentWorkMax = parts.agentWorkMax ?? Number.POSITIVE_INFINITY;
+    this.#work = context.work ?? new WorkCounter();
+    this.#agentWorkMax = context.agentWorkMax ?? Number.POSITIVE_INFINITY;
     this.#offersMax = options.offersMax ?? OFFERS_PER_CYCLE_MAX;
-    this.#demands = demands;
-    this.#watcher = watcher;
-    this.#ranking = rank(s, options, parts.ranking ?? null);
-    this.#room = s.quotas.size === 0 ? null : new QuotaRoom(s, this.#meta);
+    this.#checker = checker;
+    this.#observer = observer;
+    this.#ranking = rank(s, options, context.ranking ?? null);
+    this.#headroom = s.quotas.size === 0 ? null : new QuotaHeadroom(s, this.#meta);
     const isOptimistic = (options.optimisticAfterMs ?? null) !== null;
     this.#optimistic = isOptimistic ? new OptimisticOffers(s, now, options.outstanding?.() ?? []) : null;
     for (const { role, resources, agentId } of this.#optimistic?.optimistic() ?? []) {
-      this.#room?.give(role, resources, agentOf(s, agentId));
+      this.#headroom?.charge(role, resources, agentOf(s, agentId));
     }
   }
 
   /** Returns the cycle's allocations, including optimistic offers if enabled. Call it after all agents were visited. */
   finish(): readonly Allocation[] {
-    return this.show(null, Number.POSITIVE_INFINITY, false).made;
+    return this.finishSlice(null, Number.POSITIVE_INFINITY, false).made;
   }
 
   /**
@@ -116,66 +123,68 @@ export class Cycle {
    * @param from where the previous slice stopped
    * @param mayWait whether to also stop when constraint evaluation is behind
    */
-  show(from: OptimisticPlace | null, workMax: number, mayWait: boolean): Shown {
+  finishSlice(from: OptimisticCursor | null, workMax: number, mayWait: boolean): SliceResult {
     const afterMs = this.#options.optimisticAfterMs ?? null;
-    if (this.#optimistic === null || afterMs === null) return { made: this.#given.list, next: null };
+    if (this.#optimistic === null || afterMs === null) return { made: this.#allocations.list, next: null };
     const clients = clientsIn(this.#ranking.groups);
-    const terms = this.#optimisticTerms(afterMs, workMax, mayWait);
-    const { made, next } = this.#optimistic.offers(terms, clients, this.#given.list, from);
-    return { made: made.length === 0 ? this.#given.list : [...this.#given.list, ...made], next };
+    const terms = this.#optimisticContext(afterMs, workMax, mayWait);
+    const { made, next } = this.#optimistic.makeOffers(terms, clients, this.#allocations.list, from);
+    return { made: made.length === 0 ? this.#allocations.list : [...this.#allocations.list, ...made], next };
   }
 
-  #optimisticTerms(afterMs: number, workMax: number, mayWait: boolean): OptimisticTerms {
+  #optimisticContext(afterMs: number, workMax: number, mayWait: boolean): OptimisticContext {
     return {
       afterMs,
       offersMax: Math.min(OPTIMISTIC_OFFERS_PER_CYCLE_MAX, this.#offersMax),
-      closedKindOf: gate(this.#s, this.#now, this.#demands, this.#options),
+      skipKindOf: createSkipCheck(this.#s, this.#now, this.#checker, this.#options),
       offerFor: (agentId, agent, resources, client) =>
-        this.#offerFor({ agentId, agent, resources, isView: true }, client),
-      giveToFirst: (pass) => giveToFirst(this.#ranking, pass),
-      note: (agentId, agent, client, resources) => {
-        this.#room?.give(client.role, resources, agent);
-        this.#watcher?.shown(agentId, client, resources);
+        this.#offerFor({ agentId, agent, resources, isOptimistic: true }, client),
+      allocateToFirst: (pass) => allocateToFirst(this.#ranking, pass),
+      onOffer: (agentId, agent, client, resources) => {
+        this.#headroom?.charge(client.role, resources, agent);
+        this.#observer?.onOptimisticOffer(agentId, client, resources);
       },
       work: this.#work,
       workMax,
-      isBehind: () => mayWait && this.#demands.isBehind,
+      isBehind: () => mayWait && this.#checker.isBehind,
     };
   }
 
-  run(open: readonly OpenAgent[]): void {
-    this.#watcher?.begins(this.#ranking, (agentId, client) => obstaclesTo(this.#facts(), agentId, client));
-    const rests = this.hasWanting ? open.map(wholeOf) : null;
-    if (rests !== null && this.#room !== null) this.#giveGuaranteed(rests, this.#room);
-    for (let at = 0; at < open.length; at++) {
-      const agent = open[at];
-      const rest = rests?.[at] ?? (agent === undefined ? undefined : wholeOf(agent));
-      if (rest !== undefined) {
-        this.#watcher?.reached(rest.agentId);
-        this.#giveAway(rest, this.#pass(rest));
+  run(candidates: readonly CandidateAgent[]): void {
+    this.#observer?.onStart(this.#ranking, (agentId, client) =>
+      obstaclesTo(this.#obstacleContext(), agentId, client),
+    );
+    const remainders = this.hasUnsatisfiedGuarantees ? candidates.map(initialRemainder) : null;
+    if (remainders !== null && this.#headroom !== null) this.#allocateGuarantees(remainders, this.#headroom);
+    for (let index = 0; index < candidates.length; index++) {
+      const agent = candidates[index];
+      const remainder = remainders?.[index] ?? (agent === undefined ? undefined : initialRemainder(agent));
+      if (remainder !== undefined) {
+        this.#observer?.onAgentReached(remainder.agentId);
+        this.#runPass(remainder, this.#generalPass(remainder));
       }
-      if (this.#isFull && this.#watcher === null) break;
+      if (this.#isFull && this.#observer === null) break;
     }
   }
 
-  #facts(): CycleFacts {
-    return { s: this.#s, now: this.#now, demands: this.#demands, meta: this.#meta, room: this.#room };
+  #obstacleContext(): ObstacleContext {
+    return { s: this.#s, now: this.#now, checker: this.#checker, meta: this.#meta, headroom: this.#headroom };
   }
 
-  #giveGuaranteed(rests: readonly AgentRemainder[], room: QuotaRoom): void {
-    for (const rest of rests) {
-      if (!room.hasWanting) return;
-      this.#giveAway(rest, this.#guaranteedPass(rest, room));
+  #allocateGuarantees(remainders: readonly AgentRemainder[], headroom: QuotaHeadroom): void {
+    for (const remainder of remainders) {
+      if (!headroom.hasUnsatisfiedGuarantees) return;
+      this.#runPass(remainder, this.#guaranteePass(remainder, headroom));
     }
   }
 
   /** Whether any role has an unsatisfied guarantee. */
-  get hasWanting(): boolean {
-    return this.#room?.hasWanting === true;
+  get hasUnsatisfiedGuarantees(): boolean {
+    return this.#headroom?.hasUnsatisfiedGuarantees === true;
   }
 
   get allocations(): readonly Allocation[] {
-    return this.#given.list;
+    return this.#allocations.list;
   }
 
   /**
@@ -183,9 +192,12 @@ export class Cycle {
    * `stage`.
    * @returns false if the agent reached its work limit and must be continued in the next slice
    */
-  give(rest: AgentRemainder, stage: "guarantees" | "rest"): boolean {
-    const isForGuarantees = stage === "guarantees" && this.#room !== null;
-    return this.#giveAway(rest, isForGuarantees ? this.#guaranteedPass(rest, this.#room) : this.#pass(rest));
+  allocateAgent(remainder: AgentRemainder, stage: "guarantees" | "rest"): boolean {
+    const isForGuarantees = stage === "guarantees" && this.#headroom !== null;
+    return this.#runPass(
+      remainder,
+      isForGuarantees ? this.#guaranteePass(remainder, this.#headroom) : this.#generalPass(remainder),
+    );
   }
 
   get ranking(): Ranking {
@@ -198,135 +210,145 @@ export class Cycle {
   }
 
   get #isFull(): boolean {
-    return this.#given.list.length >= this.#offersMax;
+    return this.#allocations.list.length >= this.#offersMax;
   }
 
-  #giveAway(rest: AgentRemainder, pass: Pass): boolean {
+  #runPass(remainder: AgentRemainder, pass: SorterPass): boolean {
     if (this.#isFull) {
-      this.#watcher?.closed(rest.agentId, { kind: "cycle-full" });
+      this.#observer?.onAgentSkipped(remainder.agentId, { kind: "cycle-full" });
       return true;
     }
     const workMax = this.#work.done + this.#agentWorkMax;
-    while (rest.resources.length > 0) {
+    while (remainder.resources.length > 0) {
       if (this.#work.done >= workMax) return false;
-      const grant = giveToFirst(this.#ranking, pass);
+      const grant = allocateToFirst(this.#ranking, pass);
       if (grant === null) return true;
-      this.#note(rest, grant);
-      if (this.#watcher === null && this.#demands.isTooLittle(rest.resources)) return true;
+      this.#recordGrant(remainder, grant);
+      if (this.#observer === null && this.#checker.isBelowAllMinimums(remainder.resources)) return true;
     }
     return true;
   }
 
-  #note(rest: AgentRemainder, { client, resources }: Grant): void {
+  #recordGrant(remainder: AgentRemainder, { client, resources }: Grant): void {
     this.#work.done += GRANT_WORK;
-    this.#watcher?.given(rest.agentId, client, resources);
-    this.#room?.give(client.role, resources, rest.agent);
-    const isWhole = resources === rest.agent.free;
-    this.#given.add(client, rest.agentId, resources, isWhole);
-    rest.resources = isWhole ? NO_RESOURCES : without(rest.resources, resources);
+    this.#observer?.onAllocated(remainder.agentId, client, resources);
+    this.#headroom?.charge(client.role, resources, remainder.agent);
+    const isWhole = resources === remainder.agent.free;
+    this.#allocations.add(client, remainder.agentId, resources, isWhole);
+    remainder.resources = isWhole ? NO_RESOURCES : without(remainder.resources, resources);
   }
 
-  #pass(rest: AgentRemainder): Pass {
+  #generalPass(remainder: AgentRemainder): SorterPass {
     const offerFor = (client: RankedClient) => {
-      this.#watcher?.asked(rest.agentId, client);
-      return this.#offerFor(this.#seenBy(rest, client), client);
+      this.#observer?.onClientConsidered(remainder.agentId, client);
+      return this.#offerFor(this.#withoutOptimisticOffers(remainder, client), client);
     };
-    return { enters: everywhere, offerFor, counted: this.#countedOf(rest) };
+    return { shouldEnter: enterAll, offerFor, chargeable: this.#chargeableFilter(remainder) };
   }
 
   /** Removes the resources for which the framework already has an optimistic offer. */
-  #seenBy(rest: AgentRemainder, { frameworkId }: RankedClient): AgentRemainder {
-    const shown = this.#optimistic?.shownTo(frameworkId, rest.agentId) ?? NO_RESOURCES;
-    return shown.length === 0 ? rest : { ...rest, resources: without(rest.resources, shown) };
+  #withoutOptimisticOffers(remainder: AgentRemainder, { frameworkId }: RankedClient): AgentRemainder {
+    const alreadyOffered = this.#optimistic?.offeredTo(frameworkId, remainder.agentId) ?? NO_RESOURCES;
+    return alreadyOffered.length === 0
+      ? remainder
+      : { ...remainder, resources: without(remainder.resources, alreadyOffered) };
   }
 
-  #offerFor(rest: AgentRemainder, client: RankedClient): Resources | null {
-    const possible = this.#possible(rest, client);
-    if (possible.length === 0) return null;
-    const offer = this.#room === null ? possible : this.#room.within(client.role, possible, rest.agent);
-    return offer.length > 0 && this.#isWanted(rest, client, offer) ? offer : null;
+  #offerFor(remainder: AgentRemainder, client: RankedClient): Resources | null {
+    const eligible = this.#eligibleResources(remainder, client);
+    if (eligible.length === 0) return null;
+    const offer =
+      this.#headroom === null
+        ? eligible
+        : this.#headroom.shrinkToQuota(client.role, eligible, remainder.agent);
+    return offer.length > 0 && this.#passesFilters(remainder, client, offer) ? offer : null;
   }
 
-  #guaranteedPass(rest: AgentRemainder, room: QuotaRoom): Pass {
+  #guaranteePass(remainder: AgentRemainder, headroom: QuotaHeadroom): SorterPass {
     return {
-      enters: (path) => {
+      shouldEnter: (path) => {
         this.#work.done++;
-        return room.hasWantingWithin(path);
+        return headroom.hasUnsatisfiedGuaranteesIn(path);
       },
       offerFor: (client) => {
-        this.#watcher?.asked(rest.agentId, client);
-        const offer = room.guaranteed(
+        this.#observer?.onClientConsidered(remainder.agentId, client);
+        const offer = headroom.shrinkToGuarantee(
           client.role,
-          this.#possible(this.#seenBy(rest, client), client),
-          rest.agent,
+          this.#eligibleResources(this.#withoutOptimisticOffers(remainder, client), client),
+          remainder.agent,
         );
-        return offer.length > 0 && this.#isWanted(rest, client, offer) ? offer : null;
+        return offer.length > 0 && this.#passesFilters(remainder, client, offer) ? offer : null;
       },
-      counted: this.#countedOf(rest),
+      chargeable: this.#chargeableFilter(remainder),
     };
   }
 
-  #countedOf({ agent }: AgentRemainder): NonNullable<Pass["counted"]> {
-    return (resources, who) =>
-      isPlain(resources) ? resources : resources.filter((each) => !isCountedFor(this.#s, agent, each, who));
+  #chargeableFilter({ agent }: AgentRemainder): NonNullable<SorterPass["chargeable"]> {
+    return (resources, competitor) =>
+      isPlain(resources)
+        ? resources
+        : resources.filter((item) => !isAlreadyCharged(this.#s, agent, item, competitor));
   }
 
   /** Returns the resources that the client is eligible for, before quota, requirements and filters are applied. */
-  #possible({ agent, resources }: AgentRemainder, client: RankedClient): Resources {
+  #eligibleResources({ agent, resources }: AgentRemainder, client: RankedClient): Resources {
     this.#work.done++;
-    if (!mayHave(client, agent)) return NO_RESOURCES;
-    const possible = offerable(resources, client.role, client.takes, this.#meta);
-    return isHeldAnyway(agent, possible) ? NO_RESOURCES : possible;
+    if (!isEligible(client, agent)) return NO_RESOURCES;
+    const eligible = offerable(resources, client.role, client.takes, this.#meta);
+    return isOnlySharedInUse(agent, eligible) ? NO_RESOURCES : eligible;
   }
 
   /** Whether the offer passes the framework's requirements and offer filters. */
-  #isWanted(rest: AgentRemainder, client: RankedClient, offer: Resources): boolean {
-    const { agentId, agent, isView = false } = rest;
+  #passesFilters(remainder: AgentRemainder, client: RankedClient, offer: Resources): boolean {
+    const { agentId, agent, isOptimistic: isView = false } = remainder;
     const isWhole = offer === agent.free && !isView;
-    if (!(isWhole && this.#demands.areNone) && this.#demands.keepsAway(client.number, agentId, offer))
+    if (!(isWhole && this.#checker.isEmpty) && this.#checker.excludes(client.number, agentId, offer))
       return false;
     const filters = agent.filters.size === 0 ? undefined : agent.filters.get(client.number);
-    const isRefused = filters?.some(
-      (each) =>
-        each.until > this.#now && ((each.blocks && !isView) || (!isWhole && contains(each.resources, offer))),
+    const isFiltered = filters?.some(
+      (item) =>
+        item.until > this.#now && ((item.blocks && !isView) || (!isWhole && contains(item.resources, offer))),
     );
-    return isRefused !== true;
+    return isFiltered !== true;
   }
 }
 
-export function wholeOf({ agentId, agent }: Pick<OpenAgent, "agentId" | "agent">): AgentRemainder {
+export function initialRemainder({
+  agentId,
+  agent,
+}: Pick<CandidateAgent, "agentId" | "agent">): AgentRemainder {
   return { agentId, agent, resources: agent.free };
 }
 
-function everywhere(): boolean {
+function enterAll(): boolean {
   return true;
 }
 
 /** Collects a cycle's allocations and merges those for the same client and agent. */
-class Given {
+class AllocationList {
   readonly list: Allocation[] = [];
   /** Indexes into `list` of partial allocations, which later allocations on the same agent may extend. */
-  readonly #places: Map<AgentId, { readonly number: ClientNumber; readonly place: number }[]> = new Map();
+  readonly #indexes: Map<AgentId, { readonly number: ClientNumber; readonly index: number }[]> = new Map();
 
   add(client: RankedClient, agentId: AgentId, resources: Resources, isWhole: boolean): void {
     const { number, frameworkId, role } = client;
-    if (!isWhole && this.#isAddedToOne(number, agentId, resources)) return;
-    if (!isWhole) this.#notePlace(number, agentId);
+    if (!isWhole && this.#tryMerge(number, agentId, resources)) return;
+    if (!isWhole) this.#recordIndex(number, agentId);
     this.list.push({ frameworkId, role, agentId, resources });
   }
 
-  #isAddedToOne(number: ClientNumber, agentId: AgentId, resources: Resources): boolean {
-    const known = this.#places.get(agentId)?.find((each) => each.number === number);
-    const before = known === undefined ? undefined : this.list[known.place];
+  #tryMerge(number: ClientNumber, agentId: AgentId, resources: Resources): boolean {
+    const known = this.#indexes.get(agentId)?.find((item) => item.number === number);
+    const before = known === undefined ? undefined : this.list[known.index];
     if (known === undefined || before === undefined) return false;
-    this.list[known.place] = { ...before, resources: add(before.resources, resources) };
+    this.list[known.index] = { ...before, resources: add(before.resources, resources) };
     return true;
   }
 
-  #notePlace(number: ClientNumber, agentId: AgentId): void {
-    const noted = { number, place: this.list.length };
-    const places = this.#places.get(agentId);
-    if (places === undefined) this.#places.set(agentId, [noted]);
-    else places.push(noted);
+  #recordIndex(number: ClientNumber, agentId: AgentId): void {
+    const entry = { number, index: this.list.length };
+    const indexes = this.#indexes.get(agentId);
+    if (indexes === undefined) this.#indexes.set(agentId, [entry]);
+    else indexes.push(entry);
   }
 }

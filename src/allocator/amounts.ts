@@ -3,24 +3,24 @@
 import { assert } from "../kernel/assert.ts";
 import type { Resources } from "./resources.ts";
 
-export type Amounts = Map<string, number>;
+export type Quantities = Map<string, number>;
 
-export function addAmounts(amounts: Amounts, resources: Resources): void {
+export function addQuantities(quantities: Quantities, resources: Resources): void {
   for (const { name, value } of resources) {
     if (value.kind !== "scalar") continue;
-    const sum = (amounts.get(name) ?? 0) + value.millis;
+    const sum = (quantities.get(name) ?? 0) + value.millis;
     assert(Number.isSafeInteger(sum), "sum of scalars is too large", { name, sum });
-    amounts.set(name, sum);
+    quantities.set(name, sum);
   }
 }
 
 /** The resources must have been added before. */
-export function takeAmounts(amounts: Amounts, resources: Resources): void {
+export function subtractQuantities(quantities: Quantities, resources: Resources): void {
   for (const { name, value } of resources) {
     if (value.kind !== "scalar") continue;
-    const rest = (amounts.get(name) ?? 0) - value.millis;
+    const rest = (quantities.get(name) ?? 0) - value.millis;
     assert(rest >= 0, "scalar quantity would become negative", { name, rest });
-    if (rest === 0) amounts.delete(name);
-    else amounts.set(name, rest);
+    if (rest === 0) quantities.delete(name);
+    else quantities.set(name, rest);
   }
 }

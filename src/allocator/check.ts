@@ -2,22 +2,22 @@
 // tests and the simulator; too slow to run after every event.
 import { assert } from "../kernel/assert.ts";
 import { type AgentId, compareText, type RoleName } from "../kernel/ids.ts";
-import { countAccess, noAccessCounts } from "./access.ts";
-import { type Amounts, addAmounts } from "./amounts.ts";
+import { emptyCapabilityCounts, updateCapabilityCounts } from "./access.ts";
+import { addQuantities, type Quantities } from "./amounts.ts";
 import { isBlocking, isContender, offerableTo } from "./blocking.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
 import { clientOf, frameworkOf, roleOf } from "./lookups.ts";
-import { factsOf } from "./meta.ts";
+import { traitsOf } from "./meta.ts";
 import type { AgentEntry, AllocatorState } from "./model.ts";
 import { addOfferable } from "./offerable-sums.ts";
 import { contains, equal, scalarOf, sum } from "./resources.ts";
 import { parentOf, withAncestors } from "./role-tree.ts";
-import { exclusiveOf, freeOf, oneCopyEach, sharedOf, unheldOf } from "./shared.ts";
+import { exclusiveOf, freeOf, oneCopyEach, sharedOf, unallocatedOf } from "./shared.ts";
 
 /** Throws an InvariantError for the first violated invariant. */
 export function checkAllocator(s: AllocatorState): void {
   for (const [agentId, agent] of s.agents) checkAgent(s, agentId, agent);
-  checkAmounts(s);
+  checkQuantities(s);
   checkClients(s);
   checkRoles(s);
   checkLive(s);
@@ -25,39 +25,43 @@ export function checkAllocator(s: AllocatorState): void {
 }
 
 function checkAgent(s: AllocatorState, agentId: AgentId, agent: AgentEntry): void {
-  const facts = { agentId };
-  const held = [...agent.allocations.values()];
-  assert(equal(sum(held), agent.allocated), "allocated is the sum of the allocations", facts);
+  const details = { agentId };
+  const allocations = [...agent.allocations.values()];
+  assert(equal(sum(allocations), agent.allocated), "allocated is the sum of the allocations", details);
   const isFree = equal(agent.free, freeOf(agent.total, agent.allocated));
-  assert(isFree, "free equals total minus allocated, plus shared resources", facts);
+  assert(isFree, "free equals total minus allocated, plus shared resources", details);
   assert(
-    held.every((resources) => resources.length > 0),
+    allocations.every((resources) => resources.length > 0),
     "no allocation is empty",
-    facts,
+    details,
   );
-  assert(countHeld(held) === countHeld([agent.allocated]), "no allocation overlaps another", facts);
-  assert(agent.gpu === scalarOf(agent.total, "gpus") > 0, "gpu says whether the total has GPUs", facts);
+  assert(
+    countValues(allocations) === countValues([agent.allocated]),
+    "no allocation overlaps another",
+    details,
+  );
+  assert(agent.gpu === scalarOf(agent.total, "gpus") > 0, "gpu says whether the total has GPUs", details);
   const listed = s.withFree.has(agentId);
   const isWithFree = agent.active && agent.free.length > 0;
-  assert(listed === isWithFree, "withFree lists the active agents with free resources", facts);
+  assert(listed === isWithFree, "withFree lists the active agents with free resources", details);
   let blocked = 0;
-  for (const [number, filters] of agent.filters) {
-    const client = clientOf(s, number);
-    assert(filters.length > 0 && client.subscribed, "filters belong to a subscribed client", facts);
-    const offer = offerableTo(s, number, agent.free);
+  for (const [clientNumber, filters] of agent.filters) {
+    const client = clientOf(s, clientNumber);
+    assert(filters.length > 0 && client.subscribed, "filters belong to a subscribed client", details);
+    const offer = offerableTo(s, clientNumber, agent.free);
     for (const filter of filters) {
-      const right = agent.free.length === 0 || filter.blocks === contains(filter.resources, offer);
-      assert(right, "a filter blocks exactly when it covers the offerable resources", facts);
+      const expected = agent.free.length === 0 || filter.blocks === contains(filter.resources, offer);
+      assert(expected, "a filter blocks exactly when it covers the offerable resources", details);
     }
     if (isBlocking(filters) && isContender(s, client, agent)) blocked++;
   }
-  assert(agent.blocked === blocked, "blocked counts the contenders with a blocking filter", facts);
+  assert(agent.blocked === blocked, "blocked counts the contenders with a blocking filter", details);
 }
 
 /**
  * Counts the values in ranges and the items in sets. The union of overlapping lists has a lower count than the lists.
  */
-function countHeld(lists: readonly AgentEntry["allocated"][]): number {
+function countValues(lists: readonly AgentEntry["allocated"][]): number {
   let count = 0;
   for (const { value } of lists.flat()) {
     if (value.kind === "set") count += value.items.length;
@@ -67,98 +71,109 @@ function countHeld(lists: readonly AgentEntry["allocated"][]): number {
   return count;
 }
 
-function checkAmounts(s: AllocatorState): void {
-  const totals: Amounts = new Map();
-  const byClient = new Map<number, Amounts>();
-  const byRole = new Map<string, Amounts>();
-  const reserved = new Map<string, Amounts>();
-  const revocable = new Map<string, Amounts>();
+function checkQuantities(s: AllocatorState): void {
+  const totals: Quantities = new Map();
+  const byClient = new Map<number, Quantities>();
+  const byRole = new Map<string, Quantities>();
+  const reserved = new Map<string, Quantities>();
+  const revocable = new Map<string, Quantities>();
   for (const agent of s.agents.values()) {
-    addAmounts(totals, agent.total);
+    addQuantities(totals, agent.total);
     const seen = new Set<string>();
-    for (const resource of unheldOf(agent)) {
-      const { reservedTo } = factsOf(resource.meta);
-      const line = reservedTo === null ? [] : withAncestors(reservedTo);
-      for (const each of line) addAmounts(amountsAt(reserved, each), [resource]);
+    for (const resource of unallocatedOf(agent)) {
+      const { reservedTo } = traitsOf(resource.meta);
+      const ancestry = reservedTo === null ? [] : withAncestors(reservedTo);
+      for (const ancestor of ancestry) addQuantities(quantitiesAt(reserved, ancestor), [resource]);
     }
-    for (const [number, resources] of agent.allocations) {
-      const { role } = clientOf(s, number);
+    for (const [clientNumber, resources] of agent.allocations) {
+      const { role } = clientOf(s, clientNumber);
       const exclusive = exclusiveOf(resources);
       for (const resource of oneCopyEach(agent, sharedOf(resources))) {
-        addAmounts(amountsAt(byClient, number), [resource]);
-        for (const each of [ownOf(role), ...withAncestors(role)]) {
-          const key = `${each} ${resource.name} ${resource.meta}`;
-          if (!seen.has(key)) addAmounts(amountsAt(byRole, each), [resource]);
+        addQuantities(quantitiesAt(byClient, clientNumber), [resource]);
+        for (const ancestor of [ownFrameworksKey(role), ...withAncestors(role)]) {
+          const key = `${ancestor} ${resource.name} ${resource.meta}`;
+          if (!seen.has(key)) addQuantities(quantitiesAt(byRole, ancestor), [resource]);
           seen.add(key);
         }
       }
-      addAmounts(amountsAt(byClient, number), exclusive);
-      addAmounts(amountsAt(byRole, ownOf(role)), exclusive);
-      const special = resources.filter(({ meta }) => factsOf(meta).revocable);
-      for (const each of withAncestors(role)) {
-        addAmounts(amountsAt(byRole, each), exclusive);
-        addAmounts(amountsAt(revocable, each), special);
+      addQuantities(quantitiesAt(byClient, clientNumber), exclusive);
+      addQuantities(quantitiesAt(byRole, ownFrameworksKey(role)), exclusive);
+      const revocableResources = resources.filter(({ meta }) => traitsOf(meta).revocable);
+      for (const ancestor of withAncestors(role)) {
+        addQuantities(quantitiesAt(byRole, ancestor), exclusive);
+        addQuantities(quantitiesAt(revocable, ancestor), revocableResources);
       }
     }
   }
   assertSame(s.totals, totals, "totals are the sum over agents");
-  const offerable: Amounts = new Map();
+  const offerable: Quantities = new Map();
   if (s.quotas.size > 0) addOfferable(s, offerable);
   assertSame(s.offerableSums, offerable, "offerableSums is the sum over agents");
-  for (const [number, client] of s.clients) {
-    assertSame(client.allocated, amountsAt(byClient, number), "a client's allocation is the sum over agents");
+  for (const [clientNumber, client] of s.clients) {
+    assertSame(
+      client.allocated,
+      quantitiesAt(byClient, clientNumber),
+      "a client's allocation is the sum over agents",
+    );
   }
   for (const [role, entry] of s.roles) {
-    assertSame(entry.allocated, amountsAt(byRole, role), "a role's allocation is the sum over agents");
-    const own = amountsAt(byRole, ownOf(role));
+    assertSame(entry.allocated, quantitiesAt(byRole, role), "a role's allocation is the sum over agents");
+    const own = quantitiesAt(byRole, ownFrameworksKey(role));
     assertSame(entry.own.allocated, own, "the allocation of a role's own frameworks is the sum over agents");
-    assertSame(entry.reservedFree, amountsAt(reserved, role), "reservedFree is the sum over agents");
+    assertSame(entry.reservedFree, quantitiesAt(reserved, role), "reservedFree is the sum over agents");
     assertSame(
       entry.revocable,
-      amountsAt(revocable, role),
+      quantitiesAt(revocable, role),
       "a role's revocable allocation is the sum over agents",
     );
   }
 }
 
 function checkClients(s: AllocatorState): void {
-  let known = 0;
+  let clientCount = 0;
   for (const [frameworkId, framework] of s.frameworks) {
-    for (const [role, number] of framework.clients) {
-      const client = clientOf(s, number);
-      known++;
+    for (const [role, clientNumber] of framework.clients) {
+      const client = clientOf(s, clientNumber);
+      clientCount++;
       assert(
         client.frameworkId === frameworkId && client.role === role,
         "a client matches its framework and role",
       );
-      assert(roleOf(s, role).clients.has(number), "a role lists its clients", { role, number });
-      const agents = [...s.agents.values()].filter((agent) => agent.allocations.has(number)).length;
-      assert(client.agentCount === agents, "agentCount counts the agents", { number });
-      assert(client.subscribed || agents > 0, "every client is subscribed or has an allocation", { number });
-      const filtered = [...s.agents].filter(([, agent]) => agent.filters.has(number)).map(([id]) => id);
+      assert(roleOf(s, role).clients.has(clientNumber), "a role lists its clients", {
+        role,
+        number: clientNumber,
+      });
+      const agents = [...s.agents.values()].filter((agent) => agent.allocations.has(clientNumber)).length;
+      assert(client.agentCount === agents, "agentCount counts the agents", { number: clientNumber });
+      assert(client.subscribed || agents > 0, "every client is subscribed or has an allocation", {
+        number: clientNumber,
+      });
+      const filtered = [...s.agents].filter(([, agent]) => agent.filters.has(clientNumber)).map(([id]) => id);
       const listed = [...client.filtered.keys()].sort(compareText).join(" ");
-      assert(listed === filtered.sort(compareText).join(" "), "filtered lists the agents", { number });
+      assert(listed === filtered.sort(compareText).join(" "), "filtered lists the agents", {
+        number: clientNumber,
+      });
     }
   }
-  assert(known === s.clients.size, "every client belongs to a framework");
+  assert(clientCount === s.clients.size, "every client belongs to a framework");
   const inRoles = [...s.roles.values()].reduce((all, role) => all + role.clients.size, 0);
-  assert(known === inRoles, "every client belongs to a role");
+  assert(clientCount === inRoles, "every client belongs to a role");
 }
 
 function checkLive(s: AllocatorState): void {
-  const live = noAccessCounts();
+  const live = emptyCapabilityCounts();
   const byRole = new Map<string, number>();
-  for (const [number, client] of s.clients) {
+  for (const [clientNumber, client] of s.clients) {
     const framework = frameworkOf(s, client.frameworkId);
-    const right = framework.active && client.subscribed && !client.suppressed;
+    const expected = framework.active && client.subscribed && !client.suppressed;
     assert(
-      client.live === right,
+      client.live === expected,
       "a client is live exactly when it is active, subscribed and not suppressed",
-      { number },
+      { number: clientNumber },
     );
-    if (!right) continue;
-    countAccess(live, framework, 1);
-    for (const role of [ownOf(client.role), ...withAncestors(client.role)]) {
+    if (!expected) continue;
+    updateCapabilityCounts(live, framework, 1);
+    for (const role of [ownFrameworksKey(client.role), ...withAncestors(client.role)]) {
       byRole.set(role, (byRole.get(role) ?? 0) + 1);
     }
   }
@@ -170,25 +185,31 @@ function checkLive(s: AllocatorState): void {
   assert(areCounted, "live counts the live clients", { live });
   for (const [role, entry] of s.roles) {
     assert(entry.liveClients === (byRole.get(role) ?? 0), "a role counts its live clients", { role });
-    const own = byRole.get(ownOf(role)) ?? 0;
+    const own = byRole.get(ownFrameworksKey(role)) ?? 0;
     assert(entry.own.liveClients === own, "a role counts the live clients of its own frameworks", { role });
   }
 }
 
 function checkExpiries(s: AllocatorState): void {
-  const counts: Amounts = new Map();
+  const counts: Quantities = new Map();
   for (const [agentId, agent] of s.agents) {
-    for (const [number, filters] of agent.filters) {
+    for (const [clientNumber, filters] of agent.filters) {
       for (const { until } of filters) {
         counts.set(String(until), (counts.get(String(until)) ?? 0) + 1);
         const bucket = s.expiries.buckets.get(until);
-        const found = bucket?.agentIds.some((id, at) => id === agentId && bucket.clients[at] === number);
-        assert(found === true, "a filter is in the bucket for its expiry time", { agentId, number, until });
+        const found = bucket?.agentIds.some(
+          (id, at) => id === agentId && bucket.clients[at] === clientNumber,
+        );
+        assert(found === true, "a filter is in the bucket for its expiry time", {
+          agentId,
+          number: clientNumber,
+          until,
+        });
       }
     }
   }
-  const kept = new Map([...s.expiries.buckets].map(([until, { count }]) => [String(until), count]));
-  assertSame(kept, counts, "a bucket counts its filters");
+  const actual = new Map([...s.expiries.buckets].map(([until, { count }]) => [String(until), count]));
+  assertSame(actual, counts, "a bucket counts its filters");
   const first = [...s.expiries.buckets.keys()].reduce((a, b) => Math.min(a, b), Number.POSITIVE_INFINITY);
   assert(
     (s.expiries.heap[0] ?? Number.POSITIVE_INFINITY) === first,
@@ -206,11 +227,11 @@ function checkRoles(s: AllocatorState): void {
     const parent = parentOf(role);
     const isListed = parent === null || s.roles.get(parent)?.children.has(role) === true;
     assert(isListed, "a role is listed by its parent", { role });
-    const isAlone = entry.children.size > 0 || entry.own.given === entry.given;
-    assert(isAlone, "a leaf role has the allocation count of its own frameworks", { role });
+    const hasMatchingCount = entry.children.size > 0 || entry.own.given === entry.given;
+    assert(hasMatchingCount, "a leaf role has the allocation count of its own frameworks", { role });
     const isUsed = entry.clients.size + entry.children.size + entry.reservedFree.size > 0;
-    const isSet = entry.weightMillis !== WEIGHT_MILLIS_DEFAULT || entry.quota !== null;
-    assert(isUsed || isSet, "every role is in use or configured", { role });
+    const isConfigured = entry.weightMillis !== WEIGHT_MILLIS_DEFAULT || entry.quota !== null;
+    assert(isUsed || isConfigured, "every role is in use or configured", { role });
     assert((entry.quota !== null) === s.quotas.has(role), "quotas lists the roles with a quota", { role });
     for (const child of entry.children.keys())
       assert(s.roles.has(child), "every child role exists", { child });
@@ -218,21 +239,22 @@ function checkRoles(s: AllocatorState): void {
 }
 
 /** Returns the key for a role's own frameworks, excluding its descendants. */
-function ownOf(role: RoleName): string {
+function ownFrameworksKey(role: RoleName): string {
   return `${role}/.`;
 }
 
-function amountsAt<Key>(all: Map<Key, Amounts>, key: Key): Amounts {
+function quantitiesAt<Key>(all: Map<Key, Quantities>, key: Key): Quantities {
   const amounts = all.get(key) ?? new Map();
   all.set(key, amounts);
   return amounts;
 }
 
 function assertSame(
-  kept: ReadonlyMap<string, number>,
-  made: ReadonlyMap<string, number>,
-  text: string,
+  actual: ReadonlyMap<string, number>,
+  expected: ReadonlyMap<string, number>,
+  message: string,
 ): void {
-  const same = kept.size === made.size && [...made].every(([key, value]) => kept.get(key) === value);
-  assert(same, text, { kept: [...kept], made: [...made] });
+  const same =
+    actual.size === expected.size && [...expected].every(([key, value]) => actual.get(key) === value);
+  assert(same, message, { kept: [...actual], made: [...expected] });
 }

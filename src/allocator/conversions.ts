@@ -1,13 +1,13 @@
 // Resource conversions for RESERVE, UNRESERVE, CREATE and DESTROY: push or pop a reservation, or turn reserved disk
 // into a persistent volume and back. A conversion changes only metadata, never quantities. The state module validates
 // whether an operation is allowed.
-import { type Meta, metaOf, metaText } from "./meta.ts";
+import { type Meta, parseMeta, serializeMeta } from "./meta.ts";
 import { contains, type Resource, type Resources, type ResourceValue } from "./resources.ts";
 
 export type ConversionType = "RESERVE" | "UNRESERVE" | "CREATE" | "DESTROY";
 
 /** A resource before and after a conversion. Name and value are the same. */
-export interface Converted {
+export interface ResourceConversion {
   readonly from: Resource;
   readonly to: Resource;
 }
@@ -16,19 +16,19 @@ export interface Converted {
  * Returns one conversion per resource, in order. Each resource must have the reservation or volume that the operation
  * adds or removes.
  */
-export function conversionsOf(type: ConversionType, resources: Resources): readonly Converted[] {
+export function conversionsOf(type: ConversionType, resources: Resources): readonly ResourceConversion[] {
   return resources.map((resource) => {
-    const plainer = { ...resource, meta: metaText(plainerOf(type, metaOf(resource.meta))) };
+    const base = { ...resource, meta: serializeMeta(baseMeta(type, parseMeta(resource.meta))) };
     return type === "RESERVE" || type === "CREATE"
-      ? { from: plainer, to: resource }
-      : { from: resource, to: plainer };
+      ? { from: base, to: resource }
+      : { from: resource, to: base };
   });
 }
 
 /** Like `contains`, but persistent volumes and indivisible disks must be used in full. */
-export function containsWhole(from: Resources, wanted: Resources): boolean {
-  if (!contains(from, wanted)) return false;
-  return wanted.every((resource) => !isIndivisible(metaOf(resource.meta)) || isWholeIn(from, resource));
+export function containsWhole(from: Resources, requested: Resources): boolean {
+  if (!contains(from, requested)) return false;
+  return requested.every((resource) => !isIndivisible(parseMeta(resource.meta)) || isWholeIn(from, resource));
 }
 
 function isWholeIn(from: Resources, { name, meta, value }: Resource): boolean {
@@ -47,7 +47,7 @@ function isIndivisible({ disk }: Meta): boolean {
   return disk.persistence !== undefined || (type !== undefined && type !== "PATH");
 }
 
-function plainerOf(type: ConversionType, meta: Meta): Meta {
+function baseMeta(type: ConversionType, meta: Meta): Meta {
   if (type === "CREATE" || type === "DESTROY") return withoutVolume(meta);
   const { reservations = [], ...rest } = meta;
   const outer = reservations.slice(0, -1);

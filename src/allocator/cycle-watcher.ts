@@ -1,22 +1,22 @@
 // The observer interface through which an allocation cycle reports its decisions to explain.ts.
 import type { AgentId } from "../kernel/ids.ts";
-import type { Withheld } from "./access.ts";
-import type { UnmetDemand } from "./demands.ts";
-import type { ClientNumber, Filter } from "./model.ts";
+import type { MissingCapability } from "./access.ts";
+import type { UnmetRequirement } from "./demands.ts";
+import type { ClientNumber, OfferFilter } from "./model.ts";
 import type { QuotaBound } from "./quota-room.ts";
 import type { RankedClient, Ranking } from "./ranking.ts";
-import type { Minimum } from "./requirements.ts";
+import type { MinAllocatable } from "./requirements.ts";
 import type { Resources } from "./resources.ts";
 
 /** Why a cycle skips an agent for all frameworks. */
-export type ClosedReason =
+export type AgentSkipReason =
   | { readonly kind: "inactive" }
   /** The agent's host is not on the operator's allowlist. */
   | { readonly kind: "not-whitelisted" }
   | { readonly kind: "nothing-free" }
   /** There is no live client, or none with the GPU or region capability that the agent requires. */
   | { readonly kind: "nobody-competes" }
-  | { readonly kind: "below-minimum"; readonly minimum: Minimum }
+  | { readonly kind: "below-minimum"; readonly minimum: MinAllocatable }
   /** Every contender's offer constraints or minimum resources exclude the agent. */
   | { readonly kind: "all-excluded" }
   /** Every contender has a filter that covers the free resources, or has requirements that exclude the agent. */
@@ -25,8 +25,8 @@ export type ClosedReason =
   | { readonly kind: "cycle-full" };
 
 /** Why a live client is not offered an agent that the cycle did not skip. */
-export type Refusal =
-  | Withheld
+export type OfferObstacle =
+  | MissingCapability
   /**
    * All free resources are reserved for other roles, need a capability that the framework lacks, or are shared volumes
    * in use, which are never offered on their own.
@@ -34,30 +34,30 @@ export type Refusal =
   | { readonly kind: "not-for-it"; readonly free: Resources }
   /** The offer would exceed a quota limit, or the resources are headroom for other roles' guarantees. */
   | { readonly kind: "quota"; readonly bounds: readonly QuotaBound[] }
-  | UnmetDemand
-  | { readonly kind: "filter"; readonly filter: Filter };
+  | UnmetRequirement
+  | { readonly kind: "filter"; readonly filter: OfferFilter };
 
 /** The reasons why a client is not offered an agent, or only part of it. */
 export interface Obstacles {
   /** Empty if the client gets an offer when the sorter reaches it. */
-  readonly refusals: readonly Refusal[];
+  readonly rejections: readonly OfferObstacle[];
   /** The quotas that reduce that offer. */
   readonly heldBack: readonly QuotaBound[];
 }
 
 /** Receives a cycle's decisions in order. An observer must not modify anything. */
-export interface CycleWatcher {
+export interface CycleObserver {
   /**
    * Called after the initially skipped agents have been reported.
    * @param obstaclesTo computes a client's obstacles on an agent at the current point of the cycle
    */
-  begins(ranking: Ranking, obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles): void;
-  closed(agentId: AgentId, reason: ClosedReason): void;
+  onStart(ranking: Ranking, obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles): void;
+  onAgentSkipped(agentId: AgentId, reason: AgentSkipReason): void;
   /** Called when the second stage, which allocates beyond guarantees, reaches the agent. */
-  reached(agentId: AgentId): void;
+  onAgentReached(agentId: AgentId): void;
   /** Called for each client that is considered for the agent, in sort order. */
-  asked(agentId: AgentId, client: RankedClient): void;
-  given(agentId: AgentId, client: RankedClient, resources: Resources): void;
+  onClientConsidered(agentId: AgentId, client: RankedClient): void;
+  onAllocated(agentId: AgentId, client: RankedClient, resources: Resources): void;
   /** Called for each optimistic offer, after all regular allocations. */
-  shown(agentId: AgentId, client: RankedClient, resources: Resources): void;
+  onOptimisticOffer(agentId: AgentId, client: RankedClient, resources: Resources): void;
 }

@@ -1,33 +1,39 @@
 // Checks agents against each client's requirements: offer constraints and minimum allocatable resources. A checker is
 // built for every cycle. While its inputs are unchanged, an agent that all clients exclude costs a few comparisons.
 import type { AgentId } from "../kernel/ids.ts";
-import { type Access, countAccess, countFor, mayHave, noAccessCounts } from "./access.ts";
+import {
+  type AccessCapabilities,
+  countEligible,
+  emptyCapabilityCounts,
+  isEligible,
+  updateCapabilityCounts,
+} from "./access.ts";
 import { isBlocking } from "./blocking.ts";
 import type { ConstraintFailure } from "./constraints/evaluate.ts";
-import type { AgentFacts, RoleConstraints } from "./constraints/model.ts";
+import type { AgentProperties, RoleConstraints } from "./constraints/model.ts";
 import { type AgentSlot, ConstraintCache } from "./constraints/verdicts.ts";
 import { frameworkOf } from "./lookups.ts";
 import type { AgentEntry, AllocatorState, ClientNumber } from "./model.ts";
-import type { Minimum, RequirementsSource } from "./requirements.ts";
+import type { MinAllocatable, RequirementsSource } from "./requirements.ts";
 import { type Resources, scalarOf } from "./resources.ts";
-import { Work } from "./work.ts";
+import { WorkCounter } from "./work.ts";
 
 /** A requirement of the client that the agent does not meet. */
-export type UnmetDemand =
+export type UnmetRequirement =
   /** One failure per constraint group. */
   | { readonly kind: "constraint"; readonly failures: readonly ConstraintFailure[] }
   /** The shortfall for each alternative, in thousandths by resource name. */
   | {
       readonly kind: "minimum";
-      readonly minimum: Minimum;
+      readonly minimum: MinAllocatable;
       readonly lacks: readonly Readonly<Record<string, number>>[];
     };
 
-interface Demand {
+interface ClientRequirements {
   readonly constraints: RoleConstraints | null;
   /** Index into `#minimums`. */
   readonly minimum: number;
-  readonly access: Access;
+  readonly access: AccessCapabilities;
 }
 
 /** The index of the cluster-wide minimum. */
@@ -39,20 +45,20 @@ interface Candidate {
   readonly offer: Resources;
   readonly slot: AgentSlot;
   /** Whether the offer meets each minimum, by index. */
-  readonly reached: boolean[];
+  readonly meetsMinimum: boolean[];
 }
 
-export class Demands {
-  readonly #minimums: Minimum[];
+export class RequirementsChecker {
+  readonly #minimums: MinAllocatable[];
   /** Indexes into `#minimums` by JSON, so that equal minimums share an entry. */
-  readonly #places: Map<string, number> = new Map();
+  readonly #minimumIndexes: Map<string, number> = new Map();
   /** The live clients that have requirements. */
-  readonly #byClient: Map<ClientNumber, Demand> = new Map();
-  readonly #demanding = noAccessCounts();
+  readonly #byClient: Map<ClientNumber, ClientRequirements> = new Map();
+  readonly #withRequirements = emptyCapabilityCounts();
   readonly #source: RequirementsSource | null;
   readonly #cache: ConstraintCache;
-  readonly #round: number;
-  readonly #work: Work;
+  readonly #generation: number;
+  readonly #work: WorkCounter;
   #candidate: Candidate | null = null;
 
   /**
@@ -62,28 +68,28 @@ export class Demands {
   constructor(
     s: AllocatorState,
     source: RequirementsSource | null,
-    minimum: Minimum,
-    work: Work = new Work(),
+    minimum: MinAllocatable,
+    work: WorkCounter = new WorkCounter(),
   ) {
     this.#work = work;
     this.#minimums = [minimum];
     this.#source = source;
     this.#cache = source?.cache ?? new ConstraintCache();
     if (source !== null) this.#read(s, source);
-    const demands = [...this.#byClient.values()];
-    const inUse = demands.flatMap(({ constraints }) => (constraints === null ? [] : [constraints]));
-    this.#cache.begin(s.agents, (agentId) => this.#factsOf(agentId), inUse);
-    const members = demands.map(({ constraints, minimum: place, access }) => [
+    const allRequirements = [...this.#byClient.values()];
+    const inUse = allRequirements.flatMap(({ constraints }) => (constraints === null ? [] : [constraints]));
+    this.#cache.startCycle(s.agents, (agentId) => this.#propertiesOf(agentId), inUse);
+    const members = allRequirements.map(({ constraints, minimum: index, access }) => [
       constraints,
-      this.#minimums[place],
+      this.#minimums[index],
       access.gpu,
       access.regionAware,
     ]);
-    this.#round = this.#cache.roundOf(members.flat());
+    this.#generation = this.#cache.generationOf(members.flat());
   }
 
   /** Whether no client has requirements of its own. */
-  get areNone(): boolean {
+  get isEmpty(): boolean {
     return this.#byClient.size === 0;
   }
 
@@ -96,147 +102,154 @@ export class Demands {
    * Returns how many contenders exclude the agent through their requirements, ignoring filters.
    * @param contenders the agent's total number of contenders
    */
-  keptAwayCount(agentId: AgentId, agent: AgentEntry, contenders: number): number {
-    const demanding = countFor(this.#demanding, agent);
-    const content = contenders - demanding;
-    const short = content === 0 || reaches(agent.free, this.#minimums[GLOBAL] ?? []) ? 0 : content;
-    return demanding === 0 ? short : short + this.#demandingKeptAway(agentId, agent);
+  countExcluded(agentId: AgentId, agent: AgentEntry, contenders: number): number {
+    const withRequirements = countEligible(this.#withRequirements, agent);
+    const withoutRequirements = contenders - withRequirements;
+    const belowMinimum =
+      withoutRequirements === 0 || meetsMinimum(agent.free, this.#minimums[GLOBAL] ?? [])
+        ? 0
+        : withoutRequirements;
+    return withRequirements === 0
+      ? belowMinimum
+      : belowMinimum + this.#countExcludedByOwnRequirements(agentId, agent);
   }
 
   /** Returns null if the agent has no region or there is no requirements source. */
   regionOf(agentId: AgentId): string | null {
-    return this.#factsOf(agentId).region;
+    return this.#propertiesOf(agentId).region;
   }
 
   /** Returns an upper bound on the excluded clients that the agent's `blocked` also counts. */
-  keptAwayAndBlockedCount(agentId: AgentId, agent: AgentEntry): number {
+  countExcludedAndBlocked(agentId: AgentId, agent: AgentEntry): number {
     const candidate = this.#candidateOf(agentId, agent.free);
-    const isShort = !reaches(agent.free, this.#minimums[GLOBAL] ?? []);
+    const isShort = !meetsMinimum(agent.free, this.#minimums[GLOBAL] ?? []);
     this.#work.done += agent.filters.size;
     let count = 0;
-    for (const [number, filters] of agent.filters) {
-      const demand = this.#byClient.get(number);
-      if (demand === undefined && !isShort) continue;
-      if ((demand === undefined || this.#isUnmet(demand, candidate)) && isBlocking(filters)) count++;
+    for (const [clientNumber, filters] of agent.filters) {
+      const requirements = this.#byClient.get(clientNumber);
+      if (requirements === undefined && !isShort) continue;
+      if ((requirements === undefined || this.#isUnmet(requirements, candidate)) && isBlocking(filters))
+        count++;
     }
     return count;
   }
 
   /** Whether the free resources meet at least one contender's minimum. */
-  isEnoughForSomebody(free: Resources, contenders: number): boolean {
-    const asked = contenders > this.#byClient.size ? [GLOBAL] : [];
-    for (const { minimum } of this.#byClient.values()) asked.push(minimum);
-    return asked.some((place) => reaches(free, this.#minimums[place] ?? []));
+  meetsAnyMinimum(free: Resources, contenders: number): boolean {
+    const indexes = contenders > this.#byClient.size ? [GLOBAL] : [];
+    for (const { minimum } of this.#byClient.values()) indexes.push(minimum);
+    return indexes.some((index) => meetsMinimum(free, this.#minimums[index] ?? []));
   }
 
   /**
    * Whether the resources are below every client's minimum. Conservatively false if any client has its own
    * requirements.
    */
-  isTooLittle(rest: Resources): boolean {
-    return this.areNone && !reaches(rest, this.#minimums[GLOBAL] ?? []);
+  isBelowAllMinimums(rest: Resources): boolean {
+    return this.isEmpty && !meetsMinimum(rest, this.#minimums[GLOBAL] ?? []);
   }
 
   /** Whether the client's requirements exclude this offer. */
-  keepsAway(number: ClientNumber, agentId: AgentId, offer: Resources): boolean {
-    return this.#isUnmet(this.#byClient.get(number), this.#candidateOf(agentId, offer));
+  excludes(clientNumber: ClientNumber, agentId: AgentId, offer: Resources): boolean {
+    return this.#isUnmet(this.#byClient.get(clientNumber), this.#candidateOf(agentId, offer));
   }
 
   /** Returns the client's minimum allocatable resources. */
-  minimumOf(number: ClientNumber): Minimum {
-    return this.#minimums[this.#byClient.get(number)?.minimum ?? GLOBAL] ?? [];
+  minimumOf(clientNumber: ClientNumber): MinAllocatable {
+    return this.#minimums[this.#byClient.get(clientNumber)?.minimum ?? GLOBAL] ?? [];
   }
 
   /** Returns the requirement that excludes this offer, or null. */
-  unmet(number: ClientNumber, agentId: AgentId, offer: Resources): UnmetDemand | null {
-    const demand = this.#byClient.get(number);
-    const constraints = demand?.constraints ?? null;
+  findUnmet(clientNumber: ClientNumber, agentId: AgentId, offer: Resources): UnmetRequirement | null {
+    const requirements = this.#byClient.get(clientNumber);
+    const constraints = requirements?.constraints ?? null;
     if (constraints !== null) {
-      const failures = this.#cache.failures(constraints, this.#slotOf(agentId).facts);
+      const failures = this.#cache.failures(constraints, this.#slotOf(agentId).properties);
       if (failures.length > 0) return { kind: "constraint", failures };
     }
-    const minimum = this.minimumOf(number);
-    if (reaches(offer, minimum)) return null;
-    return { kind: "minimum", minimum, lacks: minimum.map((set) => lacking(offer, set)) };
+    const minimum = this.minimumOf(clientNumber);
+    if (meetsMinimum(offer, minimum)) return null;
+    return { kind: "minimum", minimum, lacks: minimum.map((set) => shortfallOf(offer, set)) };
   }
 
-  #isUnmet(demand: Demand | undefined, candidate: Candidate): boolean {
-    const constraints = demand?.constraints ?? null;
+  #isUnmet(requirements: ClientRequirements | undefined, candidate: Candidate): boolean {
+    const constraints = requirements?.constraints ?? null;
     if (constraints !== null && this.#cache.excludes(constraints, candidate.slot)) return true;
-    const place = demand?.minimum ?? GLOBAL;
-    candidate.reached[place] ??= reaches(candidate.offer, this.#minimums[place] ?? []);
-    return !candidate.reached[place];
+    const index = requirements?.minimum ?? GLOBAL;
+    candidate.meetsMinimum[index] ??= meetsMinimum(candidate.offer, this.#minimums[index] ?? []);
+    return !candidate.meetsMinimum[index];
   }
 
   /** The count is cached while the clients, the agent's properties and its free resources are unchanged. */
-  #demandingKeptAway(agentId: AgentId, agent: AgentEntry): number {
+  #countExcludedByOwnRequirements(agentId: AgentId, agent: AgentEntry): number {
     const candidate = this.#candidateOf(agentId, agent.free);
     const { slot } = candidate;
     const { counted, version } = slot;
-    const isSame = counted?.round === this.#round && counted.version === version;
+    const isSame = counted?.generation === this.#generation && counted.version === version;
     const { gpu, remote, free } = agent;
     const isSameAgent = counted?.gpu === gpu && counted.remote === remote && counted.free === free;
     if (isSame && isSameAgent) return counted.count;
     this.#work.done += this.#byClient.size;
     let count = 0;
-    for (const demand of this.#byClient.values()) {
-      if (mayHave(demand.access, agent) && this.#isUnmet(demand, candidate)) count++;
+    for (const requirements of this.#byClient.values()) {
+      if (isEligible(requirements.access, agent) && this.#isUnmet(requirements, candidate)) count++;
     }
-    if (!this.#cache.isBehind) slot.counted = { round: this.#round, version, gpu, remote, free, count };
+    if (!this.#cache.isBehind)
+      slot.counted = { generation: this.#generation, version, gpu, remote, free, count };
     return count;
   }
 
   #read(s: AllocatorState, source: RequirementsSource): void {
-    for (const [number, client] of s.clients) {
+    for (const [clientNumber, client] of s.clients) {
       if (!client.live) continue;
-      const asked = source.requirementsOf(client.frameworkId, client.role);
-      if (asked === null) continue;
+      const declared = source.requirementsOf(client.frameworkId, client.role);
+      if (declared === null) continue;
       const { gpu, regionAware } = frameworkOf(s, client.frameworkId);
       const access = { gpu, regionAware };
-      const minimum = this.#placeOf(asked.minimum);
-      this.#byClient.set(number, { constraints: asked.constraints, minimum, access });
-      countAccess(this.#demanding, access, 1);
+      const minimum = this.#indexOfMinimum(declared.minimum);
+      this.#byClient.set(clientNumber, { constraints: declared.constraints, minimum, access });
+      updateCapabilityCounts(this.#withRequirements, access, 1);
     }
   }
 
-  #placeOf(minimum: Minimum | null): number {
+  #indexOfMinimum(minimum: MinAllocatable | null): number {
     if (minimum === null) return GLOBAL;
-    const text = this.#cache.textOf(minimum);
-    const place = this.#places.get(text) ?? this.#minimums.push(minimum) - 1;
-    this.#places.set(text, place);
-    return place;
+    const key = this.#cache.keyOf(minimum);
+    const index = this.#minimumIndexes.get(key) ?? this.#minimums.push(minimum) - 1;
+    this.#minimumIndexes.set(key, index);
+    return index;
   }
 
   #candidateOf(agentId: AgentId, offer: Resources): Candidate {
     if (this.#candidate?.agentId === agentId && this.#candidate.offer === offer) return this.#candidate;
-    this.#candidate = { agentId, offer, slot: this.#slotOf(agentId), reached: [] };
+    this.#candidate = { agentId, offer, slot: this.#slotOf(agentId), meetsMinimum: [] };
     return this.#candidate;
   }
 
   #slotOf(agentId: AgentId): AgentSlot {
-    return this.#cache.slotOf(agentId, this.#factsOf(agentId));
+    return this.#cache.slotOf(agentId, this.#propertiesOf(agentId));
   }
 
-  #factsOf(agentId: AgentId): AgentFacts {
-    return this.#source?.factsOf(agentId) ?? NO_FACTS;
+  #propertiesOf(agentId: AgentId): AgentProperties {
+    return this.#source?.propertiesOf(agentId) ?? NO_PROPERTIES;
   }
 }
 
-const NO_FACTS: AgentFacts = { hostname: "", region: null, zone: null, attributes: [] };
+const NO_PROPERTIES: AgentProperties = { hostname: "", region: null, zone: null, attributes: [] };
 
 /** Whether the resources contain at least one of the minimum's alternatives. */
-export function reaches(free: Resources, minimum: Minimum): boolean {
-  for (const set of minimum) if (reachesSet(free, set)) return true;
+export function meetsMinimum(free: Resources, minimum: MinAllocatable): boolean {
+  for (const set of minimum) if (meetsQuantities(free, set)) return true;
   return minimum.length === 0;
 }
 
-function reachesSet(free: Resources, set: Readonly<Record<string, number>>): boolean {
+function meetsQuantities(free: Resources, set: Readonly<Record<string, number>>): boolean {
   for (const name in set) if (scalarOf(free, name) < (set[name] ?? 0)) return false;
   return true;
 }
 
 /** Returns the shortfall against `set`, in thousandths by resource name. */
-export function lacking(
+export function shortfallOf(
   free: Resources,
   set: Readonly<Record<string, number>>,
 ): Readonly<Record<string, number>> {

@@ -4,46 +4,49 @@ import { below, seededRandom } from "../kernel/random.ts";
 import type { AllocateOptions } from "./model.ts";
 
 /** One step of a weighted shuffle: swaps a random element at or after `index` into `index`. */
-export type Draws = (list: Weighted[], place: number) => void;
+export type ShuffleStep = (list: Weighted[], index: number) => void;
 
 interface Weighted {
   readonly weight: number;
 }
 
-export function drawsFor({ roleSorter, frameworkSorter, seed = "" }: AllocateOptions): {
-  roles: Draws | null;
-  frameworks: Draws | null;
+export function createRandomSorters({ roleSorter, frameworkSorter, seed = "" }: AllocateOptions): {
+  roles: ShuffleStep | null;
+  frameworks: ShuffleStep | null;
 } {
   return {
-    roles: roleSorter === "random" ? drawsFrom(seededRandom(`roles ${seed}`), placeByWeight) : null,
-    frameworks: frameworkSorter === "random" ? drawsFrom(seededRandom(`frameworks ${seed}`), anyPlace) : null,
+    roles: roleSorter === "random" ? createShuffleStep(seededRandom(`roles ${seed}`), pickWeighted) : null,
+    frameworks:
+      frameworkSorter === "random"
+        ? createShuffleStep(seededRandom(`frameworks ${seed}`), pickUniform)
+        : null,
   };
 }
 
-type Choice = (random: Random, list: readonly Weighted[], from: number) => number;
+type IndexPicker = (random: Random, list: readonly Weighted[], from: number) => number;
 
-function drawsFrom(random: Random, choose: Choice): Draws {
-  return (list, place) => {
-    const chosen = choose(random, list, place);
-    const [here, there] = [list[place], list[chosen]];
-    if (here === undefined || there === undefined) return;
-    list[place] = there;
-    list[chosen] = here;
+function createShuffleStep(random: Random, choose: IndexPicker): ShuffleStep {
+  return (list, index) => {
+    const chosen = choose(random, list, index);
+    const [current, picked] = [list[index], list[chosen]];
+    if (current === undefined || picked === undefined) return;
+    list[index] = picked;
+    list[chosen] = current;
   };
 }
 
 /** Frameworks have no weights, so they are picked uniformly. */
-function anyPlace(random: Random, list: readonly Weighted[], from: number): number {
+function pickUniform(random: Random, list: readonly Weighted[], from: number): number {
   return from + below(random, list.length - from);
 }
 
-function placeByWeight(random: Random, list: readonly Weighted[], from: number): number {
-  let all = 0;
-  for (let at = from; at < list.length; at++) all += list[at]?.weight ?? 0;
-  let left = (random.uint32() / 0x1_0000_0000) * all;
-  for (let at = from; at < list.length - 1; at++) {
-    left -= list[at]?.weight ?? 0;
-    if (left < 0) return at;
+function pickWeighted(random: Random, list: readonly Weighted[], from: number): number {
+  let totalWeight = 0;
+  for (let index = from; index < list.length; index++) totalWeight += list[index]?.weight ?? 0;
+  let remaining = (random.uint32() / 0x1_0000_0000) * totalWeight;
+  for (let index = from; index < list.length - 1; index++) {
+    remaining -= list[index]?.weight ?? 0;
+    if (remaining < 0) return index;
   }
   return list.length - 1;
 }

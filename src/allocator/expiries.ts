@@ -1,7 +1,7 @@
 // The expiry queue of offer filters: one bucket per expiry time, and a min-heap of those times. Clearing a filter only
 // decrements its bucket's count, and an empty bucket is deleted. Stale heap entries are dropped when they reach the top
 // or make up most of the heap.
-import { present } from "../kernel/assert.ts";
+import { assertDefined } from "../kernel/assert.ts";
 import { heapPop, heapPush } from "../kernel/heap.ts";
 import type { AgentId, Millis } from "../kernel/ids.ts";
 import type { AllocatorState, ClientNumber, Expiries, ExpiryBucket } from "./model.ts";
@@ -18,22 +18,22 @@ export function scheduleExpiry(
   expiries: Expiries,
   until: Millis,
   agentId: AgentId,
-  number: ClientNumber,
+  clientNumber: ClientNumber,
 ): void {
   const bucket = expiries.buckets.get(until);
   if (bucket === undefined) {
-    expiries.buckets.set(until, { count: 1, agentIds: [agentId], clients: [number] });
+    expiries.buckets.set(until, { count: 1, agentIds: [agentId], clients: [clientNumber] });
     heapPush(expiries.heap, until, isEarlier);
     return;
   }
   bucket.count++;
   bucket.agentIds.push(agentId);
-  bucket.clients.push(number);
+  bucket.clients.push(clientNumber);
 }
 
 /** Records that a filter expiring at `until` was removed. */
 export function cancelExpiry(expiries: Expiries, until: Millis): void {
-  const bucket = present(expiries.buckets.get(until), "no filter expires at this time", { until });
+  const bucket = assertDefined(expiries.buckets.get(until), "no filter expires at this time", { until });
   bucket.count--;
   if (bucket.count > 0) return;
   expiries.buckets.delete(until);
@@ -47,7 +47,9 @@ export function takeDueBucket(
 ): { readonly until: Millis; readonly bucket: ExpiryBucket } | null {
   const until = expiries.heap[0];
   if (until === undefined || until > now) return null;
-  const bucket = present(expiries.buckets.get(until), "the earliest expiry time has no bucket", { until });
+  const bucket = assertDefined(expiries.buckets.get(until), "the earliest expiry time has no bucket", {
+    until,
+  });
   expiries.buckets.delete(until);
   trimHeap(expiries);
   return { until, bucket };

@@ -3,7 +3,7 @@
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
 import { allocate } from "./allocate.ts";
 import { offerableTo } from "./blocking.ts";
-import type { ClosedReason, CycleWatcher, Obstacles, Refusal } from "./cycle-watcher.ts";
+import type { AgentSkipReason, CycleObserver, Obstacles, OfferObstacle } from "./cycle-watcher.ts";
 import { clientOf, frameworkOf } from "./lookups.ts";
 import type { AllocateOptions, AllocatorState, ClientNumber, DominantShare } from "./model.ts";
 import type { QuotaBound } from "./quota-room.ts";
@@ -29,7 +29,7 @@ export interface RoleStanding {
   /** The framework's dominant share in this role. */
   readonly share: DominantShare;
   /** The path from the top of the role tree to the framework. Empty unless the status is "competes". */
-  readonly levels: readonly Level[];
+  readonly levels: readonly SorterLevel[];
   /** Set if optimistic offers are enabled and the client is live and has no outstanding offer. */
   readonly waiting?: Waiting;
 }
@@ -44,7 +44,7 @@ export interface Waiting {
 }
 
 /** One level of the sorter tree: sibling roles, or the frameworks of a role. */
-export interface Level {
+export interface SorterLevel {
   /** The role, `role/.` for the role's own frameworks, or the framework's id. */
   readonly name: string;
   /** The 1-based position in sort order. Null with the random sorter, which shuffles per agent; see AgentVerdict. */
@@ -75,13 +75,13 @@ export interface AgentVerdict {
     /** Another client came first in sort order. */
     | { readonly kind: "outranked"; readonly by: FrameworkId; readonly role: RoleName }
     /** The framework has an obstacle on this agent in every role in which it competes. */
-    | { readonly kind: "refused"; readonly reasons: readonly RoleRefusal[] }
+    | { readonly kind: "refused"; readonly reasons: readonly RoleObstacle[] }
     | {
         readonly kind: "closed";
-        readonly reason: ClosedReason;
+        readonly reason: AgentSkipReason;
         /** Further reasons that apply to the agent regardless of the framework. */
         readonly also?: readonly AgentReason[];
-        readonly own: readonly RoleRefusal[];
+        readonly own: readonly RoleObstacle[];
       }
     /** The framework competes in no role. */
     | { readonly kind: "not-competing" };
@@ -92,22 +92,22 @@ export interface AgentVerdict {
   readonly lacksFree: Resources;
   readonly lacksTotal: Resources;
   /** With the random sorter: set if any client was considered for this agent. */
-  readonly drawn?: DrawnTurns;
+  readonly drawn?: RandomPicks;
 }
 
 /**
  * The clients that the random sorter picked for an agent, until it was fully allocated or no client could take the
  * rest.
  */
-export interface DrawnTurns {
+export interface RandomPicks {
   /** The first AHEAD_NAMES_MAX picks, in order. */
-  readonly turns: readonly Turn[];
+  readonly turns: readonly RandomPick[];
   readonly of: number;
   /** The 1-based position of the framework's first pick. Null if the agent was fully allocated before that. */
   readonly own: number | null;
 }
 
-export interface Turn {
+export interface RandomPick {
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
 }
@@ -125,9 +125,9 @@ export interface OfferedPart {
 }
 
 /** One obstacle for one role. With all of a role's obstacles removed, it gets an offer when the sorter reaches it. */
-export interface RoleRefusal {
+export interface RoleObstacle {
   readonly role: RoleName;
-  readonly reason: Refusal;
+  readonly reason: OfferObstacle;
 }
 
 /** The maximum number of competitors listed per level. */
@@ -141,26 +141,26 @@ export function explain(
   s: AllocatorState,
   now: Millis,
   frameworkId: FrameworkId,
-  wanted: Resources = NO_RESOURCES,
+  requested: Resources = NO_RESOURCES,
   options: AllocateOptions = {},
 ): Explanation {
-  const record = new CycleRecord(s, frameworkId, options);
-  allocate(s, now, options, record);
+  const recorder = new CycleRecorder(s, frameworkId, options);
+  allocate(s, now, options, recorder);
   const { active, clients } = frameworkOf(s, frameworkId);
-  const roles = [...clients].sort().map(([role, number]) => {
-    const waiting = waitingOf(s, frameworkId, number, options);
-    return { ...record.standing(role), ...(waiting === null ? {} : { waiting }) };
+  const roles = [...clients].sort().map(([role, clientNumber]) => {
+    const waiting = waitingOf(s, frameworkId, clientNumber, options);
+    return { ...recorder.standing(role), ...(waiting === null ? {} : { waiting }) };
   });
-  return { frameworkId, active, roles, agents: record.verdicts(wanted) };
+  return { frameworkId, active, roles, agents: recorder.verdicts(requested) };
 }
 
 function waitingOf(
   s: AllocatorState,
   frameworkId: FrameworkId,
-  number: ClientNumber,
+  clientNumber: ClientNumber,
   { optimisticAfterMs, outstanding }: AllocateOptions,
 ): Waiting | null {
-  const { role, waitsSince } = clientOf(s, number);
+  const { role, waitsSince } = clientOf(s, clientNumber);
   if (optimisticAfterMs === undefined || optimisticAfterMs === null || waitsSince === null) return null;
   for (const offer of outstanding?.() ?? []) {
     if (offer.frameworkId === frameworkId && offer.role === role) return null;
@@ -169,15 +169,15 @@ function waitingOf(
 }
 
 /** Records the decisions of a cycle that concern one framework. */
-class CycleRecord implements CycleWatcher {
+class CycleRecorder implements CycleObserver {
   private readonly s: AllocatorState;
   private readonly frameworkId: FrameworkId;
   private readonly options: AllocateOptions;
-  private readonly levels: Map<RoleName, readonly Level[]> = new Map();
+  private readonly levels: Map<RoleName, readonly SorterLevel[]> = new Map();
   private readonly obstacles: Map<AgentId, Map<RoleName, Obstacles>> = new Map();
-  private readonly decided: Map<AgentId, ClosedReason | { kind: "given"; to: RankedClient }> = new Map();
+  private readonly decided: Map<AgentId, AgentSkipReason | { kind: "given"; to: RankedClient }> = new Map();
   private readonly offered: Map<AgentId, Map<RoleName, OfferedPart>> = new Map();
-  private readonly drawn: Map<AgentId, { turns: Turn[]; of: number; own: number | null }> = new Map();
+  private readonly drawn: Map<AgentId, { turns: RandomPick[]; of: number; own: number | null }> = new Map();
   private draws = false;
 
   private obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles = () => NO_OBSTACLES;
@@ -188,29 +188,31 @@ class CycleRecord implements CycleWatcher {
     this.frameworkId = frameworkId;
   }
 
-  begins(ranking: Ranking, obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles): void {
+  onStart(ranking: Ranking, obstaclesTo: (agentId: AgentId, client: ClientNumber) => Obstacles): void {
     this.obstaclesTo = obstaclesTo;
-    this.draws = ranking.draws.roles !== null || ranking.draws.frameworks !== null;
-    for (const [role, number] of frameworkOf(this.s, this.frameworkId).clients) {
-      if (clientOf(this.s, number).live) this.levels.set(role, levelsDownTo(ranking, role, this.frameworkId));
+    this.draws = ranking.randomSorters.roles !== null || ranking.randomSorters.frameworks !== null;
+    for (const [role, clientNumber] of frameworkOf(this.s, this.frameworkId).clients) {
+      if (clientOf(this.s, clientNumber).live)
+        this.levels.set(role, levelsDownTo(ranking, role, this.frameworkId));
     }
-    for (const agentId of this.s.agents.keys()) this.reached(agentId);
+    for (const agentId of this.s.agents.keys()) this.onAgentReached(agentId);
   }
 
   /**
    * Keeps obstacles found at the start of the cycle, such as headroom for a guarantee that has been satisfied since.
    * Otherwise recomputes them to reflect this cycle's allocations.
    */
-  reached(agentId: AgentId): void {
-    const known = this.obstacles.get(agentId) ?? new Map<RoleName, Obstacles>();
+  onAgentReached(agentId: AgentId): void {
+    const byRole = this.obstacles.get(agentId) ?? new Map<RoleName, Obstacles>();
     for (const role of this.levels.keys()) {
-      const number = frameworkOf(this.s, this.frameworkId).clients.get(role) ?? 0;
-      if ((known.get(role)?.refusals.length ?? 0) === 0) known.set(role, this.obstaclesTo(agentId, number));
+      const clientNumber = frameworkOf(this.s, this.frameworkId).clients.get(role) ?? 0;
+      if ((byRole.get(role)?.rejections.length ?? 0) === 0)
+        byRole.set(role, this.obstaclesTo(agentId, clientNumber));
     }
-    this.obstacles.set(agentId, known);
+    this.obstacles.set(agentId, byRole);
   }
 
-  asked(agentId: AgentId, { frameworkId, role }: RankedClient): void {
+  onClientConsidered(agentId: AgentId, { frameworkId, role }: RankedClient): void {
     if (!this.draws) return;
     const drawn = this.drawn.get(agentId) ?? { turns: [], of: 0, own: null };
     drawn.of += 1;
@@ -219,21 +221,21 @@ class CycleRecord implements CycleWatcher {
     this.drawn.set(agentId, drawn);
   }
 
-  closed(agentId: AgentId, reason: ClosedReason): void {
+  onAgentSkipped(agentId: AgentId, reason: AgentSkipReason): void {
     if (!this.decided.has(agentId)) this.decided.set(agentId, reason);
   }
 
-  given(agentId: AgentId, to: RankedClient, resources: Resources): void {
-    if (this.decided.get(agentId)?.kind !== "given") this.decided.set(agentId, { kind: "given", to });
-    if (to.frameworkId !== this.frameworkId) return;
-    const { role } = to;
+  onAllocated(agentId: AgentId, client: RankedClient, resources: Resources): void {
+    if (this.decided.get(agentId)?.kind !== "given") this.decided.set(agentId, { kind: "given", to: client });
+    if (client.frameworkId !== this.frameworkId) return;
+    const { role } = client;
     const parts = this.offered.get(agentId) ?? new Map<RoleName, OfferedPart>();
     const before = parts.get(role)?.resources ?? NO_RESOURCES;
     this.offered.set(agentId, parts.set(role, { role, resources: add(before, resources) }));
   }
 
-  shown(agentId: AgentId, to: RankedClient, resources: Resources): void {
-    const { role, frameworkId } = to;
+  onOptimisticOffer(agentId: AgentId, client: RankedClient, resources: Resources): void {
+    const { role, frameworkId } = client;
     if (frameworkId !== this.frameworkId) return;
     const parts = this.offered.get(agentId) ?? new Map<RoleName, OfferedPart>();
     this.offered.set(agentId, parts.set(role, { role, resources, optimistic: true }));
@@ -257,25 +259,25 @@ class CycleRecord implements CycleWatcher {
     return { role, status, share, levels: this.levels.get(role) ?? [] };
   }
 
-  verdicts(wanted: Resources): readonly AgentVerdict[] {
+  verdicts(requested: Resources): readonly AgentVerdict[] {
     const inOrder = [...this.decided.keys()];
     const undecided = [...this.s.agents.keys()].filter((agentId) => !this.decided.has(agentId));
-    return [...inOrder, ...undecided].map((agentId) => this.verdictOn(agentId, wanted));
+    return [...inOrder, ...undecided].map((agentId) => this.verdictOn(agentId, requested));
   }
 
-  private verdictOn(agentId: AgentId, wanted: Resources): AgentVerdict {
+  private verdictOn(agentId: AgentId, requested: Resources): AgentVerdict {
     const { free, total } = this.s.agents.get(agentId) ?? { free: NO_RESOURCES, total: NO_RESOURCES };
     const offered = [...(this.offered.get(agentId)?.values() ?? [])];
-    const lacks = offered.map(({ resources }) => without(wanted, resources));
+    const lacks = offered.map(({ resources }) => without(requested, resources));
     // A task can only combine offers of one role.
-    const lacksFree = lacks.find((each) => each.length === 0) ?? lacks[0] ?? without(wanted, free);
+    const lacksFree = lacks.find((entry) => entry.length === 0) ?? lacks[0] ?? without(requested, free);
     const drawn = this.drawn.get(agentId);
     return {
       agentId,
       free,
       verdict: this.verdict(agentId),
       lacksFree,
-      lacksTotal: without(wanted, total),
+      lacksTotal: without(requested, total),
       ...(drawn === undefined ? {} : { drawn }),
     };
   }
@@ -283,19 +285,19 @@ class CycleRecord implements CycleWatcher {
   private agentReasons(agentId: AgentId): readonly AgentReason[] {
     const { whitelist = null, requirements } = this.options;
     const { active = false, free = NO_RESOURCES } = this.s.agents.get(agentId) ?? {};
-    const isListed = whitelist === null || whitelist.has(requirements?.factsOf(agentId).hostname ?? "");
+    const isListed = whitelist === null || whitelist.has(requirements?.propertiesOf(agentId).hostname ?? "");
     return [
-      ...not(active, "inactive"),
-      ...not(isListed, "not-whitelisted"),
-      ...not(free.length > 0, "nothing-free"),
+      ...reasonUnless(active, "inactive"),
+      ...reasonUnless(isListed, "not-whitelisted"),
+      ...reasonUnless(free.length > 0, "nothing-free"),
     ];
   }
 
   private withHeldBack(agentId: AgentId, part: OfferedPart): OfferedPart {
-    const number = frameworkOf(this.s, this.frameworkId).clients.get(part.role) ?? 0;
+    const clientNumber = frameworkOf(this.s, this.frameworkId).clients.get(part.role) ?? 0;
     const heldBack = this.obstacles.get(agentId)?.get(part.role)?.heldBack ?? [];
     const free = this.s.agents.get(agentId)?.free ?? NO_RESOURCES;
-    const isWhole = contains(part.resources, offerableTo(this.s, number, free));
+    const isWhole = contains(part.resources, offerableTo(this.s, clientNumber, free));
     return isWhole || heldBack.length === 0 || part.optimistic === true ? part : { ...part, heldBack };
   }
 
@@ -306,60 +308,61 @@ class CycleRecord implements CycleWatcher {
     }
     const decision = this.decided.get(agentId);
     const obstacles = this.obstacles.get(agentId) ?? new Map<RoleName, Obstacles>();
-    const refusals = [...obstacles].flatMap(([role, each]) =>
-      each.refusals.map((reason) => ({ role, reason })),
+    const rejections = [...obstacles].flatMap(([role, entry]) =>
+      entry.rejections.map((reason) => ({ role, reason })),
     );
     if (this.levels.size === 0) return { kind: "not-competing" };
     if (decision !== undefined && decision.kind !== "given") {
       const also = this.agentReasons(agentId).filter((kind) => kind !== decision.kind);
-      return { kind: "closed", reason: decision, ...(also.length === 0 ? {} : { also }), own: refusals };
+      return { kind: "closed", reason: decision, ...(also.length === 0 ? {} : { also }), own: rejections };
     }
-    const isKeptFromAll = [...obstacles.values()].every((each) => each.refusals.length > 0);
-    if (decision === undefined || isKeptFromAll) return { kind: "refused", reasons: refusals };
-    const { to } = decision;
-    return { kind: "outranked", by: to.frameworkId, role: to.role };
+    const isBlockedInAllRoles = [...obstacles.values()].every((entry) => entry.rejections.length > 0);
+    if (decision === undefined || isBlockedInAllRoles) return { kind: "refused", reasons: rejections };
+    const { to: client } = decision;
+    return { kind: "outranked", by: client.frameworkId, role: client.role };
   }
 }
 
-function not(isTrue: boolean, reason: AgentReason): readonly AgentReason[] {
+function reasonUnless(isTrue: boolean, reason: AgentReason): readonly AgentReason[] {
   return isTrue ? [] : [reason];
 }
 
-const NO_OBSTACLES: Obstacles = { refusals: [], heldBack: [] };
+const NO_OBSTACLES: Obstacles = { rejections: [], heldBack: [] };
 
-function levelsDownTo(ranking: Ranking, role: RoleName, frameworkId: FrameworkId): readonly Level[] {
-  const levels: Level[] = [];
-  const { roles: drawsRoles, frameworks: drawsFrameworks } = ranking.draws;
+function levelsDownTo(ranking: Ranking, role: RoleName, frameworkId: FrameworkId): readonly SorterLevel[] {
+  const levels: SorterLevel[] = [];
+  const { roles: drawsRoles, frameworks: drawsFrameworks } = ranking.randomSorters;
   let groups = ranking.groups;
   for (;;) {
-    const at = groups.findIndex((group) => leadsTo(group, role));
-    const group = groups[at];
+    const index = groups.findIndex((group) => containsRole(group, role));
+    const group = groups[index];
     if (group === undefined) return levels;
-    levels.push(levelOf(groups.map(standingOfGroup), at, drawsRoles !== null));
+    levels.push(levelOf(groups.map(standingOfGroup), index, drawsRoles !== null));
     if (group.groups.length === 0) {
-      const place = group.clients.findIndex((client) => client.frameworkId === frameworkId);
-      return [...levels, levelOf(group.clients.map(standingOfClient), place, drawsFrameworks !== null)];
+      const clientIndex = group.clients.findIndex((client) => client.frameworkId === frameworkId);
+      return [...levels, levelOf(group.clients.map(standingOfClient), clientIndex, drawsFrameworks !== null)];
     }
     groups = group.groups;
   }
 }
 
 /** Whether the group or one of its descendants contains the role's frameworks. */
-function leadsTo(group: RankedGroup, role: RoleName): boolean {
+function containsRole(group: RankedGroup, role: RoleName): boolean {
   return (
-    group.clients.some((client) => client.role === role) || group.groups.some((below) => leadsTo(below, role))
+    group.clients.some((client) => client.role === role) ||
+    group.groups.some((below) => containsRole(below, role))
   );
 }
 
 /** The random sorter picks roles by weight and frameworks uniformly. */
-function levelOf(standings: readonly Standing[], at: number, isDrawn: boolean): Level {
-  const own = standings[at] ?? { name: "", weightedShare: 0, weight: 1, given: 0 };
+function levelOf(standings: readonly Standing[], index: number, isDrawn: boolean): SorterLevel {
+  const own = standings[index] ?? { name: "", weightedShare: 0, weight: 1, given: 0 };
   if (isDrawn) {
     const chance = own.weight / standings.reduce((sum, { weight }) => sum + weight, 0);
     return { name: own.name, position: null, chance, of: standings.length, ahead: [], own };
   }
-  const ahead = standings.slice(0, Math.min(at, AHEAD_NAMES_MAX));
-  return { name: own.name, position: at + 1, of: standings.length, ahead, own };
+  const ahead = standings.slice(0, Math.min(index, AHEAD_NAMES_MAX));
+  return { name: own.name, position: index + 1, of: standings.length, ahead, own };
 }
 
 function standingOfGroup({ path, share, weight, given }: RankedGroup): Standing {

@@ -7,7 +7,7 @@ import { offerableTo, replaceFilters } from "./blocking.ts";
 import { cancelExpiry, scheduleExpiry, takeDueBucket } from "./expiries.ts";
 import { FILTERS_PER_AGENT_COUNT_MAX } from "./limits.ts";
 import { agentOf, clientOf, frameworkOf } from "./lookups.ts";
-import type { AgentEntry, AllocatorState, ClientNumber, Filter } from "./model.ts";
+import type { AgentEntry, AllocatorState, ClientNumber, OfferFilter } from "./model.ts";
 import { contains, equal, type Resources } from "./resources.ts";
 
 /**
@@ -24,16 +24,21 @@ export function addFilter(
 ): void {
   assert(Number.isSafeInteger(until), "filter expiry is not a valid time", { until });
   const agent = agentOf(s, agentId);
-  const number = frameworkOf(s, frameworkId).clients.get(role);
-  if (number === undefined || !clientOf(s, number).subscribed) return;
-  const before = agent.filters.get(number) ?? [];
-  if (before.some((other) => other.until >= until && contains(other.resources, resources))) return;
-  const outlasting = before.filter((other) => other.until > until || !contains(resources, other.resources));
-  const kept = withRoomForOne(outlasting);
-  for (const filter of before) if (!kept.includes(filter)) cancelExpiry(s.expiries, filter.until);
-  scheduleExpiry(s.expiries, until, agentId, number);
-  const blocks = contains(resources, offerableTo(s, number, agent.free));
-  replaceFilters(s, agentId, number, [...kept, { resources: sharedWith(agent, resources), until, blocks }]);
+  const clientNumber = frameworkOf(s, frameworkId).clients.get(role);
+  if (clientNumber === undefined || !clientOf(s, clientNumber).subscribed) return;
+  const existing = agent.filters.get(clientNumber) ?? [];
+  if (existing.some((other) => other.until >= until && contains(other.resources, resources))) return;
+  const notSubsumed = existing.filter(
+    (other) => other.until > until || !contains(resources, other.resources),
+  );
+  const retained = evictIfFull(notSubsumed);
+  for (const filter of existing) if (!retained.includes(filter)) cancelExpiry(s.expiries, filter.until);
+  scheduleExpiry(s.expiries, until, agentId, clientNumber);
+  const blocks = contains(resources, offerableTo(s, clientNumber, agent.free));
+  replaceFilters(s, agentId, clientNumber, [
+    ...retained,
+    { resources: internResources(agent, resources), until, blocks },
+  ]);
 }
 
 /** Removes the filters with `until <= now`. */
@@ -41,13 +46,14 @@ export function expireFilters(s: AllocatorState, now: Millis): void {
   for (let due = takeDueBucket(s.expiries, now); due !== null; due = takeDueBucket(s.expiries, now)) {
     const { until, bucket } = due;
     for (const [index, agentId] of bucket.agentIds.entries()) {
-      const number = bucket.clients[index];
-      const filters = number === undefined ? undefined : s.agents.get(agentId)?.filters.get(number);
-      if (number === undefined || filters === undefined) continue;
+      const clientNumber = bucket.clients[index];
+      const filters =
+        clientNumber === undefined ? undefined : s.agents.get(agentId)?.filters.get(clientNumber);
+      if (clientNumber === undefined || filters === undefined) continue;
       replaceFilters(
         s,
         agentId,
-        number,
+        clientNumber,
         filters.filter((filter) => filter.until !== until),
       );
     }
@@ -56,13 +62,14 @@ export function expireFilters(s: AllocatorState, now: Millis): void {
 
 /** Removes the framework's filters in `role`, or in all roles if `role` is null. */
 export function clearFilters(s: AllocatorState, frameworkId: FrameworkId, role: RoleName | null): void {
-  for (const [name, number] of frameworkOf(s, frameworkId).clients) {
-    if (role === null || name === role) clearFiltersOfClient(s, number);
+  for (const [name, clientNumber] of frameworkOf(s, frameworkId).clients) {
+    if (role === null || name === role) clearFiltersOfClient(s, clientNumber);
   }
 }
 
-export function clearFiltersOfClient(s: AllocatorState, number: ClientNumber): void {
-  for (const agentId of [...clientOf(s, number).filtered.keys()]) clearFiltersOn(s, agentId, number);
+export function clearFiltersOfClient(s: AllocatorState, clientNumber: ClientNumber): void {
+  for (const agentId of [...clientOf(s, clientNumber).filtered.keys()])
+    clearFiltersOn(s, agentId, clientNumber);
 }
 
 /** Removes all filters on the agent. */
@@ -71,19 +78,20 @@ export function clearFiltersOfAgent(
   agentId: AgentId,
   agent: AgentEntry = agentOf(s, agentId),
 ): void {
-  for (const number of [...agent.filters.keys()]) clearFiltersOn(s, agentId, number);
+  for (const clientNumber of [...agent.filters.keys()]) clearFiltersOn(s, agentId, clientNumber);
 }
 
-function clearFiltersOn(s: AllocatorState, agentId: AgentId, number: ClientNumber): void {
-  for (const { until } of agentOf(s, agentId).filters.get(number) ?? []) cancelExpiry(s.expiries, until);
-  replaceFilters(s, agentId, number, []);
+function clearFiltersOn(s: AllocatorState, agentId: AgentId, clientNumber: ClientNumber): void {
+  for (const { until } of agentOf(s, agentId).filters.get(clientNumber) ?? [])
+    cancelExpiry(s.expiries, until);
+  replaceFilters(s, agentId, clientNumber, []);
 }
 
 /**
  * Reuses the agent's `total` or `free` array if it equals `resources`. This saves memory, because most filters cover
  * all free resources.
  */
-export function sharedWith(
+export function internResources(
   { total, free }: Pick<AgentEntry, "total" | "free">,
   resources: Resources,
 ): Resources {
@@ -92,9 +100,9 @@ export function sharedWith(
 }
 
 /** Drops the filter that expires first if the list is full. */
-function withRoomForOne(filters: Filter[]): Filter[] {
+function evictIfFull(filters: OfferFilter[]): OfferFilter[] {
   if (filters.length < FILTERS_PER_AGENT_COUNT_MAX) return filters;
-  const first = minOf(filters.map((filter) => filter.until));
-  const index = filters.findIndex((filter) => filter.until === first);
+  const earliest = minOf(filters.map((filter) => filter.until));
+  const index = filters.findIndex((filter) => filter.until === earliest);
   return filters.filter((_filter, at) => at !== index);
 }

@@ -1,59 +1,68 @@
 // Tracks each framework's roles, suppressed roles and capabilities.
 import { assert } from "../kernel/assert.ts";
 import { compareText, type FrameworkId, type RoleName } from "../kernel/ids.ts";
-import { type Access, countAccess } from "./access.ts";
+import { type AccessCapabilities, updateCapabilityCounts } from "./access.ts";
 import { recountBlocked, refreshBlocks } from "./blocking.ts";
-import { ensureClient, forgetIfUnused, refreshLive } from "./clients.ts";
+import { ensureClient, refreshLive, removeClientIfUnused } from "./clients.ts";
 import { clearFilters, clearFiltersOfClient } from "./filters.ts";
 import { WEIGHT_MILLIS_MAX } from "./limits.ts";
 import { agentOf, clientOf, frameworkOf } from "./lookups.ts";
 import {
   type AllocatorState,
   type ClientNumber,
-  type FrameworkTerms,
-  TAKES_NOTHING_SPECIAL,
-  type Takes,
+  type FrameworkSettings,
+  NO_RESOURCE_CAPABILITIES,
+  type ResourceCapabilities,
 } from "./model.ts";
-import { ensureRole, forgetRoleIfUnused } from "./role-tree.ts";
+import { ensureRole, removeRoleIfUnused } from "./role-tree.ts";
 
 /** Adds a newly subscribed framework as active. */
-export function addFramework(s: AllocatorState, frameworkId: FrameworkId, terms: FrameworkTerms): void {
+export function addFramework(s: AllocatorState, frameworkId: FrameworkId, settings: FrameworkSettings): void {
   assert(!s.frameworks.has(frameworkId), "framework is already known to the allocator", { frameworkId });
   s.frameworks.set(frameworkId, {
     active: true,
     gpu: false,
     regionAware: false,
-    takes: TAKES_NOTHING_SPECIAL,
+    takes: NO_RESOURCE_CAPABILITIES,
     clients: new Map(),
   });
-  updateFramework(s, frameworkId, terms);
+  updateFramework(s, frameworkId, settings);
 }
 
 /**
  * Replaces the framework's roles, suppressed roles and capabilities. A removed role loses its filters and gets no more
  * offers, but keeps its allocation until that is recovered. An unsuppressed role keeps its filters.
  */
-export function updateFramework(s: AllocatorState, frameworkId: FrameworkId, terms: FrameworkTerms): void {
-  for (const role of terms.roles) ensureClient(s, frameworkId, role);
-  for (const [role, number] of clientsByRole(s, frameworkId)) {
-    const client = clientOf(s, number);
-    client.subscribed = terms.roles.includes(role);
-    client.suppressed = terms.suppressed.includes(role);
-    refreshLive(s, number);
-    if (!client.subscribed) clearFiltersOfClient(s, number);
-    forgetIfUnused(s, number);
+export function updateFramework(
+  s: AllocatorState,
+  frameworkId: FrameworkId,
+  settings: FrameworkSettings,
+): void {
+  for (const role of settings.roles) ensureClient(s, frameworkId, role);
+  for (const [role, clientNumber] of clientsByRole(s, frameworkId)) {
+    const client = clientOf(s, clientNumber);
+    client.subscribed = settings.roles.includes(role);
+    client.suppressed = settings.suppressed.includes(role);
+    refreshLive(s, clientNumber);
+    if (!client.subscribed) clearFiltersOfClient(s, clientNumber);
+    removeClientIfUnused(s, clientNumber);
   }
-  const { gpu, regionAware = false } = terms.capabilities;
-  setAccess(s, frameworkId, { gpu, regionAware });
-  setTakes(s, frameworkId, { ...TAKES_NOTHING_SPECIAL, ...takesOf(terms) });
+  const { gpu, regionAware = false } = settings.capabilities;
+  setAccessCapabilities(s, frameworkId, { gpu, regionAware });
+  setResourceCapabilities(s, frameworkId, {
+    ...NO_RESOURCE_CAPABILITIES,
+    ...resourceCapabilitiesOf(settings),
+  });
 }
 
 /** Removes the framework and its filters. All its resources must have been recovered. */
 export function removeFramework(s: AllocatorState, frameworkId: FrameworkId): void {
-  const held = [...frameworkOf(s, frameworkId).clients.values()].filter(
-    (number) => clientOf(s, number).agentCount > 0,
+  const withAllocations = [...frameworkOf(s, frameworkId).clients.values()].filter(
+    (clientNumber) => clientOf(s, clientNumber).agentCount > 0,
   );
-  assert(held.length === 0, "cannot remove a framework that has allocated resources", { frameworkId });
+  assert(withAllocations.length === 0, "cannot remove a framework that has allocated resources", {
+    frameworkId,
+  });
   updateFramework(s, frameworkId, { roles: [], suppressed: [], capabilities: { gpu: false } });
   s.frameworks.delete(frameworkId);
 }
@@ -64,7 +73,7 @@ export function removeFramework(s: AllocatorState, frameworkId: FrameworkId): vo
  */
 export function setFrameworkActive(s: AllocatorState, frameworkId: FrameworkId, active: boolean): void {
   frameworkOf(s, frameworkId).active = active;
-  for (const [, number] of clientsByRole(s, frameworkId)) refreshLive(s, number);
+  for (const [, clientNumber] of clientsByRole(s, frameworkId)) refreshLive(s, clientNumber);
 }
 
 /** Stops offers for these roles until they are revived. Ignores roles that the framework is not in. */
@@ -86,7 +95,7 @@ export function setWeight(s: AllocatorState, role: RoleName, weightMillis: numbe
     { role, weightMillis },
   );
   ensureRole(s, role).weightMillis = weightMillis;
-  forgetRoleIfUnused(s, role);
+  removeRoleIfUnused(s, role);
 }
 
 /** Whether any framework is subscribed to, or has an allocation in, the role or one of its descendants. */
@@ -102,10 +111,10 @@ function setSuppressed(
   roles: readonly RoleName[],
   suppressed: boolean,
 ): void {
-  for (const [role, number] of clientsByRole(s, frameworkId)) {
+  for (const [role, clientNumber] of clientsByRole(s, frameworkId)) {
     if (!roles.includes(role)) continue;
-    clientOf(s, number).suppressed = suppressed;
-    refreshLive(s, number);
+    clientOf(s, clientNumber).suppressed = suppressed;
+    refreshLive(s, clientNumber);
   }
 }
 
@@ -114,34 +123,42 @@ function clientsByRole(s: AllocatorState, frameworkId: FrameworkId): [RoleName, 
   return [...frameworkOf(s, frameworkId).clients].sort(([a], [b]) => compareText(a, b));
 }
 
-function takesOf({
+function resourceCapabilitiesOf({
   capabilities: { gpu: _gpu, regionAware: _aware, ...takes },
-}: FrameworkTerms): Partial<Takes> {
+}: FrameworkSettings): Partial<ResourceCapabilities> {
   return takes;
 }
 
 /** Also refreshes the filters, because the capabilities determine which free resources a filter must cover to block. */
-function setTakes(s: AllocatorState, frameworkId: FrameworkId, takes: Takes): void {
+function setResourceCapabilities(
+  s: AllocatorState,
+  frameworkId: FrameworkId,
+  takes: ResourceCapabilities,
+): void {
   const framework = frameworkOf(s, frameworkId);
   const { refined, revocable, shared } = framework.takes;
   if (refined === takes.refined && revocable === takes.revocable && shared === takes.shared) return;
   framework.takes = takes;
-  for (const number of framework.clients.values()) {
-    for (const agentId of clientOf(s, number).filtered.keys()) refreshBlocks(s, agentOf(s, agentId));
+  for (const clientNumber of framework.clients.values()) {
+    for (const agentId of clientOf(s, clientNumber).filtered.keys()) refreshBlocks(s, agentOf(s, agentId));
   }
 }
 
-function setAccess(s: AllocatorState, frameworkId: FrameworkId, { gpu, regionAware }: Access): void {
+function setAccessCapabilities(
+  s: AllocatorState,
+  frameworkId: FrameworkId,
+  { gpu, regionAware }: AccessCapabilities,
+): void {
   const framework = frameworkOf(s, frameworkId);
   if (framework.gpu === gpu && framework.regionAware === regionAware) return;
   const before = { gpu: framework.gpu, regionAware: framework.regionAware };
   framework.gpu = gpu;
   framework.regionAware = regionAware;
-  for (const number of framework.clients.values()) {
-    const client = clientOf(s, number);
+  for (const clientNumber of framework.clients.values()) {
+    const client = clientOf(s, clientNumber);
     if (client.live) {
-      countAccess(s.live, before, -1);
-      countAccess(s.live, framework, 1);
+      updateCapabilityCounts(s.live, before, -1);
+      updateCapabilityCounts(s.live, framework, 1);
     }
     for (const agentId of client.filtered.keys()) recountBlocked(s, agentOf(s, agentId));
   }

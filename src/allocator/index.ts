@@ -6,30 +6,30 @@ export {
   allocatedOn,
   allocateTo,
   availableOn,
-  hasRoomFor,
-  hold,
-  recover,
+  canAddToTotals,
+  recoverResources,
   removeAgent,
   setAgentActive,
   setAgentRemote,
+  trackAllocation,
   updateAgent,
 } from "./agents.ts";
 export { allocate, DEFAULT_MINIMUM } from "./allocate.ts";
 export { checkAllocator } from "./check.ts";
 export type {
-  AgentFacts,
+  AgentProperties,
   AttributeConstraint,
   Predicate,
   RoleConstraints,
   Selector,
 } from "./constraints/model.ts";
-export { DEFAULT_REGEX_LIMITS, problemOfRegex, type RegexLimits } from "./constraints/regex.ts";
+export { DEFAULT_REGEX_LIMITS, type RegexLimits, validateRegex } from "./constraints/regex.ts";
 export { ConstraintCache } from "./constraints/verdicts.ts";
 export {
   type ConversionType,
-  type Converted,
   containsWhole,
   conversionsOf,
+  type ResourceConversion,
 } from "./conversions.ts";
 export { nextFilterExpiry } from "./expiries.ts";
 export { type AgentVerdict, type Explanation, explain } from "./explain.ts";
@@ -50,17 +50,23 @@ export {
   type Allocation,
   type AllocatorState,
   createAllocatorState,
-  type FrameworkTerms,
+  type FrameworkSettings,
   type OfferRules,
   type OutstandingOffer,
   type Quota,
   type Sorter,
 } from "./model.ts";
-export { chargesOf, setQuota } from "./quota.ts";
+export { quotaCharges, setQuota } from "./quota.ts";
 export { QuotaPlan } from "./quota-plan.ts";
-export type { Minimum, Requirements, RequirementsSource } from "./requirements.ts";
+export type { MinAllocatable, Requirements, RequirementsSource } from "./requirements.ts";
 export { makeResources, type ResourcePart, toMillis } from "./resource-parts.ts";
-export { format, formatMillis, formatUpTo, parse, parseMillis } from "./resource-text.ts";
+export {
+  formatMillis,
+  formatResources,
+  formatResourcesTruncated,
+  parseMillis,
+  parseResources,
+} from "./resource-text.ts";
 export {
   add,
   contains,
@@ -74,7 +80,7 @@ export {
   without,
 } from "./resources.ts";
 export { withAncestors } from "./role-tree.ts";
-export { copiesIn, exclusiveOf, has, sharedOf, unite, withoutExclusive } from "./shared.ts";
+export { addSharedOnce, copiesIn, exclusiveOf, hasResource, sharedOf, withoutExclusive } from "./shared.ts";
 export { allocatedOf, dominantShare, totals } from "./shares.ts";
 export { SlicedCycles } from "./sliced-cycles.ts";
-export { beginWaiting, keepWaiting, waitAnew } from "./waiting.ts";
+export { restartWaitTimer, setWaitTracking, startWaitTimers } from "./waiting.ts";

@@ -56,7 +56,7 @@ export const WORK_PER_SLICE_MAX = 40_000;
 export const GRANT_WORK = 40;
 
 /** The cost of considering a client for an optimistic offer, mostly for the filter lookup. */
-export const OPTIMISTIC_ASK_WORK = 4;
+export const OPTIMISTIC_CHECK_WORK = 4;
 
 /**
  * Maximum slices per cycle that wait for constraint evaluation. After that, clients with unevaluated constraints are
@@ -68,4 +68,4 @@ export const BEHIND_SLICES_MAX = 20;
 export const NEW_AGENTS_PER_SLICE_MAX = 20_000;
 
 /** With at least this many live clients, the initial sort gets a slice of its own. */
-export const FIRST_RANKED_ALONE_MIN = 1_000;
+export const INITIAL_SORT_SLICE_CLIENTS_MIN = 1_000;

@@ -3,7 +3,7 @@
 import { asId, type RoleName } from "../kernel/ids.ts";
 import type { Resources } from "./resources.ts";
 
-export interface MetaFacts {
+export interface ResourceTraits {
   /** The role of the most refined reservation. That role and its descendants can use the resource. */
   readonly reservedTo: RoleName | null;
   /** Has more than one reservation, so it requires RESERVATION_REFINEMENT. */
@@ -12,7 +12,7 @@ export interface MetaFacts {
   readonly shared: boolean;
 }
 
-const PLAIN: MetaFacts = { reservedTo: null, refined: false, revocable: false, shared: false };
+const PLAIN: ResourceTraits = { reservedTo: null, refined: false, revocable: false, shared: false };
 
 /** Declares only the fields that the allocator reads. Other fields are preserved. */
 export interface Meta {
@@ -44,19 +44,19 @@ export interface Disk {
 
 const EMPTY: Meta = Object.freeze({});
 
-export function metaOf(meta: string): Meta {
+export function parseMeta(meta: string): Meta {
   return meta === "" ? EMPTY : (JSON.parse(meta) as Meta);
 }
 
 /** Serializes metadata, preserving the parsed field order. */
-export function metaText(meta: Meta): string {
+export function serializeMeta(meta: Meta): string {
   const { name: _name, type: _type, ...rest } = meta;
   return Object.keys(rest).length === 0 ? "" : JSON.stringify(meta);
 }
 
-export function factsOf(meta: string): MetaFacts {
+export function traitsOf(meta: string): ResourceTraits {
   if (meta === "") return PLAIN;
-  const { reservations = [], revocable, shared } = metaOf(meta);
+  const { reservations = [], revocable, shared } = parseMeta(meta);
   const innermost = reservations.at(-1);
   return {
     reservedTo: innermost === undefined ? null : asId<RoleName>(innermost.role),
@@ -67,16 +67,16 @@ export function factsOf(meta: string): MetaFacts {
 }
 
 /** Memoizes `traitsOf` for one cycle, which sees the same metadata many times. */
-export class MetaReader {
-  readonly #known: Map<string, MetaFacts> = new Map();
+export class TraitsCache {
+  readonly #cache: Map<string, ResourceTraits> = new Map();
 
-  factsOf(meta: string): MetaFacts {
+  traitsOf(meta: string): ResourceTraits {
     if (meta === "") return PLAIN;
-    const known = this.#known.get(meta);
-    if (known !== undefined) return known;
-    const facts = factsOf(meta);
-    this.#known.set(meta, facts);
-    return facts;
+    const cached = this.#cache.get(meta);
+    if (cached !== undefined) return cached;
+    const traits = traitsOf(meta);
+    this.#cache.set(meta, traits);
+    return traits;
   }
 }
 
@@ -86,13 +86,13 @@ export function isPlain(resources: Resources): boolean {
 }
 
 /** Whether `role` is `ancestor` or one of its descendants. */
-export function isWithin(role: RoleName, above: RoleName): boolean {
-  return role === above || (role.length > above.length && role.startsWith(`${above}/`));
+export function isInRoleSubtree(role: RoleName, ancestor: RoleName): boolean {
+  return role === ancestor || (role.length > ancestor.length && role.startsWith(`${ancestor}/`));
 }
 
 /**
  * Whether allocating the resource consumes quota. Reserved resources are already charged, and revocable ones never are.
  */
-export function countsAgainstQuota(facts: MetaFacts): boolean {
-  return facts.reservedTo === null && !facts.revocable;
+export function countsAgainstQuota(traits: ResourceTraits): boolean {
+  return traits.reservedTo === null && !traits.revocable;
 }

@@ -1,8 +1,8 @@
 // The allocator's part of the cluster state: plain mutable data that only this module modifies. No result depends on
 // Map order, so a copied or deserialized state behaves like the original.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
-import { type AccessCounts, noAccessCounts } from "./access.ts";
-import type { Minimum, RequirementsSource } from "./requirements.ts";
+import { type CapabilityCounts, emptyCapabilityCounts } from "./access.ts";
+import type { MinAllocatable, RequirementsSource } from "./requirements.ts";
 import type { Resources } from "./resources.ts";
 
 export interface AllocatorState {
@@ -25,7 +25,7 @@ export interface AllocatorState {
    */
   offerableSums: Map<string, number>;
   /** The counts of live clients. */
-  live: AccessCounts;
+  live: CapabilityCounts;
   expiries: Expiries;
   /** The most recently allocated agent. The next cycle starts after it. */
   lastGiven: AgentId | null;
@@ -69,12 +69,12 @@ export interface FrameworkEntry {
   /** Has the REGION_AWARE capability. */
   regionAware: boolean;
   /** The capabilities for special resource types. */
-  takes: Takes;
+  takes: ResourceCapabilities;
   clients: Map<RoleName, ClientNumber>;
 }
 
 /** Resource types that are offered only to frameworks with the matching capability. */
-export interface Takes {
+export interface ResourceCapabilities {
   /** RESERVATION_REFINEMENT: resources with more than one reservation. */
   readonly refined: boolean;
   /** REVOCABLE_RESOURCES: oversubscribed resources, which can be preempted. */
@@ -83,7 +83,11 @@ export interface Takes {
   readonly shared: boolean;
 }
 
-export const TAKES_NOTHING_SPECIAL: Takes = { refined: false, revocable: false, shared: false };
+export const NO_RESOURCE_CAPABILITIES: ResourceCapabilities = {
+  refined: false,
+  revocable: false,
+  shared: false,
+};
 
 /**
  * A node of the role tree: `eng/ads` is a child of `eng`. A role competes with its siblings by the allocation of its
@@ -132,13 +136,13 @@ export interface AgentEntry {
   /** The allocation of each client. Empty allocations are omitted. */
   allocations: Map<ClientNumber, Resources>;
   /** Empty lists are omitted. */
-  filters: Map<ClientNumber, Filter[]>;
+  filters: Map<ClientNumber, OfferFilter[]>;
   /** The number of live, eligible clients that a filter blocks from this agent. */
   blocked: number;
 }
 
 /** An offer filter: the client gets no offer for a subset of `resources` until `until`. */
-export interface Filter {
+export interface OfferFilter {
   readonly resources: Resources;
   readonly until: Millis;
   /** Whether the filter covers the agent's offerable resources. Only maintained while the agent has free resources. */
@@ -162,11 +166,14 @@ export interface ExpiryBucket {
 }
 
 /** The parts of a framework's subscription that the allocator uses. */
-export interface FrameworkTerms {
+export interface FrameworkSettings {
   readonly roles: readonly RoleName[];
   /** Roles that are not in `roles` are ignored. */
   readonly suppressed: readonly RoleName[];
-  readonly capabilities: { readonly gpu: boolean; readonly regionAware?: boolean } & Partial<Takes>;
+  readonly capabilities: {
+    readonly gpu: boolean;
+    readonly regionAware?: boolean;
+  } & Partial<ResourceCapabilities>;
 }
 
 /** One agent's resources for one framework and role. Each allocation becomes an offer. */
@@ -190,7 +197,7 @@ export interface OfferRules {
    * Resources are offered only if they contain one of these alternatives, in thousandths by scalar name. Defaults to
    * 0.01 CPUs or 32 MB of memory.
    */
-  readonly minimum?: Minimum;
+  readonly minimum?: MinAllocatable;
   /** Resource names excluded from dominant shares. Empty by default. */
   readonly fairShareExcluded?: ReadonlySet<string>;
   /** The sorters for roles and for the frameworks of a role. Both default to "drf". */
@@ -247,7 +254,7 @@ export function createAllocatorState(): AllocatorState {
     totals: new Map(),
     withFree: new Map(),
     offerableSums: new Map(),
-    live: noAccessCounts(),
+    live: emptyCapabilityCounts(),
     expiries: { buckets: new Map(), heap: [] },
     lastGiven: null,
   };

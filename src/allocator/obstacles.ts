@@ -1,103 +1,117 @@
 // Lists the reasons why a client is not offered an agent. Each check assumes that the earlier obstacles are removed, so
 // the list is exact: the client gets an offer when the sorter reaches it if and only if the list is empty.
 import type { AgentId, Millis } from "../kernel/ids.ts";
-import { withheld } from "./access.ts";
+import { findMissingCapability } from "./access.ts";
 import { offerable } from "./blocking.ts";
-import type { Obstacles, Refusal } from "./cycle-watcher.ts";
-import { type Demands, lacking, reaches } from "./demands.ts";
+import type { Obstacles, OfferObstacle } from "./cycle-watcher.ts";
+import { meetsMinimum, type RequirementsChecker, shortfallOf } from "./demands.ts";
 import { clientOf, frameworkOf } from "./lookups.ts";
-import type { MetaReader } from "./meta.ts";
-import type { AgentEntry, AllocatorState, ClientNumber, Filter } from "./model.ts";
-import type { QuotaBound, QuotaRoom } from "./quota-room.ts";
-import type { Minimum } from "./requirements.ts";
+import type { TraitsCache } from "./meta.ts";
+import type { AgentEntry, AllocatorState, ClientNumber, OfferFilter } from "./model.ts";
+import type { QuotaBound, QuotaHeadroom } from "./quota-room.ts";
+import type { MinAllocatable } from "./requirements.ts";
 import { contains, type Resource, type Resources, sum } from "./resources.ts";
-import { isHeldAnyway } from "./shared.ts";
+import { isOnlySharedInUse } from "./shared.ts";
 
 /** The inputs of a cycle's decisions. */
-export interface CycleFacts {
+export interface ObstacleContext {
   readonly s: AllocatorState;
   readonly now: Millis;
-  readonly demands: Demands;
-  readonly meta: MetaReader;
+  readonly checker: RequirementsChecker;
+  readonly meta: TraitsCache;
   /** Null if no role has a quota. */
-  readonly room: QuotaRoom | null;
+  readonly headroom: QuotaHeadroom | null;
 }
 
-export function obstaclesTo(facts: CycleFacts, agentId: AgentId, number: ClientNumber): Obstacles {
-  const { s, now, demands, meta, room } = facts;
+export function obstaclesTo(
+  context: ObstacleContext,
+  agentId: AgentId,
+  clientNumber: ClientNumber,
+): Obstacles {
+  const { s, now, checker: demands, meta, headroom: room } = context;
   const agent = s.agents.get(agentId);
-  if (agent === undefined) return { refusals: [], heldBack: [] };
-  const { role, frameworkId } = clientOf(s, number);
+  if (agent === undefined) return { rejections: [], heldBack: [] };
+  const { role, frameworkId } = clientOf(s, clientNumber);
   const framework = frameworkOf(s, frameworkId);
-  const refusals: Refusal[] = [...accessRefusals(framework, agent, demands.regionOf(agentId))];
+  const rejections: OfferObstacle[] = [...missingCapabilities(framework, agent, demands.regionOf(agentId))];
   const isFull = agent.free.length === 0;
   // For a fully allocated agent, report the obstacles that would apply if it were idle.
   const free = isFull ? agent.total : agent.free;
-  const minimum = demands.minimumOf(number);
+  const minimum = demands.minimumOf(clientNumber);
 
-  const fitting = offerable(free, role, framework.takes, meta);
+  const offerableResources = offerable(free, role, framework.takes, meta);
   const unreserved = sum(free.map((resource) => [{ ...resource, meta: "" }]));
-  const isForIt = fitting.length > 0 && (isFull || !isHeldAnyway(agent, fitting));
-  const isOfItsKind = isForIt && (reaches(fitting, minimum) || !reaches(unreserved, minimum));
-  if (!isOfItsKind)
-    refusals.push({ kind: "not-for-it", free: free.filter((each) => !fitting.includes(each) || !isForIt) });
-  const possible = isOfItsKind ? fitting : unreserved;
+  const hasOfferable =
+    offerableResources.length > 0 && (isFull || !isOnlySharedInUse(agent, offerableResources));
+  const isUsable =
+    hasOfferable && (meetsMinimum(offerableResources, minimum) || !meetsMinimum(unreserved, minimum));
+  if (!isUsable)
+    rejections.push({
+      kind: "not-for-it",
+      free: free.filter((item) => !offerableResources.includes(item) || !hasOfferable),
+    });
+  const eligible = isUsable ? offerableResources : unreserved;
 
-  const unmet = demands.unmet(number, agentId, possible);
-  if (unmet?.kind === "constraint") refusals.push(unmet);
-  if (!reaches(possible, minimum))
-    refusals.push({ kind: "minimum", minimum, lacks: minimum.map((set) => lacking(possible, set)) });
+  const unmet = demands.findUnmet(clientNumber, agentId, eligible);
+  if (unmet?.kind === "constraint") rejections.push(unmet);
+  if (!meetsMinimum(eligible, minimum))
+    rejections.push({ kind: "minimum", minimum, lacks: minimum.map((set) => shortfallOf(eligible, set)) });
 
-  const allowed = room === null || isFull || !isOfItsKind ? possible : room.within(role, possible, agent);
-  const isShort = allowed.length === 0 || (reaches(possible, minimum) && !reaches(allowed, minimum));
-  const bounds = allowed === possible ? [] : (room?.bounds(role, possible, agent) ?? []);
-  const deciding = isShort ? decisive(bounds, possible, allowed, minimum) : [];
-  if (isShort) refusals.push({ kind: "quota", bounds: deciding });
+  const allowed = room === null || isFull || !isUsable ? eligible : room.shrinkToQuota(role, eligible, agent);
+  const isBlockedByQuota =
+    allowed.length === 0 || (meetsMinimum(eligible, minimum) && !meetsMinimum(allowed, minimum));
+  const bounds = allowed === eligible ? [] : (room?.bounds(role, eligible, agent) ?? []);
+  const deciding = isBlockedByQuota ? decisiveBounds(bounds, eligible, allowed, minimum) : [];
+  if (isBlockedByQuota) rejections.push({ kind: "quota", bounds: deciding });
 
-  const offer = isShort ? unbound(deciding, possible, allowed) : allowed;
-  const filter = longest(agent.filters.get(number) ?? [], offer, now);
-  if (filter !== null) refusals.push({ kind: "filter", filter });
-  return { refusals, heldBack: isShort ? [] : bounds };
+  const offer = isBlockedByQuota ? withoutBounds(deciding, eligible, allowed) : allowed;
+  const filter = latestCoveringFilter(agent.filters.get(clientNumber) ?? [], offer, now);
+  if (filter !== null) rejections.push({ kind: "filter", filter });
+  return { rejections, heldBack: isBlockedByQuota ? [] : bounds };
 }
 
-function* accessRefusals(
+function* missingCapabilities(
   { gpu, regionAware }: { readonly gpu: boolean; readonly regionAware: boolean },
   agent: AgentEntry,
   region: string | null,
-): Generator<Refusal> {
+): Generator<OfferObstacle> {
   for (const access of [
     { gpu, regionAware: true },
     { gpu: true, regionAware },
   ]) {
-    const refusal = withheld(access, agent, region);
-    if (refusal !== null) yield refusal;
+    const rejection = findMissingCapability(access, agent, region);
+    if (rejection !== null) yield rejection;
   }
 }
 
 /** Returns the quota bounds that keep the offer below the minimums that it would otherwise meet. */
-function decisive(
+function decisiveBounds(
   bounds: readonly QuotaBound[],
-  possible: Resources,
+  eligible: Resources,
   allowed: Resources,
-  minimum: Minimum,
+  minimum: MinAllocatable,
 ): readonly QuotaBound[] {
-  const sets = minimum.filter((set) => reaches(possible, [set]));
-  const names = new Set(sets.flatMap((set) => Object.keys(lacking(allowed, set))));
+  const sets = minimum.filter((set) => meetsMinimum(eligible, [set]));
+  const names = new Set(sets.flatMap((set) => Object.keys(shortfallOf(allowed, set))));
   return names.size === 0 ? bounds : bounds.filter(({ name }) => names.has(name));
 }
 
 /** Returns the resources that would be allowed without these bounds. */
-function unbound(bounds: readonly QuotaBound[], possible: Resources, allowed: Resources): Resources {
+function withoutBounds(bounds: readonly QuotaBound[], eligible: Resources, allowed: Resources): Resources {
   const names = new Set(bounds.map(({ name }) => name));
   const isUnbound = ({ name, value }: Resource) => value.kind !== "scalar" || names.has(name);
-  return sum([possible.filter(isUnbound), allowed.filter((each) => !isUnbound(each))]);
+  return sum([eligible.filter(isUnbound), allowed.filter((item) => !isUnbound(item))]);
 }
 
 /** Returns the covering filter that expires last. */
-function longest(filters: readonly Filter[], offer: Resources, now: Millis): Filter | null {
+function latestCoveringFilter(
+  filters: readonly OfferFilter[],
+  offer: Resources,
+  now: Millis,
+): OfferFilter | null {
   const covering = filters.filter(({ until, resources }) => until > now && contains(resources, offer));
-  return covering.reduce<Filter | null>(
-    (last, each) => (last === null || each.until > last.until ? each : last),
+  return covering.reduce<OfferFilter | null>(
+    (last, item) => (last === null || item.until > last.until ? item : last),
     null,
   );
 }

@@ -1,15 +1,15 @@
 // Selects the candidate agents of an allocation cycle, with a few comparisons per agent.
 import { type AgentId, compareText, type Millis } from "../kernel/ids.ts";
 import { contenderCount } from "./blocking.ts";
-import type { ClosedReason, CycleWatcher } from "./cycle-watcher.ts";
-import type { Demands } from "./demands.ts";
+import type { AgentSkipReason, CycleObserver } from "./cycle-watcher.ts";
+import type { RequirementsChecker } from "./demands.ts";
 import { nextFilterExpiry } from "./expiries.ts";
 import { agentOf } from "./lookups.ts";
 import type { AgentEntry, AllocateOptions, AllocatorState } from "./model.ts";
-import { numberAtEnd } from "./order.ts";
-import type { Minimum } from "./requirements.ts";
+import { numericSuffix } from "./order.ts";
+import type { MinAllocatable } from "./requirements.ts";
 
-export interface OpenAgent {
+export interface CandidateAgent {
   readonly agentId: AgentId;
   readonly agent: AgentEntry;
   /** The `numericSuffix` of the agent id. */
@@ -24,27 +24,27 @@ const SCAN_SHARE = 4;
  * starting after the last allocated agent.
  * @param options must include the effective minimum
  */
-export function openAgents(
+export function findCandidateAgents(
   s: AllocatorState,
   now: Millis,
-  demands: Demands,
-  options: AllocateOptions & { readonly minimum: Minimum },
-  watcher: CycleWatcher | null,
-): readonly OpenAgent[] {
-  const open: OpenAgent[] = [];
-  if (s.live.all === 0 && watcher === null) return open;
-  const closedKindOf = gate(s, now, demands, options);
-  const look = (agentId: AgentId, agent: AgentEntry) => {
-    const kind = closedKindOf(agentId, agent);
-    if (kind === null) open.push({ agentId, agent, idNumber: numberAtEnd(agentId) });
-    else watcher?.closed(agentId, closedReason(s, agent, kind, demands, options.minimum));
+  checker: RequirementsChecker,
+  options: AllocateOptions & { readonly minimum: MinAllocatable },
+  observer: CycleObserver | null,
+): readonly CandidateAgent[] {
+  const candidates: CandidateAgent[] = [];
+  if (s.live.all === 0 && observer === null) return candidates;
+  const skipKindOf = createSkipCheck(s, now, checker, options);
+  const visit = (agentId: AgentId, agent: AgentEntry) => {
+    const kind = skipKindOf(agentId, agent);
+    if (kind === null) candidates.push({ agentId, agent, idNumber: numericSuffix(agentId) });
+    else observer?.onAgentSkipped(agentId, skipReason(s, agent, kind, checker, options.minimum));
   };
-  if (watcher === null && !isScanCheaper(s)) {
-    for (const agentId of s.withFree.keys()) look(agentId, agentOf(s, agentId));
+  if (observer === null && !isScanCheaper(s)) {
+    for (const agentId of s.withFree.keys()) visit(agentId, agentOf(s, agentId));
   } else {
-    for (const [agentId, agent] of s.agents) look(agentId, agent);
+    for (const [agentId, agent] of s.agents) visit(agentId, agent);
   }
-  return inTurn(open, s.lastGiven);
+  return sortAndRotate(candidates, s.lastGiven);
 }
 
 /** Whether so many agents have free resources that a full scan is cheaper than lookups. */
@@ -53,76 +53,81 @@ export function isScanCheaper(s: AllocatorState): boolean {
 }
 
 /** Returns why a cycle skips the agent, or null if the agent is a candidate. */
-export type Gate = (agentId: AgentId, agent: AgentEntry) => ClosedKind | null;
+export type AgentSkipCheck = (agentId: AgentId, agent: AgentEntry) => SkipKind | null;
 
-export function gate(s: AllocatorState, now: Millis, demands: Demands, options: AllocateOptions): Gate {
-  const filtersEnded = (nextFilterExpiry(s) ?? Number.POSITIVE_INFINITY) <= now;
+export function createSkipCheck(
+  s: AllocatorState,
+  now: Millis,
+  checker: RequirementsChecker,
+  options: AllocateOptions,
+): AgentSkipCheck {
+  const hasExpiredFilters = (nextFilterExpiry(s) ?? Number.POSITIVE_INFINITY) <= now;
   const hosts = options.whitelist ?? null;
   return (agentId, agent) => {
-    const isListed = hosts === null || hosts.has(options.requirements?.factsOf(agentId).hostname ?? "");
-    return closedKind(s, agentId, agent, filtersEnded, demands, isListed);
+    const isListed = hosts === null || hosts.has(options.requirements?.propertiesOf(agentId).hostname ?? "");
+    return skipKind(s, agentId, agent, hasExpiredFilters, checker, isListed);
   };
 }
 
-type ClosedKind = Exclude<ClosedReason["kind"], "cycle-full" | "below-minimum">;
+type SkipKind = Exclude<AgentSkipReason["kind"], "cycle-full" | "below-minimum">;
 
 /** Refines "all-excluded" to "below-minimum" if the free resources meet no contender's minimum. */
-function closedReason(
+function skipReason(
   s: AllocatorState,
   agent: AgentEntry,
-  kind: ClosedKind,
-  demands: Demands,
-  minimum: Minimum,
-): ClosedReason {
-  if (kind !== "all-excluded" || demands.isEnoughForSomebody(agent.free, contenderCount(s, agent)))
+  kind: SkipKind,
+  checker: RequirementsChecker,
+  minimum: MinAllocatable,
+): AgentSkipReason {
+  if (kind !== "all-excluded" || checker.meetsAnyMinimum(agent.free, contenderCount(s, agent)))
     return { kind };
   return { kind: "below-minimum", minimum };
 }
 
-function closedKind(
+function skipKind(
   s: AllocatorState,
   agentId: AgentId,
   agent: AgentEntry,
-  filtersEnded: boolean,
-  demands: Demands,
+  hasExpiredFilters: boolean,
+  checker: RequirementsChecker,
   isListed: boolean,
-): ClosedKind | null {
+): SkipKind | null {
   if (!agent.active) return "inactive";
   if (!isListed) return "not-whitelisted";
   if (agent.free.length === 0) return "nothing-free";
   const contenders = contenderCount(s, agent);
   if (contenders === 0) return "nobody-competes";
-  const keptAway = demands.keptAwayCount(agentId, agent, contenders);
-  if (keptAway >= contenders) return "all-excluded";
-  const isRefused = !filtersEnded && isRefusedByAll(agentId, agent, contenders, keptAway, demands);
-  return isRefused ? "all-refused" : null;
+  const excluded = checker.countExcluded(agentId, agent, contenders);
+  if (excluded >= contenders) return "all-excluded";
+  const isFiltered = !hasExpiredFilters && isFilteredByAll(agentId, agent, contenders, excluded, checker);
+  return isFiltered ? "all-refused" : null;
 }
 
 /** Whether every contender filters or excludes the agent. A client that does both counts once. */
-function isRefusedByAll(
+function isFilteredByAll(
   agentId: AgentId,
   agent: AgentEntry,
   contenders: number,
-  keptAway: number,
-  demands: Demands,
+  excluded: number,
+  checker: RequirementsChecker,
 ): boolean {
-  const both = agent.blocked + keptAway;
+  const both = agent.blocked + excluded;
   if (both < contenders) return false;
-  if (keptAway === 0 || agent.blocked === 0) return true;
-  return both - demands.keptAwayAndBlockedCount(agentId, agent) >= contenders;
+  if (excluded === 0 || agent.blocked === 0) return true;
+  return both - checker.countExcludedAndBlocked(agentId, agent) >= contenders;
 }
 
-function inTurn(open: OpenAgent[], lastGiven: AgentId | null): readonly OpenAgent[] {
-  open.sort(compareAgents);
-  if (lastGiven === null) return open;
-  const last = { agentId: lastGiven, idNumber: numberAtEnd(lastGiven) };
-  const start = open.findIndex((each) => compareAgents(each, last) > 0);
-  return start <= 0 ? open : [...open.slice(start), ...open.slice(0, start)];
+function sortAndRotate(candidates: CandidateAgent[], lastGiven: AgentId | null): readonly CandidateAgent[] {
+  candidates.sort(compareAgents);
+  if (lastGiven === null) return candidates;
+  const last = { agentId: lastGiven, idNumber: numericSuffix(lastGiven) };
+  const start = candidates.findIndex((candidate) => compareAgents(candidate, last) > 0);
+  return start <= 0 ? candidates : [...candidates.slice(start), ...candidates.slice(0, start)];
 }
 
-type Numbered = Pick<OpenAgent, "agentId" | "idNumber">;
+type AgentSortKey = Pick<CandidateAgent, "agentId" | "idNumber">;
 
 /** The same order as `compareIds`. */
-function compareAgents(a: Numbered, b: Numbered): number {
+function compareAgents(a: AgentSortKey, b: AgentSortKey): number {
   return a.idNumber - b.idNumber || compareText(a.agentId, b.agentId);
 }

@@ -9,32 +9,32 @@
 // A framework is never offered resources for which it already has an offer.
 import type { AgentId, FrameworkId, Millis, RoleName } from "../kernel/ids.ts";
 import { asId } from "../kernel/ids.ts";
-import { OPTIMISTIC_ASK_WORK, OPTIMISTIC_OFFERS_MAX } from "./limits.ts";
+import { OPTIMISTIC_CHECK_WORK, OPTIMISTIC_OFFERS_MAX } from "./limits.ts";
 import { agentOf, clientOf } from "./lookups.ts";
-import { isWithin } from "./meta.ts";
+import { isInRoleSubtree } from "./meta.ts";
 import type { AgentEntry, Allocation, AllocatorState, ClientNumber, OutstandingOffer } from "./model.ts";
-import type { Gate } from "./open-agents.ts";
+import type { AgentSkipCheck } from "./open-agents.ts";
 import {
-  byPatience,
-  copyOf,
-  firstAfter,
-  type OptimisticPlace,
-  type Shown,
-  type Waiting,
+  compareByWaitTime,
+  copyCursor,
+  indexAfter,
+  type OptimisticCursor,
+  type SliceResult,
+  type WaitingClient,
 } from "./optimistic-place.ts";
 import { compareIds } from "./order.ts";
-import type { Grant, Pass, RankedClient, RankedGroup } from "./ranking.ts";
+import type { Grant, RankedClient, RankedGroup, SorterPass } from "./ranking.ts";
 import { add, contains, NO_RESOURCES, type Resources, without } from "./resources.ts";
 import { exclusiveOf } from "./shared.ts";
-import type { Work } from "./work.ts";
+import type { WorkCounter } from "./work.ts";
 
 /** The settings and callbacks that the cycle provides for optimistic offers. */
-export interface OptimisticTerms {
+export interface OptimisticContext {
   /** The delay T, in milliseconds. */
   readonly afterMs: number;
   readonly offersMax: number;
   /** Returns why the cycle skips an agent's free resources, or null if the agent is a candidate. */
-  readonly closedKindOf: Gate;
+  readonly skipKindOf: AgentSkipCheck;
   /** Returns the part of `view` to offer to the client, or null. */
   readonly offerFor: (
     agentId: AgentId,
@@ -43,9 +43,9 @@ export interface OptimisticTerms {
     client: RankedClient,
   ) => Resources | null;
   /** Allocates to the first eligible client in sort order and charges it. */
-  readonly giveToFirst: (pass: Pass) => Grant | null;
-  readonly note: (agentId: AgentId, agent: AgentEntry, client: RankedClient, resources: Resources) => void;
-  readonly work: Work;
+  readonly allocateToFirst: (pass: SorterPass) => Grant | null;
+  readonly onOffer: (agentId: AgentId, agent: AgentEntry, client: RankedClient, resources: Resources) => void;
+  readonly work: WorkCounter;
   /** The work budget of this slice. */
   readonly workMax: number;
   /** Whether constraint evaluation ran out of budget, so that unevaluated agents count as excluded. */
@@ -53,19 +53,19 @@ export interface OptimisticTerms {
 }
 
 /** An agent with resources that are offered but not used. */
-interface Contested {
+interface ContestedAgent {
   readonly agent: AgentEntry;
   /** The resources that are still unallocated after the cycle. */
   rest: Resources;
   /** The regular offers, which hold their resources exclusively. */
-  readonly held: Held[];
+  readonly held: HeldOffer[];
   /** The resources in optimistic offers, by framework. */
-  readonly shown: Map<FrameworkId, Resources>;
+  readonly optimisticByFramework: Map<FrameworkId, Resources>;
   /** `rest` plus all held resources, computed lazily. */
   unused: Resources | null;
 }
 
-interface Held {
+interface HeldOffer {
   readonly frameworkId: FrameworkId;
   readonly resources: Resources;
   readonly madeAt: Millis;
@@ -75,8 +75,8 @@ export class OptimisticOffers {
   readonly #s: AllocatorState;
   readonly #now: Millis;
   /** When this cycle started making optimistic offers. */
-  #began: Millis;
-  readonly #contested: Map<AgentId, Contested> = new Map();
+  #startedAt: Millis;
+  readonly #contested: Map<AgentId, ContestedAgent> = new Map();
   /** The clients that have a regular or optimistic offer. */
   readonly #offered: Set<ClientNumber> = new Set();
   readonly #outstanding: readonly OutstandingOffer[];
@@ -84,9 +84,9 @@ export class OptimisticOffers {
   constructor(s: AllocatorState, now: Millis, outstanding: Iterable<OutstandingOffer>) {
     this.#s = s;
     this.#now = now;
-    this.#began = now;
+    this.#startedAt = now;
     this.#outstanding = [...outstanding];
-    for (const offer of this.#outstanding) this.#take(offer);
+    for (const offer of this.#outstanding) this.#trackOffer(offer);
   }
 
   /** The outstanding optimistic offers, which count against quota although they are not allocated. */
@@ -95,8 +95,8 @@ export class OptimisticOffers {
   }
 
   /** Returns the agent's resources for which the framework already has an optimistic offer. */
-  shownTo(frameworkId: FrameworkId, agentId: AgentId): Resources {
-    return this.#contested.get(agentId)?.shown.get(frameworkId) ?? NO_RESOURCES;
+  offeredTo(frameworkId: FrameworkId, agentId: AgentId): Resources {
+    return this.#contested.get(agentId)?.optimisticByFramework.get(frameworkId) ?? NO_RESOURCES;
   }
 
   /**
@@ -104,49 +104,52 @@ export class OptimisticOffers {
    * @param allocations the regular allocations of this slice
    * @param from where the previous slice stopped; null in the first slice
    */
-  offers(
-    terms: OptimisticTerms,
+  makeOffers(
+    context: OptimisticContext,
     clients: readonly RankedClient[],
-    given: readonly Allocation[],
-    from: OptimisticPlace | null,
-  ): Shown {
-    for (const allocation of given) {
-      this.#take({ ...allocation, madeAt: this.#now });
-      const contested = this.#contest(allocation.agentId);
+    allocations: readonly Allocation[],
+    from: OptimisticCursor | null,
+  ): SliceResult {
+    for (const allocation of allocations) {
+      this.#trackOffer({ ...allocation, madeAt: this.#now });
+      const contested = this.#contestedAgent(allocation.agentId);
       contested.rest = without(contested.rest, exclusiveOf(allocation.resources));
     }
-    const agentIds = this.#unusedAgents(terms);
-    const place = from === null ? this.#beginning(terms, clients) : copyOf(from);
-    this.#began = place.began;
+    const agentIds = this.#unusedAgents(context);
+    const cursor = from === null ? this.#initialCursor(context, clients) : copyCursor(from);
+    this.#startedAt = cursor.startedAt;
     const made: Allocation[] = [];
     // Setting up a slice costs about as much as checking one client against every agent, so allow at least that much
     // work.
-    const most = Math.max(terms.workMax, agentIds.length * OPTIMISTIC_ASK_WORK);
-    const bounded = { ...terms, workMax: terms.work.done + most };
+    const limit = Math.max(context.workMax, agentIds.length * OPTIMISTIC_CHECK_WORK);
+    const bounded = { ...context, workMax: context.work.done + limit };
     const isDone =
-      this.#offerToWaiting(bounded, clients, agentIds, place, made) &&
-      this.#offerAllStale(bounded, agentIds, place, made);
-    return { made, next: isDone ? null : place };
+      this.#offerToWaiting(bounded, clients, agentIds, cursor, made) &&
+      this.#offerAllStale(bounded, agentIds, cursor, made);
+    return { made, next: isDone ? null : cursor };
   }
 
-  #beginning({ afterMs, offersMax }: OptimisticTerms, clients: readonly RankedClient[]): OptimisticPlace {
-    const room = Math.max(0, OPTIMISTIC_OFFERS_MAX - [...this.optimistic()].length);
+  #initialCursor(
+    { afterMs, offersMax }: OptimisticContext,
+    clients: readonly RankedClient[],
+  ): OptimisticCursor {
+    const capacity = Math.max(0, OPTIMISTIC_OFFERS_MAX - [...this.optimistic()].length);
     const waiting = clients.filter(({ number }) => this.#isWaiting(number, afterMs, this.#now));
-    const most = Math.min(offersMax, room);
+    const limit = Math.min(offersMax, capacity);
     return {
-      began: this.#now,
-      each: Math.max(1, Math.floor(most / Math.max(1, waiting.length))),
-      offersMax: most,
+      startedAt: this.#now,
+      offersPerClient: Math.max(1, Math.floor(limit / Math.max(1, waiting.length))),
+      offersMax: limit,
       stage: "waiting",
       made: 0,
       client: null,
       agentId: null,
-      inTurn: [],
+      staleStageOffers: [],
     };
   }
 
   /** Returns the agents that have outstanding offers, or free resources that some client would accept. */
-  #unusedAgents({ closedKindOf }: OptimisticTerms): readonly AgentId[] {
+  #unusedAgents({ skipKindOf: closedKindOf }: OptimisticContext): readonly AgentId[] {
     const held = [...this.#contested].filter(([agentId, { agent }]) => {
       const kind = closedKindOf(agentId, agent);
       return kind !== "inactive" && kind !== "not-whitelisted";
@@ -162,25 +165,28 @@ export class OptimisticOffers {
    * @returns false if the slice ends before all clients were considered
    */
   #offerToWaiting(
-    terms: OptimisticTerms,
+    context: OptimisticContext,
     clients: readonly RankedClient[],
     agentIds: readonly AgentId[],
-    place: OptimisticPlace,
+    cursor: OptimisticCursor,
     made: Allocation[],
   ): boolean {
-    if (place.stage !== "waiting") return true;
+    if (cursor.stage !== "waiting") return true;
     const byNumber = new Map(clients.map((client) => [client.number, client]));
-    for (const waiting of this.#waitingFrom(terms, clients, place)) {
+    for (const waiting of this.#waitingFrom(context, clients, cursor)) {
       const client = byNumber.get(waiting.number);
       if (client === undefined) continue;
-      if (place.client?.number !== waiting.number) {
-        place.client = { ...waiting, left: Math.min(place.each, terms.offersMax - place.made) };
-        place.agentId = null;
+      if (cursor.client?.number !== waiting.number) {
+        cursor.client = {
+          ...waiting,
+          left: Math.min(cursor.offersPerClient, context.offersMax - cursor.made),
+        };
+        cursor.agentId = null;
       }
-      if (!this.#offerAgents(terms, client, place.client, agentIds, place, made)) return false;
+      if (!this.#offerAgents(context, client, cursor.client, agentIds, cursor, made)) return false;
     }
-    place.stage = "stale";
-    place.agentId = null;
+    cursor.stage = "stale";
+    cursor.agentId = null;
     return true;
   }
 
@@ -188,38 +194,42 @@ export class OptimisticOffers {
    * Returns the waiting clients that this cycle has not served, starting with the one at which the last slice stopped.
    */
   #waitingFrom(
-    { afterMs }: OptimisticTerms,
+    { afterMs }: OptimisticContext,
     clients: readonly RankedClient[],
-    { client: last, began }: OptimisticPlace,
-  ): readonly Waiting[] {
-    const waiting: Waiting[] = [];
+    { client: last, startedAt: began }: OptimisticCursor,
+  ): readonly WaitingClient[] {
+    const waiting: WaitingClient[] = [];
     for (const { number, frameworkId, role } of clients) {
       if (number === last?.number || !this.#isWaiting(number, afterMs, began)) continue;
-      const each = { number, frameworkId, role, since: clientOf(this.#s, number).waitsSince ?? began };
-      if (last === null || byPatience(each, last) > 0) waiting.push(each);
+      const entry = { number, frameworkId, role, since: clientOf(this.#s, number).waitsSince ?? began };
+      if (last === null || compareByWaitTime(entry, last) > 0) waiting.push(entry);
     }
-    waiting.sort(byPatience);
+    waiting.sort(compareByWaitTime);
     return last === null ? waiting : [last, ...waiting];
   }
 
   #offerAgents(
-    terms: OptimisticTerms,
+    context: OptimisticContext,
     client: RankedClient,
     waiting: { left: number },
     agentIds: readonly AgentId[],
-    place: OptimisticPlace,
+    cursor: OptimisticCursor,
     made: Allocation[],
   ): boolean {
-    for (let at = firstAfter(agentIds, place.agentId); at < agentIds.length && waiting.left > 0; at++) {
-      const agentId = agentIds[at];
+    for (
+      let index = indexAfter(agentIds, cursor.agentId);
+      index < agentIds.length && waiting.left > 0;
+      index++
+    ) {
+      const agentId = agentIds[index];
       if (agentId === undefined) break;
-      if (terms.work.done >= terms.workMax) return false;
-      const offer = this.#offerTo(terms, agentId, client, true);
-      if (offer === null && terms.isBehind()) return false;
-      place.agentId = agentId;
+      if (context.work.done >= context.workMax) return false;
+      const offer = this.#offerTo(context, agentId, client, true);
+      if (offer === null && context.isBehind()) return false;
+      cursor.agentId = agentId;
       if (offer === null) continue;
-      this.#make(terms, agentId, client, offer, made);
-      place.made++;
+      this.#makeOffer(context, agentId, client, offer, made);
+      cursor.made++;
       waiting.left--;
     }
     waiting.left = 0;
@@ -228,55 +238,58 @@ export class OptimisticOffers {
 
   /** @returns false if the slice ends before all agents were visited */
   #offerAllStale(
-    terms: OptimisticTerms,
+    context: OptimisticContext,
     agentIds: readonly AgentId[],
-    place: OptimisticPlace,
+    cursor: OptimisticCursor,
     made: Allocation[],
   ): boolean {
-    for (const each of place.inTurn) chargeAgain(terms, each);
-    const start = firstAfter(agentIds, place.agentId);
-    for (let at = start; at < agentIds.length && place.made < place.offersMax; at++) {
-      const agentId = agentIds[at];
+    for (const entry of cursor.staleStageOffers) chargeAgain(context, entry);
+    const start = indexAfter(agentIds, cursor.agentId);
+    for (let index = start; index < agentIds.length && cursor.made < cursor.offersMax; index++) {
+      const agentId = agentIds[index];
       if (agentId === undefined) break;
-      if (terms.work.done >= terms.workMax) return false;
-      terms.work.done++;
-      const grant = this.#staleOf(terms, agentId);
-      if (terms.isBehind()) return false;
-      place.agentId = agentId;
+      if (context.work.done >= context.workMax) return false;
+      context.work.done++;
+      const grant = this.#grantStale(context, agentId);
+      if (context.isBehind()) return false;
+      cursor.agentId = agentId;
       if (grant === null) continue;
-      place.inTurn = [...place.inTurn, this.#make(terms, agentId, grant.client, grant.resources, made)];
-      place.made++;
+      cursor.staleStageOffers = [
+        ...cursor.staleStageOffers,
+        this.#makeOffer(context, agentId, grant.client, grant.resources, made),
+      ];
+      cursor.made++;
     }
     return true;
   }
 
-  #staleOf(terms: OptimisticTerms, agentId: AgentId): Grant | null {
+  #grantStale(context: OptimisticContext, agentId: AgentId): Grant | null {
     const contested = this.#contested.get(agentId);
-    if (contested === undefined || !contested.held.some((held) => this.#isStale(held, terms.afterMs)))
+    if (contested === undefined || !contested.held.some((held) => this.#isStale(held, context.afterMs)))
       return null;
-    return terms.giveToFirst({
-      enters: () => true,
-      offerFor: (client) => this.#offerTo(terms, agentId, client, false),
+    return context.allocateToFirst({
+      shouldEnter: () => true,
+      offerFor: (client) => this.#offerTo(context, agentId, client, false),
     });
   }
 
   #offerTo(
-    terms: OptimisticTerms,
+    context: OptimisticContext,
     agentId: AgentId,
     client: RankedClient,
     isWaiting: boolean,
   ): Resources | null {
-    terms.work.done += OPTIMISTIC_ASK_WORK;
-    const contested = this.#contest(agentId);
-    if (this.#refusesAll(contested, client)) return null;
-    const view = this.#view(contested, client, isWaiting, terms.afterMs);
-    return view.length === 0 ? null : terms.offerFor(agentId, contested.agent, view, client);
+    context.work.done += OPTIMISTIC_CHECK_WORK;
+    const contested = this.#contestedAgent(agentId);
+    if (this.#filtersAll(contested, client)) return null;
+    const view = this.#view(contested, client, isWaiting, context.afterMs);
+    return view.length === 0 ? null : context.offerFor(agentId, contested.agent, view, client);
   }
 
   /**
    * Fast path: whether one of the client's filters covers all unused resources, so that no view needs to be computed.
    */
-  #refusesAll(contested: Contested, { number }: RankedClient): boolean {
+  #filtersAll(contested: ContestedAgent, { number }: RankedClient): boolean {
     const filters = contested.agent.filters.get(number);
     if (filters === undefined) return false;
     const { rest, held } = contested;
@@ -290,23 +303,23 @@ export class OptimisticOffers {
    * if stale offers add nothing new.
    */
   #view(
-    { rest, held, shown }: Contested,
+    { rest, held, optimisticByFramework: shown }: ContestedAgent,
     client: RankedClient,
     isWaiting: boolean,
     afterMs: number,
   ): Resources {
     const own = shown.get(client.frameworkId) ?? NO_RESOURCES;
     let others = NO_RESOURCES;
-    for (const each of held) {
-      if (each.frameworkId === client.frameworkId) continue;
-      if (isWaiting || this.#isStale(each, afterMs)) others = add(others, each.resources);
+    for (const entry of held) {
+      if (entry.frameworkId === client.frameworkId) continue;
+      if (isWaiting || this.#isStale(entry, afterMs)) others = add(others, entry.resources);
     }
-    const isNews = isWaiting || without(others, own).length > 0;
-    return isNews ? without(add(rest, others), own) : NO_RESOURCES;
+    const hasNewResources = isWaiting || without(others, own).length > 0;
+    return hasNewResources ? without(add(rest, others), own) : NO_RESOURCES;
   }
 
-  #make(
-    terms: OptimisticTerms,
+  #makeOffer(
+    context: OptimisticContext,
     agentId: AgentId,
     client: RankedClient,
     resources: Resources,
@@ -316,18 +329,18 @@ export class OptimisticOffers {
     const allocation = { frameworkId, role, agentId, resources, optimistic: true } as const;
     made.push(allocation);
     this.#offered.add(number);
-    const contested = this.#contest(agentId);
-    this.#show(contested, frameworkId, resources);
-    terms.note(agentId, contested.agent, client, resources);
+    const contested = this.#contestedAgent(agentId);
+    this.#trackOptimistic(contested, frameworkId, resources);
+    context.onOffer(agentId, contested.agent, client, resources);
     return allocation;
   }
 
-  #take({ frameworkId, role, agentId, resources, madeAt, optimistic }: OutstandingOffer): void {
+  #trackOffer({ frameworkId, role, agentId, resources, madeAt, optimistic }: OutstandingOffer): void {
     const number = this.#s.frameworks.get(frameworkId)?.clients.get(role);
     if (number !== undefined) this.#offered.add(number);
-    const contested = this.#contest(agentId);
+    const contested = this.#contestedAgent(agentId);
     if (optimistic === true) {
-      this.#show(contested, frameworkId, resources);
+      this.#trackOptimistic(contested, frameworkId, resources);
       return;
     }
     const exclusive = exclusiveOf(resources);
@@ -335,21 +348,31 @@ export class OptimisticOffers {
     contested.held.push({ frameworkId, resources: exclusive, madeAt });
   }
 
-  #show({ shown }: Contested, frameworkId: FrameworkId, resources: Resources): void {
+  #trackOptimistic(
+    { optimisticByFramework: shown }: ContestedAgent,
+    frameworkId: FrameworkId,
+    resources: Resources,
+  ): void {
     shown.set(frameworkId, add(shown.get(frameworkId) ?? NO_RESOURCES, exclusiveOf(resources)));
   }
 
-  #contest(agentId: AgentId): Contested {
-    const known = this.#contested.get(agentId);
-    if (known !== undefined) return known;
+  #contestedAgent(agentId: AgentId): ContestedAgent {
+    const existing = this.#contested.get(agentId);
+    if (existing !== undefined) return existing;
     const agent = agentOf(this.#s, agentId);
-    const contested: Contested = { agent, rest: agent.free, held: [], shown: new Map(), unused: null };
+    const contested: ContestedAgent = {
+      agent,
+      rest: agent.free,
+      held: [],
+      optimisticByFramework: new Map(),
+      unused: null,
+    };
     this.#contested.set(agentId, contested);
     return contested;
   }
 
-  #isStale({ madeAt }: Held, afterMs: number): boolean {
-    return madeAt + afterMs <= this.#began;
+  #isStale({ madeAt }: HeldOffer, afterMs: number): boolean {
+    return madeAt + afterMs <= this.#startedAt;
   }
 
   #isWaiting(number: ClientNumber, afterMs: number, now: Millis): boolean {
@@ -359,9 +382,12 @@ export class OptimisticOffers {
 }
 
 /** Charges an offer from an earlier slice again, to restore the client's position in the sort order. */
-function chargeAgain({ giveToFirst }: OptimisticTerms, { frameworkId, role, resources }: Allocation): void {
+function chargeAgain(
+  { allocateToFirst: giveToFirst }: OptimisticContext,
+  { frameworkId, role, resources }: Allocation,
+): void {
   giveToFirst({
-    enters: (path) => path.endsWith("/.") || isWithin(role, asId<RoleName>(path)),
+    shouldEnter: (path) => path.endsWith("/.") || isInRoleSubtree(role, asId<RoleName>(path)),
     offerFor: (client) => (client.frameworkId === frameworkId && client.role === role ? resources : null),
   });
 }

@@ -4,10 +4,10 @@
 // Here a role's parent is its nearest ancestor with a quota. For each resource, a role needs the larger of its own
 // guarantee and the sum of its children's needs.
 import { compareText, type RoleName } from "../kernel/ids.ts";
-import type { Amounts } from "./amounts.ts";
-import { countsAgainstQuota, factsOf } from "./meta.ts";
+import type { Quantities } from "./amounts.ts";
+import { countsAgainstQuota, traitsOf } from "./meta.ts";
 import type { AllocatorState, Quota } from "./model.ts";
-import { consumedOf } from "./quota.ts";
+import { consumedQuota } from "./quota.ts";
 import { formatMillis } from "./resource-text.ts";
 import { parentOf } from "./role-tree.ts";
 
@@ -18,7 +18,7 @@ export class QuotaPlan {
   readonly #s: AllocatorState;
   readonly #quotas: Map<RoleName, Quota>;
   /** The children of each role. The key null holds the top-level roles. */
-  readonly #below: Map<RoleName | null, RoleName[]> = new Map();
+  readonly #children: Map<RoleName | null, RoleName[]> = new Map();
 
   constructor(s: AllocatorState, changes: QuotaChanges) {
     this.#s = s;
@@ -27,9 +27,9 @@ export class QuotaPlan {
     for (const [role, quota] of changes) setOrDelete(quotas, role, quota);
     this.#quotas = new Map([...quotas].sort(([a], [b]) => compareText(a, b)));
     for (const role of this.#quotas.keys()) {
-      const above = this.#above(role);
-      const siblings = this.#below.get(above);
-      if (siblings === undefined) this.#below.set(above, [role]);
+      const parent = this.#parentWithQuota(role);
+      const siblings = this.#children.get(parent);
+      if (siblings === undefined) this.#children.set(parent, [role]);
       else siblings.push(role);
     }
   }
@@ -43,14 +43,14 @@ export class QuotaPlan {
   }
 
   /** Returns an error message if a role's limits or guarantees conflict with an ancestor's, otherwise null. */
-  problem(): string | null {
+  validate(): string | null {
     for (const [role, { limits, guarantees }] of this.#quotas) {
       for (const [name, millis] of sorted(limits)) {
-        const problem = this.#problemOfLimit(role, name, millis);
-        if (problem !== null) return problem;
+        const error = this.#validateLimit(role, name, millis);
+        if (error !== null) return error;
       }
-      const below = this.#needBelow(role);
-      for (const [name, millis] of sorted(below)) {
+      const childrenNeeds = this.#childrenNeeds(role);
+      for (const [name, millis] of sorted(childrenNeeds)) {
         const guarantee = guarantees.get(name);
         const limit = limits.get(name);
         const needed = `The child roles of '${role}' are guaranteed ${name}:${formatMillis(millis)} in total`;
@@ -66,20 +66,20 @@ export class QuotaPlan {
   }
 
   /** Returns the total guarantees of all roles. */
-  guaranteed(): Amounts {
-    return this.#needBelow(null);
+  guaranteed(): Quantities {
+    return this.#childrenNeeds(null);
   }
 
   /**
    * Returns how far the free resources fall short of the unsatisfied guarantees, in thousandths by name.
    * @param consumed returns a role's consumed quota, which may differ from the allocator's count
    */
-  shortfall(consumed: (role: RoleName) => Amounts): Amounts {
-    const shortfall = this.#needBelow(null, consumed);
+  shortfall(consumed: (role: RoleName) => Quantities): Quantities {
+    const shortfall = this.#childrenNeeds(null, consumed);
     for (const agentId of this.#s.withFree.keys()) {
       for (const { name, meta, value } of this.#s.agents.get(agentId)?.free ?? []) {
         const missing = shortfall.get(name);
-        if (missing === undefined || value.kind !== "scalar" || !countsAgainstQuota(factsOf(meta))) continue;
+        if (missing === undefined || value.kind !== "scalar" || !countsAgainstQuota(traitsOf(meta))) continue;
         if (missing <= value.millis) shortfall.delete(name);
         else shortfall.set(name, missing - value.millis);
       }
@@ -88,31 +88,31 @@ export class QuotaPlan {
   }
 
   /** Returns the role's consumed quota, including offers, in thousandths by name. The result is a copy. */
-  consumed(role: RoleName): Amounts {
+  consumed(role: RoleName): Quantities {
     const entry = this.#s.roles.get(role);
-    return entry === undefined ? new Map() : consumedOf(entry);
+    return entry === undefined ? new Map() : consumedQuota(entry);
   }
 
-  #problemOfLimit(role: RoleName, name: string, millis: number): string | null {
-    for (let above = this.#above(role); above !== null; above = this.#above(above)) {
-      const limit = this.#quotas.get(above)?.limits.get(name);
+  #validateLimit(role: RoleName, name: string, millis: number): string | null {
+    for (let parent = this.#parentWithQuota(role); parent !== null; parent = this.#parentWithQuota(parent)) {
+      const limit = this.#quotas.get(parent)?.limits.get(name);
       if (limit === undefined || millis <= limit) continue;
       const own = `The limit of role '${role}', ${name}:${formatMillis(millis)},`;
-      return `${own} exceeds that of role '${above}', ${name}:${formatMillis(limit)}`;
+      return `${own} exceeds that of role '${parent}', ${name}:${formatMillis(limit)}`;
     }
     return null;
   }
 
-  #above(role: RoleName): RoleName | null {
-    for (let each = parentOf(role); each !== null; each = parentOf(each))
-      if (this.#quotas.has(each)) return each;
+  #parentWithQuota(role: RoleName): RoleName | null {
+    for (let ancestor = parentOf(role); ancestor !== null; ancestor = parentOf(ancestor))
+      if (this.#quotas.has(ancestor)) return ancestor;
     return null;
   }
 
   /** @param consumed if given, each role's consumed quota is subtracted from its guarantee */
-  #needBelow(role: RoleName | null, consumed?: (role: RoleName) => Amounts): Amounts {
-    const needs: Amounts = new Map();
-    for (const child of this.#below.get(role) ?? []) {
+  #childrenNeeds(role: RoleName | null, consumed?: (role: RoleName) => Quantities): Quantities {
+    const needs: Quantities = new Map();
+    for (const child of this.#children.get(role) ?? []) {
       for (const [name, millis] of this.#needOf(child, consumed)) {
         needs.set(name, (needs.get(name) ?? 0) + millis);
       }
@@ -120,11 +120,11 @@ export class QuotaPlan {
     return needs;
   }
 
-  #needOf(role: RoleName, consumed?: (role: RoleName) => Amounts): Amounts {
-    const needs = this.#needBelow(role, consumed);
-    const held = consumed?.(role);
+  #needOf(role: RoleName, consumed?: (role: RoleName) => Quantities): Quantities {
+    const needs = this.#childrenNeeds(role, consumed);
+    const consumedQuota = consumed?.(role);
     for (const [name, guarantee] of this.#quotas.get(role)?.guarantees ?? []) {
-      const need = Math.max(needs.get(name) ?? 0, guarantee - (held?.get(name) ?? 0));
+      const need = Math.max(needs.get(name) ?? 0, guarantee - (consumedQuota?.get(name) ?? 0));
       if (need > 0) needs.set(name, need);
     }
     return needs;

@@ -6,14 +6,14 @@
 // and free resources beyond it are surplus.
 import { asId, type RoleName } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
-import type { Amounts } from "./amounts.ts";
+import type { Quantities } from "./amounts.ts";
 import { roleOf } from "./lookups.ts";
-import { countsAgainstQuota, isWithin, type MetaReader } from "./meta.ts";
+import { countsAgainstQuota, isInRoleSubtree, type TraitsCache } from "./meta.ts";
 import type { AgentEntry, AllocatorState, Quota } from "./model.ts";
-import { consumedOf } from "./quota.ts";
+import { consumedQuota } from "./quota.ts";
 import { NO_RESOURCES, type Resource, type Resources } from "./resources.ts";
 import { parentOf, topRoles, withAncestors } from "./role-tree.ts";
-import { isHeldWithin } from "./shared.ts";
+import { isHeldInSubtree } from "./shared.ts";
 
 /** Why a role cannot get more of a resource. Quantities are in thousandths. */
 export type QuotaBound =
@@ -31,63 +31,63 @@ export type QuotaBound =
       readonly name: string;
       readonly free: number;
       readonly needed: number;
-      readonly roles: readonly Wanting[];
+      readonly roles: readonly UnsatisfiedGuarantee[];
     };
 
-export interface Wanting {
+export interface UnsatisfiedGuarantee {
   readonly role: RoleName;
   readonly guarantee: number;
   readonly consumed: number;
 }
 
 /** The path suffix of the virtual leaf that holds a parent role's own frameworks. */
-const OWN_FRAMEWORKS = "/.";
+const VIRTUAL_LEAF_SUFFIX = "/.";
 
-interface Node {
+interface QuotaNode {
   readonly role: RoleName;
   readonly quota: Quota | null;
-  readonly consumed: Amounts;
-  readonly above: Node | null;
-  readonly children: Node[];
+  readonly consumed: Quantities;
+  readonly parent: QuotaNode | null;
+  readonly children: QuotaNode[];
   /** The subtree's unsatisfied guarantees by resource name. Zeros are omitted. */
-  readonly needs: Amounts;
+  readonly needs: Quantities;
   /** The sum of the children's needs. */
-  readonly childrenNeeds: Amounts;
+  readonly childrenNeeds: Quantities;
 }
 
 /** The quota nodes of a sorter group. */
-interface Group {
+interface GroupNodes {
   /** The role's own node. Null if it has none or the group is a virtual leaf. */
-  readonly whole: Node | null;
+  readonly own: QuotaNode | null;
   /** The node of the role or of its nearest ancestor that has one. */
-  readonly nearest: Node | null;
+  readonly nearest: QuotaNode | null;
 }
 
-export class QuotaRoom {
+export class QuotaHeadroom {
   readonly #s: AllocatorState;
-  readonly #meta: MetaReader;
+  readonly #meta: TraitsCache;
   /** The roles that have a quota, and their ancestors. Any other role uses its nearest ancestor's node. */
-  readonly #nodes: Map<RoleName, Node> = new Map();
+  readonly #nodes: Map<RoleName, QuotaNode> = new Map();
   /** Lazy caches: the nearest node by role, and the groups by path. */
-  readonly #nearest: Map<RoleName, Node | null> = new Map();
-  readonly #groups: Map<string, Group> = new Map();
-  readonly #tops: Node[] = [];
+  readonly #nearest: Map<RoleName, QuotaNode | null> = new Map();
+  readonly #groups: Map<string, GroupNodes> = new Map();
+  readonly #roots: QuotaNode[] = [];
   /** The available headroom: free unreserved resources on active agents, in thousandths by name. */
-  readonly #free: Amounts = new Map();
+  readonly #free: Quantities = new Map();
   /** The required headroom. */
-  readonly #needs: Amounts = new Map();
+  readonly #needs: Quantities = new Map();
 
-  constructor(s: AllocatorState, meta: MetaReader) {
+  constructor(s: AllocatorState, meta: TraitsCache) {
     this.#s = s;
     this.#meta = meta;
-    const concerned = new Set([...s.quotas.keys()].flatMap((role) => [...withAncestors(role)]));
-    for (const top of topRoles(s)) this.#add(s, top, null, concerned);
-    for (const { needs } of this.#tops) addTo(this.#needs, needs);
+    const relevant = new Set([...s.quotas.keys()].flatMap((role) => [...withAncestors(role)]));
+    for (const top of topRoles(s)) this.#addSubtree(s, top, null, relevant);
+    for (const { needs } of this.#roots) addTo(this.#needs, needs);
     for (const [name, millis] of s.offerableSums) if (this.#needs.has(name)) this.#free.set(name, millis);
   }
 
   /** Whether any role has an unsatisfied guarantee. */
-  get hasWanting(): boolean {
+  get hasUnsatisfiedGuarantees(): boolean {
     return this.#needs.size > 0;
   }
 
@@ -95,10 +95,10 @@ export class QuotaRoom {
    * Whether a role in the group can be allocated resources toward its own or an ancestor's guarantee.
    * @param path a role, or `role/.` for only its own frameworks
    */
-  hasWantingWithin(path: string): boolean {
-    const { whole, nearest } = this.#groupOf(path);
+  hasUnsatisfiedGuaranteesIn(path: string): boolean {
+    const { own: whole, nearest } = this.#groupOf(path);
     if (whole !== null && whole.needs.size > 0) return true;
-    for (let node = nearest; node !== null; node = node.above) {
+    for (let node = nearest; node !== null; node = node.parent) {
       for (const name of node.needs.keys()) if (ownNeed(node, name) > 0) return true;
     }
     return false;
@@ -109,21 +109,23 @@ export class QuotaRoom {
    * would exceed a limit.
    * @param agent the agent that has the resources
    */
-  within(role: RoleName, resources: Resources, agent: AgentEntry): Resources {
+  shrinkToQuota(role: RoleName, resources: Resources, agent: AgentEntry): Resources {
     const node = this.#nodeOf(role);
     if (node === null && this.#needs.size === 0) return resources;
-    return this.#chopped(role, resources, agent, (name) => this.#room(node, name));
+    return this.#shrink(role, resources, agent, (name) => this.#allowance(node, name));
   }
 
   /**
    * Returns the resources to allocate toward the role's guarantee, with guaranteed resources capped at the unsatisfied
    * quantity. Empty if none of the resources would count toward an unsatisfied guarantee.
    */
-  guaranteed(role: RoleName, resources: Resources, agent: AgentEntry): Resources {
+  shrinkToGuarantee(role: RoleName, resources: Resources, agent: AgentEntry): Resources {
     const node = this.#nodeOf(role);
-    const helps = resources.some(({ name, meta }) => lackOf(node, name) > 0 && this.#counts(meta));
-    if (!helps) return NO_RESOURCES;
-    return this.#chopped(role, resources, agent, (name) => this.#guaranteedRoom(node, name));
+    const countsTowardGuarantee = resources.some(
+      ({ name, meta }) => claimableHeadroom(node, name) > 0 && this.#consumesQuota(meta),
+    );
+    if (!countsTowardGuarantee) return NO_RESOURCES;
+    return this.#shrink(role, resources, agent, (name) => this.#guaranteeAllowance(node, name));
   }
 
   /** Returns the limits and headroom that withhold some or all of these scalars from the role. */
@@ -133,57 +135,58 @@ export class QuotaRoom {
     for (const resource of resources) {
       const { name, meta, value } = resource;
       if (value.kind !== "scalar") continue;
-      if (!this.#counts(meta)) {
+      if (!this.#consumesQuota(meta)) {
         pushAll(bounds, this.#limitsExceeded(role, resource, agent));
         continue;
       }
       pushAll(bounds, limitsExceeded(node, name, value.millis));
       const needed = this.#needs.get(name) ?? 0;
       const free = this.#free.get(name) ?? 0;
-      const isHeldBack = needed > 0 && Math.max(0, free - needed) + lackOf(node, name) < value.millis;
+      const isHeldBack =
+        needed > 0 && Math.max(0, free - needed) + claimableHeadroom(node, name) < value.millis;
       if (isHeldBack)
-        bounds.push({ kind: "headroom", name, free, needed, roles: this.#othersWanting(role, name) });
+        bounds.push({ kind: "headroom", name, free, needed, roles: this.#otherUnsatisfied(role, name) });
     }
     return bounds;
   }
 
   /** Returns the roles with an unsatisfied guarantee, other than this role and its ancestors. */
-  #othersWanting(role: RoleName, name: string): readonly Wanting[] {
-    const wanting: Wanting[] = [];
+  #otherUnsatisfied(role: RoleName, name: string): readonly UnsatisfiedGuarantee[] {
+    const unsatisfied: UnsatisfiedGuarantee[] = [];
     for (const node of this.#nodes.values()) {
-      if (ownLack(node, name) === 0 || isWithin(role, node.role)) continue;
+      if (unsatisfiedGuarantee(node, name) === 0 || isInRoleSubtree(role, node.role)) continue;
       const [guarantee = 0, consumed = 0] = [node.quota?.guarantees.get(name), node.consumed.get(name)];
-      wanting.push({ role: node.role, guarantee, consumed });
+      unsatisfied.push({ role: node.role, guarantee, consumed });
     }
-    return wanting;
+    return unsatisfied;
   }
 
   /**
    * Charges an allocation to the role.
    * @param agent the agent that has the resources, as it was before the cycle
    */
-  give(role: RoleName, resources: Resources, agent: AgentEntry): void {
-    for (const resource of resources) this.#count(role, resource, agent, 1);
+  charge(role: RoleName, resources: Resources, agent: AgentEntry): void {
+    for (const resource of resources) this.#chargeResource(role, resource, agent, 1);
   }
 
-  #count(role: RoleName, resource: Resource, agent: AgentEntry, times: 1 | -1): void {
+  #chargeResource(role: RoleName, resource: Resource, agent: AgentEntry, sign: 1 | -1): void {
     const { name, meta, value } = resource;
     if (value.kind !== "scalar") return;
-    const { reservedTo, revocable } = this.#meta.factsOf(meta);
+    const { reservedTo, revocable } = this.#meta.traitsOf(meta);
     if (revocable) return;
-    const millis = times * value.millis;
-    if (reservedTo === null) addAmount(this.#free, name, -millis);
-    for (const each of this.#chargedWith(role, resource, agent)) this.#consume(each, name, millis);
+    const millis = sign * value.millis;
+    if (reservedTo === null) addQuantity(this.#free, name, -millis);
+    for (const ancestor of this.#rolesToCharge(role, resource, agent)) this.#consume(ancestor, name, millis);
   }
 
   /** Yields the role and those ancestors that are not already charged for the resource. */
-  *#chargedWith(role: RoleName, resource: Resource, agent: AgentEntry): Generator<RoleName> {
-    const { reservedTo, shared } = this.#meta.factsOf(resource.meta);
-    for (const each of withAncestors(role)) {
+  *#rolesToCharge(role: RoleName, resource: Resource, agent: AgentEntry): Generator<RoleName> {
+    const { reservedTo, shared } = this.#meta.traitsOf(resource.meta);
+    for (const ancestor of withAncestors(role)) {
       // A reservation is charged to its role and ancestors even while unallocated. A shared resource is charged once.
-      if (reservedTo !== null && isWithin(reservedTo, each)) return;
-      if (shared && isHeldWithin(this.#s, agent, resource, each)) return;
-      yield each;
+      if (reservedTo !== null && isInRoleSubtree(reservedTo, ancestor)) return;
+      if (shared && isHeldInSubtree(this.#s, agent, resource, ancestor)) return;
+      yield ancestor;
     }
   }
 
@@ -194,200 +197,206 @@ export class QuotaRoom {
 
   *#limitsExceeded(role: RoleName, resource: Resource, agent: AgentEntry): Generator<QuotaBound, void> {
     const { name, meta, value } = resource;
-    if (value.kind !== "scalar" || this.#meta.factsOf(meta).revocable) return;
-    for (const each of this.#chargedWith(role, resource, agent)) {
-      const node = this.#nodes.get(each);
+    if (value.kind !== "scalar" || this.#meta.traitsOf(meta).revocable) return;
+    for (const ancestor of this.#rolesToCharge(role, resource, agent)) {
+      const node = this.#nodes.get(ancestor);
       const limit = node?.quota?.limits.get(name);
       const consumed = node?.consumed.get(name) ?? 0;
       if (limit !== undefined && consumed + value.millis > limit) {
-        yield { kind: "limit", role: each, name, limit, consumed };
+        yield { kind: "limit", role: ancestor, name, limit, consumed };
       }
     }
   }
 
   /** Caps each resource at the role's allowance. Resources with the same name draw on one allowance, in order. */
-  #chopped(
+  #shrink(
     role: RoleName,
     resources: Resources,
     agent: AgentEntry,
-    roomOf: (name: string) => number,
+    allowanceOf: (name: string) => number,
   ): Resources {
-    const kept: Resource[] = [];
+    const parts: Resource[] = [];
     const counted: Resource[] = [];
     let isWhole = true;
-    for (const [at, resource] of resources.entries()) {
-      const part = this.#partOf(role, resource, agent, roomOf);
-      if (part !== null) kept.push(part);
+    for (const [index, resource] of resources.entries()) {
+      const part = this.#partOf(role, resource, agent, allowanceOf);
+      if (part !== null) parts.push(part);
       if (part !== resource) isWhole = false;
-      if (part === null || resources[at + 1]?.name !== part.name) continue;
-      this.#count(role, part, agent, 1);
+      if (part === null || resources[index + 1]?.name !== part.name) continue;
+      this.#chargeResource(role, part, agent, 1);
       counted.push(part);
     }
-    for (const part of counted) this.#count(role, part, agent, -1);
+    for (const part of counted) this.#chargeResource(role, part, agent, -1);
     if (isWhole) return resources;
-    return kept.some(({ value }) => value.kind === "scalar") ? kept : NO_RESOURCES;
+    return parts.some(({ value }) => value.kind === "scalar") ? parts : NO_RESOURCES;
   }
 
   #partOf(
     role: RoleName,
     resource: Resource,
     agent: AgentEntry,
-    roomOf: (name: string) => number,
+    allowanceOf: (name: string) => number,
   ): Resource | null {
     const { name, meta, value } = resource;
-    if (!this.#counts(meta)) return this.#fits(role, resource, agent) ? resource : null;
-    const room = value.kind === "scalar" ? roomOf(name) : Number.POSITIVE_INFINITY;
-    return value.kind === "scalar" && room < value.millis ? atMost(resource, room) : resource;
+    if (!this.#consumesQuota(meta)) return this.#fits(role, resource, agent) ? resource : null;
+    const allowance = value.kind === "scalar" ? allowanceOf(name) : Number.POSITIVE_INFINITY;
+    return value.kind === "scalar" && allowance < value.millis ? capScalar(resource, allowance) : resource;
   }
 
-  #counts(meta: string): boolean {
-    return countsAgainstQuota(this.#meta.factsOf(meta));
+  #consumesQuota(meta: string): boolean {
+    return countsAgainstQuota(this.#meta.traitsOf(meta));
   }
 
-  #room(node: Node | null, name: string): number {
-    const limit = limitRoom(node, name);
+  #allowance(node: QuotaNode | null, name: string): number {
+    const limit = remainingLimit(node, name);
     const needs = this.#needs.get(name);
     if (needs === undefined) return limit;
     const surplus = Math.max(0, (this.#free.get(name) ?? 0) - needs);
-    return Math.min(limit, surplus + lackOf(node, name));
+    return Math.min(limit, surplus + claimableHeadroom(node, name));
   }
 
-  #guaranteedRoom(node: Node | null, name: string): number {
+  #guaranteeAllowance(node: QuotaNode | null, name: string): number {
     return isGuaranteed(node, name)
-      ? Math.min(limitRoom(node, name), lackOf(node, name))
-      : this.#room(node, name);
+      ? Math.min(remainingLimit(node, name), claimableHeadroom(node, name))
+      : this.#allowance(node, name);
   }
 
   #consume(role: RoleName, name: string, millis: number): void {
     const node = this.#nodes.get(role);
     if (node === undefined) return;
-    addAmount(node.consumed, name, millis);
+    addQuantity(node.consumed, name, millis);
     this.#refreshNeeds(node, name);
   }
 
-  #refreshNeeds(from: Node, name: string): void {
-    for (let node: Node | null = from; node !== null; node = node.above) {
+  #refreshNeeds(from: QuotaNode, name: string): void {
+    for (let node: QuotaNode | null = from; node !== null; node = node.parent) {
       const before = node.needs.get(name) ?? 0;
-      const now = Math.max(ownLack(node, name), childrenNeed(node, name));
+      const now = Math.max(unsatisfiedGuarantee(node, name), childrenNeed(node, name));
       if (now === before) return;
-      addAmount(node.needs, name, now - before);
-      addAmount(node.above?.childrenNeeds ?? this.#needs, name, now - before);
+      addQuantity(node.needs, name, now - before);
+      addQuantity(node.parent?.childrenNeeds ?? this.#needs, name, now - before);
     }
   }
 
   /** @param relevant the roles that have a quota, and their ancestors */
-  #add(s: AllocatorState, role: RoleName, above: Node | null, concerned: ReadonlySet<RoleName>): void {
-    if (!concerned.has(role)) return;
+  #addSubtree(
+    s: AllocatorState,
+    role: RoleName,
+    parent: QuotaNode | null,
+    relevant: ReadonlySet<RoleName>,
+  ): void {
+    if (!relevant.has(role)) return;
     const entry = roleOf(s, role);
-    const node: Node = {
+    const node: QuotaNode = {
       role,
       quota: entry.quota,
-      consumed: consumedOf(entry),
-      above,
+      consumed: consumedQuota(entry),
+      parent,
       children: [],
       needs: new Map(),
       childrenNeeds: new Map(),
     };
-    (above?.children ?? this.#tops).push(node);
+    (parent?.children ?? this.#roots).push(node);
     this.#nodes.set(role, node);
-    for (const child of entry.children.keys()) this.#add(s, child, node, concerned);
+    for (const child of entry.children.keys()) this.#addSubtree(s, child, node, relevant);
     for (const { needs } of node.children) addTo(node.childrenNeeds, needs);
     for (const name of namesOf(node)) {
-      const need = Math.max(ownLack(node, name), childrenNeed(node, name));
+      const need = Math.max(unsatisfiedGuarantee(node, name), childrenNeed(node, name));
       if (need > 0) node.needs.set(name, need);
     }
   }
 
-  #groupOf(path: string): Group {
-    const known = this.#groups.get(path);
-    if (known !== undefined) return known;
-    const isOwn = path.endsWith(OWN_FRAMEWORKS);
-    const role = asId<RoleName>(isOwn ? path.slice(0, -OWN_FRAMEWORKS.length) : path);
-    const group = { whole: isOwn ? null : (this.#nodes.get(role) ?? null), nearest: this.#nodeOf(role) };
+  #groupOf(path: string): GroupNodes {
+    const cached = this.#groups.get(path);
+    if (cached !== undefined) return cached;
+    const isOwn = path.endsWith(VIRTUAL_LEAF_SUFFIX);
+    const role = asId<RoleName>(isOwn ? path.slice(0, -VIRTUAL_LEAF_SUFFIX.length) : path);
+    const group = { own: isOwn ? null : (this.#nodes.get(role) ?? null), nearest: this.#nodeOf(role) };
     this.#groups.set(path, group);
     return group;
   }
 
-  #nodeOf(role: RoleName): Node | null {
-    const known = this.#nearest.get(role);
-    if (known !== undefined) return known;
+  #nodeOf(role: RoleName): QuotaNode | null {
+    const cached = this.#nearest.get(role);
+    if (cached !== undefined) return cached;
     const found = this.#findNode(role);
     this.#nearest.set(role, found);
     return found;
   }
 
-  #findNode(role: RoleName): Node | null {
-    for (let each: RoleName | null = role; each !== null; each = parentOf(each)) {
-      const node = this.#nodes.get(each);
+  #findNode(role: RoleName): QuotaNode | null {
+    for (let ancestor: RoleName | null = role; ancestor !== null; ancestor = parentOf(ancestor)) {
+      const node = this.#nodes.get(ancestor);
       if (node !== undefined) return node;
     }
     return null;
   }
 }
 
-function namesOf({ quota, childrenNeeds }: Node): ReadonlySet<string> {
+function namesOf({ quota, childrenNeeds }: QuotaNode): ReadonlySet<string> {
   return new Set([...(quota?.guarantees.keys() ?? []), ...childrenNeeds.keys()]);
 }
 
-function ownLack({ quota, consumed }: Node, name: string): number {
+function unsatisfiedGuarantee({ quota, consumed }: QuotaNode, name: string): number {
   return Math.max(0, (quota?.guarantees.get(name) ?? 0) - (consumed.get(name) ?? 0));
 }
 
-function childrenNeed({ childrenNeeds }: Node, name: string): number {
+function childrenNeed({ childrenNeeds }: QuotaNode, name: string): number {
   return childrenNeeds.get(name) ?? 0;
 }
 
 /** Returns the role's unsatisfied guarantee beyond the needs of its children. */
-function ownNeed(node: Node, name: string): number {
-  return Math.max(0, ownLack(node, name) - childrenNeed(node, name));
+function ownNeed(node: QuotaNode, name: string): number {
+  return Math.max(0, unsatisfiedGuarantee(node, name) - childrenNeed(node, name));
 }
 
 /** Returns how much can be allocated to the role while still reducing the required headroom. */
-function lackOf(node: Node | null, name: string): number {
-  let lack = 0;
-  for (let each = node; each !== null; each = each.above) lack += ownNeed(each, name);
-  return lack;
+function claimableHeadroom(node: QuotaNode | null, name: string): number {
+  let claimable = 0;
+  for (let ancestor = node; ancestor !== null; ancestor = ancestor.parent)
+    claimable += ownNeed(ancestor, name);
+  return claimable;
 }
 
-function isGuaranteed(node: Node | null, name: string): boolean {
-  for (let each = node; each !== null; each = each.above) {
-    if (each.quota?.guarantees.has(name) === true) return true;
+function isGuaranteed(node: QuotaNode | null, name: string): boolean {
+  for (let ancestor = node; ancestor !== null; ancestor = ancestor.parent) {
+    if (ancestor.quota?.guarantees.has(name) === true) return true;
   }
   return false;
 }
 
-function limitRoom(node: Node | null, name: string): number {
-  let room = Number.POSITIVE_INFINITY;
-  for (let each = node; each !== null; each = each.above) {
-    const limit = each.quota?.limits.get(name);
-    if (limit !== undefined) room = Math.min(room, limit - (each.consumed.get(name) ?? 0));
+function remainingLimit(node: QuotaNode | null, name: string): number {
+  let allowance = Number.POSITIVE_INFINITY;
+  for (let ancestor = node; ancestor !== null; ancestor = ancestor.parent) {
+    const limit = ancestor.quota?.limits.get(name);
+    if (limit !== undefined) allowance = Math.min(allowance, limit - (ancestor.consumed.get(name) ?? 0));
   }
-  return room;
+  return allowance;
 }
 
 /** Returns the limits that another `millis` would exceed. */
-function limitsExceeded(node: Node | null, name: string, millis: number): readonly QuotaBound[] {
+function limitsExceeded(node: QuotaNode | null, name: string, millis: number): readonly QuotaBound[] {
   const exceeded: QuotaBound[] = [];
-  for (let each = node; each !== null; each = each.above) {
-    const limit = each.quota?.limits.get(name);
-    const consumed = each.consumed.get(name) ?? 0;
+  for (let ancestor = node; ancestor !== null; ancestor = ancestor.parent) {
+    const limit = ancestor.quota?.limits.get(name);
+    const consumed = ancestor.consumed.get(name) ?? 0;
     if (limit !== undefined && consumed + millis > limit) {
-      exceeded.push({ kind: "limit", role: each.role, name, limit, consumed });
+      exceeded.push({ kind: "limit", role: ancestor.role, name, limit, consumed });
     }
   }
   return exceeded;
 }
 
-function atMost(resource: Resource, millis: number): Resource | null {
+function capScalar(resource: Resource, millis: number): Resource | null {
   return millis <= 0 ? null : { ...resource, value: { kind: "scalar", millis } };
 }
 
-function addTo(amounts: Amounts, more: Amounts): void {
-  for (const [name, millis] of more) addAmount(amounts, name, millis);
+function addTo(quantities: Quantities, more: Quantities): void {
+  for (const [name, millis] of more) addQuantity(quantities, name, millis);
 }
 
-function addAmount(amounts: Amounts, name: string, millis: number): void {
-  const sum = (amounts.get(name) ?? 0) + millis;
-  if (sum === 0) amounts.delete(name);
-  else amounts.set(name, sum);
+function addQuantity(quantities: Quantities, name: string, millis: number): void {
+  const sum = (quantities.get(name) ?? 0) + millis;
+  if (sum === 0) quantities.delete(name);
+  else quantities.set(name, sum);
 }

@@ -3,33 +3,33 @@
 // so existing clients are unaffected.
 import { assert } from "../kernel/assert.ts";
 import type { RoleName } from "../kernel/ids.ts";
-import type { Amounts } from "./amounts.ts";
+import type { Quantities } from "./amounts.ts";
 import { SCALAR_MILLIS_MAX } from "./limits.ts";
-import { factsOf, isWithin } from "./meta.ts";
+import { isInRoleSubtree, traitsOf } from "./meta.ts";
 import type { AllocatorState, Quota, RoleEntry } from "./model.ts";
-import { refreshOfferable } from "./offerable-sums.ts";
+import { refreshOfferableSums } from "./offerable-sums.ts";
 import type { Resources } from "./resources.ts";
-import { ensureRole, forgetRoleIfUnused, withAncestors } from "./role-tree.ts";
+import { ensureRole, removeRoleIfUnused, withAncestors } from "./role-tree.ts";
 
 /** @param quota in thousandths by name, with each guarantee within its limit; null removes the quota */
 export function setQuota(s: AllocatorState, role: RoleName, quota: Quota | null): void {
-  for (const amounts of quota === null ? [] : [quota.guarantees, quota.limits]) {
-    for (const millis of amounts.values()) {
-      const isRight = Number.isSafeInteger(millis) && millis >= 0 && millis <= SCALAR_MILLIS_MAX;
-      assert(isRight, "quota quantity is out of range", { role, millis });
+  for (const quantities of quota === null ? [] : [quota.guarantees, quota.limits]) {
+    for (const millis of quantities.values()) {
+      const isValid = Number.isSafeInteger(millis) && millis >= 0 && millis <= SCALAR_MILLIS_MAX;
+      assert(isValid, "quota quantity is out of range", { role, millis });
     }
   }
   ensureRole(s, role).quota = quota;
   const quotasBefore = s.quotas.size;
   if (quota === null) s.quotas.delete(role);
   else s.quotas.set(role, true);
-  refreshOfferable(s, quotasBefore);
-  forgetRoleIfUnused(s, role);
+  refreshOfferableSums(s, quotasBefore);
+  removeRoleIfUnused(s, role);
 }
 
 /** Returns the role's consumed quota, in thousandths by name. */
-export function consumedOf(entry: RoleEntry): Amounts {
-  const consumed: Amounts = new Map(entry.allocated);
+export function consumedQuota(entry: RoleEntry): Quantities {
+  const consumed: Quantities = new Map(entry.allocated);
   for (const [name, millis] of entry.reservedFree) consumed.set(name, (consumed.get(name) ?? 0) + millis);
   for (const [name, millis] of entry.revocable) {
     const rest = (consumed.get(name) ?? 0) - millis;
@@ -39,7 +39,7 @@ export function consumedOf(entry: RoleEntry): Amounts {
   return consumed;
 }
 
-export interface Charge {
+export interface QuotaCharge {
   readonly role: RoleName;
   readonly name: string;
   /** In thousandths. */
@@ -47,15 +47,15 @@ export interface Charge {
 }
 
 /** Yields the quota that allocating the resources to `role` consumes in that role and each ancestor. */
-export function* chargesOf(role: RoleName, resources: Resources): Generator<Charge> {
+export function* quotaCharges(role: RoleName, resources: Resources): Generator<QuotaCharge> {
   for (const { name, meta, value } of resources) {
     if (value.kind !== "scalar") continue;
-    const { reservedTo, revocable } = factsOf(meta);
+    const { reservedTo, revocable } = traitsOf(meta);
     if (revocable) continue;
-    for (const each of withAncestors(role)) {
+    for (const ancestor of withAncestors(role)) {
       // A reservation is already charged to its role and ancestors, whether or not it is allocated.
-      if (reservedTo !== null && isWithin(reservedTo, each)) break;
-      yield { role: each, name, millis: value.millis };
+      if (reservedTo !== null && isInRoleSubtree(reservedTo, ancestor)) break;
+      yield { role: ancestor, name, millis: value.millis };
     }
   }
 }

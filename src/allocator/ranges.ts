@@ -13,23 +13,23 @@ export type Ranges = readonly Range[];
 export function mergeRanges(ranges: Ranges): Ranges {
   const sorted = [...ranges].sort((a, b) => a.begin - b.begin);
   const merged: Range[] = [];
-  let open: Range | undefined;
+  let current: Range | undefined;
   for (const range of sorted) {
     assert(range.begin <= range.end, "range ends before it begins", { ...range });
-    if (open === undefined || range.begin > open.end + 1) {
-      if (open !== undefined) merged.push(open);
-      open = range;
-    } else if (range.end > open.end) {
-      open = { begin: open.begin, end: range.end };
+    if (current === undefined || range.begin > current.end + 1) {
+      if (current !== undefined) merged.push(current);
+      current = range;
+    } else if (range.end > current.end) {
+      current = { begin: current.begin, end: range.end };
     }
   }
-  if (open !== undefined) merged.push(open);
+  if (current !== undefined) merged.push(current);
   return merged;
 }
 
 /** The numbers of `a` that are not in `b`. */
 export function withoutRanges(a: Ranges, b: Ranges): Ranges {
-  const left: Range[] = [];
+  const remaining: Range[] = [];
   let first = 0;
   for (const { begin, end } of a) {
     let next = begin;
@@ -37,12 +37,12 @@ export function withoutRanges(a: Ranges, b: Ranges): Ranges {
     for (let index = first; next <= end; index++) {
       const hole = b[index];
       if (hole === undefined || hole.begin > end) break;
-      if (hole.begin > next) left.push({ begin: next, end: hole.begin - 1 });
+      if (hole.begin > next) remaining.push({ begin: next, end: hole.begin - 1 });
       next = hole.end + 1;
     }
-    if (next <= end) left.push({ begin: next, end });
+    if (next <= end) remaining.push({ begin: next, end });
   }
-  return left;
+  return remaining;
 }
 
 /** Whether every number of `b` is in `a`. */
@@ -50,8 +50,8 @@ export function containsRanges(a: Ranges, b: Ranges): boolean {
   let index = 0;
   for (const { begin, end } of b) {
     while ((a[index]?.end ?? Infinity) < begin) index++;
-    const around = a[index];
-    if (around === undefined || around.begin > begin || around.end < end) return false;
+    const enclosing = a[index];
+    if (enclosing === undefined || enclosing.begin > begin || enclosing.end < end) return false;
   }
   return true;
 }

@@ -3,8 +3,8 @@
 import { compareText, type FrameworkId, type RoleName } from "../kernel/ids.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
 import { clientOf, frameworkOf, roleOf } from "./lookups.ts";
-import type { AllocatorState, Client, ClientNumber, RoleEntry, Takes } from "./model.ts";
-import { numberAtEnd } from "./order.ts";
+import type { AllocatorState, Client, ClientNumber, ResourceCapabilities, RoleEntry } from "./model.ts";
+import { numericSuffix } from "./order.ts";
 import { topRoles } from "./role-tree.ts";
 import { compareFractions, dominantFraction, type Fraction } from "./shares.ts";
 
@@ -25,7 +25,7 @@ export interface RankedClient extends Competitor {
   readonly role: RoleName;
   readonly gpu: boolean;
   readonly regionAware: boolean;
-  readonly takes: Takes;
+  readonly takes: ResourceCapabilities;
 }
 
 /**
@@ -42,12 +42,12 @@ export interface RankedGroup extends Competitor {
 }
 
 /** The index and cluster total of each scalar resource. */
-interface Scale {
+interface ResourceTotals {
   readonly names: ReadonlyMap<string, number>;
   readonly totals: readonly number[];
 }
 
-export interface RankedTops extends Scale {
+export interface SorterTree extends ResourceTotals {
   /** The top-level roles with live clients in their subtree, sorted by ascending share. */
   readonly groups: RankedGroup[];
   /** Each framework's capabilities, in the order of the state's Map. */
@@ -58,7 +58,7 @@ interface Capabilities {
   readonly frameworkId: FrameworkId;
   readonly gpu: boolean;
   readonly regionAware: boolean;
-  readonly takes: Takes;
+  readonly takes: ResourceCapabilities;
 }
 
 /** Frameworks have no weight. */
@@ -68,23 +68,30 @@ const NO_WEIGHT = 1;
 const UNKNOWN_SHARE: Fraction = { amount: 0, total: 1, weight: 1 };
 
 /** The path suffix of the virtual leaf that holds a parent role's own frameworks, as in Mesos. */
-const OWN_FRAMEWORKS = "/.";
+const VIRTUAL_LEAF_SUFFIX = "/.";
 
 /** Builds the sorted tree, reusing the nodes of `previous` where possible. */
-export function rankedTops(s: AllocatorState, scale: Scale, before: RankedTops | null): RankedTops {
-  const usable = before !== null && isSameScale(scale, before) ? before : null;
+export function buildSorterTree(
+  s: AllocatorState,
+  resourceTotals: ResourceTotals,
+  previous: SorterTree | null,
+): SorterTree {
+  const usable = previous !== null && hasSameResourceNames(resourceTotals, previous) ? previous : null;
   const areSame = usable !== null && haveSameCapabilities(s, usable.capabilities);
-  const groups = new Ranker(s, scale, usable, areSame).groups(topRoles(s), usable?.groups ?? []);
-  return { ...scale, groups, capabilities: areSame ? usable.capabilities : capabilitiesOf(s) };
+  const groups = new TreeBuilder(s, resourceTotals, usable, areSame).groups(
+    topRoles(s),
+    usable?.groups ?? [],
+  );
+  return { ...resourceTotals, groups, capabilities: areSame ? usable.capabilities : capabilitiesOf(s) };
 }
 
-function haveSameCapabilities(s: AllocatorState, before: readonly Capabilities[]): boolean {
-  if (s.frameworks.size !== before.length) return false;
-  let at = 0;
+function haveSameCapabilities(s: AllocatorState, previous: readonly Capabilities[]): boolean {
+  if (s.frameworks.size !== previous.length) return false;
+  let index = 0;
   for (const [frameworkId, { gpu, regionAware, takes }] of s.frameworks) {
-    const known = before[at++];
-    if (known?.frameworkId !== frameworkId || known.takes !== takes) return false;
-    if (known.gpu !== gpu || known.regionAware !== regionAware) return false;
+    const existing = previous[index++];
+    if (existing?.frameworkId !== frameworkId || existing.takes !== takes) return false;
+    if (existing.gpu !== gpu || existing.regionAware !== regionAware) return false;
   }
   return true;
 }
@@ -97,12 +104,12 @@ function capabilitiesOf({ frameworks }: AllocatorState): readonly Capabilities[]
   return all;
 }
 
-function isSameScale(scale: Scale, before: Scale): boolean {
-  const [names, namesBefore] = [[...scale.names.keys()], [...before.names.keys()]];
-  return names.length === namesBefore.length && names.every((name, at) => name === namesBefore[at]);
+function hasSameResourceNames(resourceTotals: ResourceTotals, previous: ResourceTotals): boolean {
+  const [names, namesBefore] = [[...resourceTotals.names.keys()], [...previous.names.keys()]];
+  return names.length === namesBefore.length && names.every((name, index) => name === namesBefore[index]);
 }
 
-class Ranker {
+class TreeBuilder {
   readonly #s: AllocatorState;
   readonly #names: readonly string[];
   readonly #totals: readonly number[];
@@ -111,47 +118,53 @@ class Ranker {
 
   constructor(
     s: AllocatorState,
-    { names, totals }: Scale,
-    before: Scale | null,
+    { names, totals }: ResourceTotals,
+    previous: ResourceTotals | null,
     capabilitiesAreSame: boolean,
   ) {
     this.#capabilitiesAreSame = capabilitiesAreSame;
     this.#s = s;
     this.#names = [...names.keys()];
     this.#totals = totals;
-    this.#totalsAreSame = before !== null && totals.every((total, at) => total === before.totals[at]);
+    this.#totalsAreSame =
+      previous !== null && totals.every((total, index) => total === previous.totals[index]);
   }
 
   /** @param previous the previous sorted list of these roles */
-  groups(roles: Iterable<RoleName>, before: readonly RankedGroup[]): RankedGroup[] {
-    const known = byPath(before);
+  groups(roles: Iterable<RoleName>, previous: readonly RankedGroup[]): RankedGroup[] {
+    const existing = byPath(previous);
     const found = new Map<string, RankedGroup>();
     for (const role of roles) {
       const entry = roleOf(this.#s, role);
-      if (entry.liveClients > 0) found.set(role, this.#role(role, entry, known.get(role)));
+      if (entry.liveClients > 0) found.set(role, this.#role(role, entry, existing.get(role)));
     }
-    return inOrder(found, before);
+    return sortGroups(found, previous);
   }
 
-  #role(role: RoleName, entry: RoleEntry, known: RankedGroup | undefined): RankedGroup {
-    const group = known ?? newGroup(role);
+  #role(role: RoleName, entry: RoleEntry, existing: RankedGroup | undefined): RankedGroup {
+    const group = existing ?? newGroup(role);
     this.#refresh(group, entry, entry.weightMillis);
-    const below = entry.children.size === 0 ? [] : this.groups(entry.children.keys(), group.groups);
-    if (below.length === 0) {
-      group.groups = below;
+    const children = entry.children.size === 0 ? [] : this.groups(entry.children.keys(), group.groups);
+    if (children.length === 0) {
+      group.groups = children;
       group.clients = this.#clients(entry, group.clients);
       return group;
     }
-    if (entry.own.liveClients > 0) this.#addOwn(below, role, entry, group.groups);
-    group.groups = below;
+    if (entry.own.liveClients > 0) this.#addVirtualLeaf(children, role, entry, group.groups);
+    group.groups = children;
     group.clients = [];
     return group;
   }
 
   /** Adds the virtual leaf for the role's own frameworks next to its child roles. */
-  #addOwn(groups: RankedGroup[], role: RoleName, entry: RoleEntry, before: readonly RankedGroup[]): void {
-    const path = `${role}${OWN_FRAMEWORKS}`;
-    const own = before.find((group) => group.path === path) ?? newGroup(path);
+  #addVirtualLeaf(
+    groups: RankedGroup[],
+    role: RoleName,
+    entry: RoleEntry,
+    previous: readonly RankedGroup[],
+  ): void {
+    const path = `${role}${VIRTUAL_LEAF_SUFFIX}`;
+    const own = previous.find((group) => group.path === path) ?? newGroup(path);
     this.#refresh(own, entry.own, WEIGHT_MILLIS_DEFAULT);
     own.clients = this.#clients(entry, own.clients);
     groups.push(own);
@@ -159,53 +172,63 @@ class Ranker {
   }
 
   /** Returns the role's live clients, sorted. */
-  #clients(entry: RoleEntry, before: RankedClient[]): RankedClient[] {
-    const isKept = before.length === entry.own.liveClients && before.every((each) => this.#isKept(each));
-    const clients = isKept ? before : this.#newClients(entry);
+  #clients(entry: RoleEntry, previous: RankedClient[]): RankedClient[] {
+    const isReusable =
+      previous.length === entry.own.liveClients && previous.every((client) => this.#tryRefresh(client));
+    const clients = isReusable ? previous : this.#newClients(entry);
     return isSorted(clients, compareClients) ? clients : clients.sort(compareClients);
   }
 
   /** Refreshes the node and returns true if the client is still live and has the same capabilities. */
-  #isKept(ranked: RankedClient): boolean {
+  #tryRefresh(ranked: RankedClient): boolean {
     const client = this.#s.clients.get(ranked.number);
     if (client?.live !== true) return false;
-    if (!this.#capabilitiesAreSame && !this.#isAsCapable(ranked)) return false;
+    if (!this.#capabilitiesAreSame && !this.#hasSameCapabilities(ranked)) return false;
     this.#refresh(ranked, client, NO_WEIGHT);
     return true;
   }
 
-  #isAsCapable(ranked: RankedClient): boolean {
+  #hasSameCapabilities(ranked: RankedClient): boolean {
     const { gpu, regionAware, takes } = frameworkOf(this.#s, ranked.frameworkId);
     if (ranked.gpu !== gpu || ranked.regionAware !== regionAware) return false;
-    return isSameTakes(ranked.takes, takes);
+    return isSameResourceCapabilities(ranked.takes, takes);
   }
 
   #newClients(entry: RoleEntry): RankedClient[] {
     const clients: RankedClient[] = [];
-    for (const number of entry.clients.keys()) {
-      const client = clientOf(this.#s, number);
-      if (client.live) clients.push(this.#newClient(number, client));
+    for (const clientNumber of entry.clients.keys()) {
+      const client = clientOf(this.#s, clientNumber);
+      if (client.live) clients.push(this.#newClient(clientNumber, client));
     }
     return clients;
   }
 
-  #newClient(number: ClientNumber, client: Client): RankedClient {
+  #newClient(clientNumber: ClientNumber, client: Client): RankedClient {
     const { frameworkId, role } = client;
     const { gpu, regionAware, takes } = frameworkOf(this.#s, frameworkId);
-    const idNumber = numberAtEnd(frameworkId);
+    const idNumber = numericSuffix(frameworkId);
     const competitor = { amounts: [], weight: NO_WEIGHT, share: UNKNOWN_SHARE, given: 0 };
-    const ranked = { number, frameworkId, idNumber, role, gpu, regionAware, takes, ...competitor };
+    const ranked = {
+      number: clientNumber,
+      frameworkId,
+      idNumber,
+      role,
+      gpu,
+      regionAware,
+      takes,
+      ...competitor,
+    };
     this.#refresh(ranked, client, NO_WEIGHT);
     return ranked;
   }
 
-  #refresh(competitor: Competitor, { allocated, given }: Sums, weight: number): void {
+  #refresh(competitor: Competitor, { allocated, given }: AllocationStats, weight: number): void {
     const { amounts } = competitor;
     let isSame = competitor.weight === weight && competitor.share !== UNKNOWN_SHARE && this.#totalsAreSame;
-    for (let at = 0; at < this.#names.length; at++) {
-      const amount = allocated.get(this.#names[at] ?? "") ?? 0;
-      if (amounts[at] === amount) continue;
-      amounts[at] = amount;
+    for (let index = 0; index < this.#names.length; index++) {
+      const amount = allocated.get(this.#names[index] ?? "") ?? 0;
+      if (amounts[index] === amount) continue;
+      amounts[index] = amount;
       isSame = false;
     }
     competitor.given = given;
@@ -215,12 +238,12 @@ class Ranker {
   }
 }
 
-interface Sums {
+interface AllocationStats {
   readonly allocated: ReadonlyMap<string, number>;
   readonly given: number;
 }
 
-function isSameTakes(a: Takes, b: Takes): boolean {
+function isSameResourceCapabilities(a: ResourceCapabilities, b: ResourceCapabilities): boolean {
   return a === b || (a.refined === b.refined && a.revocable === b.revocable && a.shared === b.shared);
 }
 
@@ -230,21 +253,24 @@ function newGroup(path: string): RankedGroup {
 }
 
 function byPath(groups: readonly RankedGroup[]): ReadonlyMap<string, RankedGroup> {
-  const known = new Map<string, RankedGroup>();
-  for (const group of groups) known.set(group.path, group);
-  return known;
+  const existing = new Map<string, RankedGroup>();
+  for (const group of groups) existing.set(group.path, group);
+  return existing;
 }
 
 /** Reuses the previous order if it is still sorted. */
-function inOrder(found: ReadonlyMap<string, RankedGroup>, before: readonly RankedGroup[]): RankedGroup[] {
-  const kept = before.filter(({ path }) => found.has(path));
-  const groups = kept.length === found.size ? kept : [...found.values()];
+function sortGroups(
+  found: ReadonlyMap<string, RankedGroup>,
+  previous: readonly RankedGroup[],
+): RankedGroup[] {
+  const retained = previous.filter(({ path }) => found.has(path));
+  const groups = retained.length === found.size ? retained : [...found.values()];
   return isSorted(groups, compareGroups) ? groups : groups.sort(compareGroups);
 }
 
 function isSorted<C>(list: readonly C[], compare: (a: C, b: C) => number): boolean {
-  for (let at = 1; at < list.length; at++) {
-    const [left, right] = [list[at - 1], list[at]];
+  for (let index = 1; index < list.length; index++) {
+    const [left, right] = [list[index - 1], list[index]];
     if (left !== undefined && right !== undefined && compare(left, right) > 0) return false;
   }
   return true;

@@ -3,16 +3,16 @@
 // earlier ranking can be updated in place, which is cheap when little has changed.
 import { compareText } from "../kernel/ids.ts";
 import { replaceAll } from "../kernel/lists.ts";
-import { type Draws, drawsFor } from "./draws.ts";
+import { createRandomSorters, type ShuffleStep } from "./draws.ts";
 import type { AllocateOptions, AllocatorState } from "./model.ts";
 import {
+  buildSorterTree,
   type Competitor,
   compareClients,
   compareGroups,
   type RankedClient,
   type RankedGroup,
-  type RankedTops,
-  rankedTops,
+  type SorterTree,
 } from "./ranked.ts";
 import type { Resources } from "./resources.ts";
 import { dominantFraction } from "./shares.ts";
@@ -23,7 +23,7 @@ export type { RankedClient, RankedGroup } from "./ranked.ts";
 /** Lists of at least this length use a SortedList during a cycle. */
 const LONG_LIST_LENGTH = 256;
 
-type TurnsOf<C> = Map<C[], SortedList<C>>;
+type LongLists<C> = Map<C[], SortedList<C>>;
 
 /** Resources allocated to a client. */
 export interface Grant {
@@ -32,30 +32,33 @@ export interface Grant {
 }
 
 /** One traversal of the sorter: which groups to visit, and which resources each client gets. */
-export interface Pass {
+export interface SorterPass {
   /** Whether to descend into the group. `path` is as in RankedGroup. */
-  readonly enters: (path: string) => boolean;
+  readonly shouldEnter: (path: string) => boolean;
   /** Returns null to skip the client. */
   readonly offerFor: (client: RankedClient) => Resources | null;
   /**
    * Returns the resources to charge to the client or group, omitting shared resources that it is already charged for.
    * By default, all resources are charged.
    */
-  readonly counted?: (resources: Resources, who: RankedClient | RankedGroup) => Resources;
+  readonly chargeable?: (resources: Resources, competitor: RankedClient | RankedGroup) => Resources;
 }
 
-export interface Ranking extends RankedTops {
+export interface Ranking extends SorterTree {
   /** The current order of long lists. The arrays themselves are stale until `flushLongLists` runs. */
-  readonly turns: { readonly roles: TurnsOf<RankedGroup>; readonly frameworks: TurnsOf<RankedClient> };
+  readonly longLists: {
+    readonly roles: LongLists<RankedGroup>;
+    readonly frameworks: LongLists<RankedClient>;
+  };
   /** The random sorters. Null where DRF order applies. */
-  readonly draws: { readonly roles: Draws | null; readonly frameworks: Draws | null };
+  readonly randomSorters: { readonly roles: ShuffleStep | null; readonly frameworks: ShuffleStep | null };
 }
 
 /** @param previous an earlier ranking of the same state, or null. It must not be used afterwards. */
 export function rank(
   s: AllocatorState,
   options: AllocateOptions = {},
-  before: Ranking | null = null,
+  previous: Ranking | null = null,
 ): Ranking {
   const excluded = options.fairShareExcluded;
   const counted =
@@ -63,15 +66,15 @@ export function rank(
   const sorted = counted.sort(([a], [b]) => compareText(a, b));
   const names = new Map(sorted.map(([name], index) => [name, index]));
   const scale = { names, totals: sorted.map(([, millis]) => millis) };
-  if (before !== null) settle(before);
-  const turns = { roles: new Map(), frameworks: new Map() };
-  return { ...rankedTops(s, scale, before), turns, draws: drawsFor(options) };
+  if (previous !== null) flushLongLists(previous);
+  const longLists = { roles: new Map(), frameworks: new Map() };
+  return { ...buildSorterTree(s, scale, previous), longLists, randomSorters: createRandomSorters(options) };
 }
 
 /** Writes the current order of the long lists back to their arrays. */
-function settle({ turns }: Ranking): void {
-  for (const [list, order] of turns.roles) replaceAll(list, order);
-  for (const [list, order] of turns.frameworks) replaceAll(list, order);
+function flushLongLists({ longLists }: Ranking): void {
+  for (const [list, order] of longLists.roles) replaceAll(list, order);
+  for (const [list, order] of longLists.frameworks) replaceAll(list, order);
 }
 
 /**
@@ -79,73 +82,77 @@ function settle({ turns }: Ranking): void {
  * its ancestors.
  * @returns null if no client is eligible
  */
-export function giveToFirst(ranking: Ranking, pass: Pass): Grant | null {
-  return giveWithin(ranking, ranking.groups, pass);
+export function allocateToFirst(ranking: Ranking, pass: SorterPass): Grant | null {
+  return allocateInGroups(ranking, ranking.groups, pass);
 }
 
-function giveWithin(ranking: Ranking, groups: RankedGroup[], pass: Pass): Grant | null {
-  const { draws, turns } = ranking;
+function allocateInGroups(ranking: Ranking, groups: RankedGroup[], pass: SorterPass): Grant | null {
+  const { randomSorters: draws, longLists } = ranking;
   const take = (group: RankedGroup): Grant | null => {
-    if (!pass.enters(group.path)) return null;
+    if (!pass.shouldEnter(group.path)) return null;
     const grant =
       group.groups.length > 0
-        ? giveWithin(ranking, group.groups, pass)
-        : giveToClient(ranking, group.clients, pass);
-    if (grant !== null) charge(ranking, group, pass.counted?.(grant.resources, group) ?? grant.resources);
+        ? allocateInGroups(ranking, group.groups, pass)
+        : allocateToClient(ranking, group.clients, pass);
+    if (grant !== null) charge(ranking, group, pass.chargeable?.(grant.resources, group) ?? grant.resources);
     return grant;
   };
   return draws.roles === null
-    ? firstInTurn(groups, take, compareGroups, turns.roles)
-    : firstDrawn(groups, take, draws.roles);
+    ? takeFirstSorted(groups, take, compareGroups, longLists.roles)
+    : takeFirstRandom(groups, take, draws.roles);
 }
 
-function giveToClient(ranking: Ranking, clients: RankedClient[], pass: Pass): Grant | null {
-  const { draws, turns } = ranking;
+function allocateToClient(ranking: Ranking, clients: RankedClient[], pass: SorterPass): Grant | null {
+  const { randomSorters: draws, longLists } = ranking;
   const take = (client: RankedClient): Grant | null => {
     const resources = pass.offerFor(client);
     if (resources === null) return null;
-    charge(ranking, client, pass.counted?.(resources, client) ?? resources);
+    charge(ranking, client, pass.chargeable?.(resources, client) ?? resources);
     return { client, resources };
   };
   return draws.frameworks === null
-    ? firstInTurn(clients, take, compareClients, turns.frameworks)
-    : firstDrawn(clients, take, draws.frameworks);
+    ? takeFirstSorted(clients, take, compareClients, longLists.frameworks)
+    : takeFirstRandom(clients, take, draws.frameworks);
 }
 
-function firstDrawn<C extends Competitor, R>(list: C[], take: (each: C) => R | null, draw: Draws): R | null {
-  for (let at = 0; at < list.length; at++) {
-    draw(list, at);
-    const each = list[at];
-    const taken = each === undefined ? null : take(each);
+function takeFirstRandom<C extends Competitor, R>(
+  list: C[],
+  take: (item: C) => R | null,
+  shuffleStep: ShuffleStep,
+): R | null {
+  for (let index = 0; index < list.length; index++) {
+    shuffleStep(list, index);
+    const item = list[index];
+    const taken = item === undefined ? null : take(item);
     if (taken !== null) return taken;
   }
   return null;
 }
 
 /** Returns the first non-null result of `take`, and moves that element to its new sorted position. */
-function firstInTurn<C, R>(
+function takeFirstSorted<C, R>(
   list: C[],
-  take: (each: C) => R | null,
+  take: (item: C) => R | null,
   compare: (a: C, b: C) => number,
-  turns: TurnsOf<C>,
+  longLists: LongLists<C>,
 ): R | null {
-  if (list.length >= LONG_LIST_LENGTH) return turnsOf(list, compare, turns).first(take);
-  for (let at = 0; at < list.length; at++) {
-    const each = list[at];
-    const taken = each === undefined ? null : take(each);
+  if (list.length >= LONG_LIST_LENGTH) return sortedListOf(list, compare, longLists).takeFirst(take);
+  for (let index = 0; index < list.length; index++) {
+    const item = list[index];
+    const taken = item === undefined ? null : take(item);
     if (taken === null) continue;
-    moveBack(list, at, compare);
+    moveBack(list, index, compare);
     return taken;
   }
   return null;
 }
 
-function turnsOf<C>(list: C[], compare: (a: C, b: C) => number, turns: TurnsOf<C>): SortedList<C> {
-  const known = turns.get(list);
-  if (known !== undefined) return known;
-  const made = new SortedList(list, compare);
-  turns.set(list, made);
-  return made;
+function sortedListOf<C>(list: C[], compare: (a: C, b: C) => number, longLists: LongLists<C>): SortedList<C> {
+  const existing = longLists.get(list);
+  if (existing !== undefined) return existing;
+  const created = new SortedList(list, compare);
+  longLists.set(list, created);
+  return created;
 }
 
 function charge(ranking: Ranking, competitor: Competitor, resources: Resources): void {
@@ -159,13 +166,13 @@ function charge(ranking: Ranking, competitor: Competitor, resources: Resources):
 }
 
 /** Re-sorts the element at `index` after its share grew. A plain loop is faster than splice for short lists. */
-function moveBack<C>(list: C[], at: number, compare: (a: C, b: C) => number): void {
-  const moved = list[at];
+function moveBack<C>(list: C[], index: number, compare: (a: C, b: C) => number): void {
+  const moved = list[index];
   if (moved === undefined) return;
-  let place = at;
-  for (let next = list[place + 1]; next !== undefined && compare(next, moved) < 0; next = list[place + 1]) {
-    list[place] = next;
-    place++;
+  let target = index;
+  for (let next = list[target + 1]; next !== undefined && compare(next, moved) < 0; next = list[target + 1]) {
+    list[target] = next;
+    target++;
   }
-  list[place] = moved;
+  list[target] = moved;
 }

@@ -27,45 +27,45 @@ export interface ResourcePart {
  * part, so this is the safe way to add untrusted resources. The error message is meant for the client.
  */
 export function makeResources(parts: readonly ResourcePart[]): Result<Resources, string> {
-  const gathered = new Map<string, Gathered>();
+  const groups = new Map<string, PartGroup>();
   const kinds = new Map<string, ResourceValue["kind"]>();
   for (const { name, meta = "", value } of parts) {
-    const problem = problemOfName(name) ?? problemOfValue(value) ?? problemOfKind(kinds.get(name), value);
-    if (problem !== null) return err(`Resource '${name.slice(0, NAME_CHARACTERS_MAX)}': ${problem}`);
+    const error = validateName(name) ?? validateValue(value) ?? validateKind(kinds.get(name), value);
+    if (error !== null) return err(`Resource '${name.slice(0, NAME_CHARACTERS_MAX)}': ${error}`);
     kinds.set(name, value.kind);
     const key = JSON.stringify([name, meta]);
-    const before = gathered.get(key);
-    if (before === undefined) gathered.set(key, { name, meta, values: [value] });
-    else before.values.push(value);
+    const existing = groups.get(key);
+    if (existing === undefined) groups.set(key, { name, meta, values: [value] });
+    else existing.values.push(value);
   }
-  if (gathered.size > RESOURCES_COUNT_MAX)
+  if (groups.size > RESOURCES_COUNT_MAX)
     return err(`more than ${RESOURCES_COUNT_MAX} different resources (RESOURCES_COUNT_MAX)`);
-  return finish([...gathered.values()]);
+  return combineGroups([...groups.values()]);
 }
 
 /** Converts a scalar from the wire to thousandths, rounding to three decimals as Mesos does. */
 export function toMillis(units: number): Result<number, string> {
   if (!Number.isFinite(units) || units < 0) return err("a scalar must be a finite, non-negative number");
   const millis = Math.abs(Math.round(units * 1_000));
-  return millis > SCALAR_MILLIS_MAX ? err(tooLarge()) : ok(millis);
+  return millis > SCALAR_MILLIS_MAX ? err(tooLargeMessage()) : ok(millis);
 }
 
-interface Gathered {
+interface PartGroup {
   readonly name: string;
   readonly meta: string;
   /** All values have the same kind. */
   readonly values: ResourceValue[];
 }
 
-function finish(gathered: readonly Gathered[]): Result<Resources, string> {
-  const made: Resource[] = [];
-  for (const { name, meta, values } of gathered) {
+function combineGroups(groups: readonly PartGroup[]): Result<Resources, string> {
+  const resources: Resource[] = [];
+  for (const { name, meta, values } of groups) {
     const value = combine(values);
-    const problem = problemOfSize(value);
-    if (problem !== null) return err(`Resource '${name}': ${problem}`);
-    if (!isEmptyValue(value)) made.push({ name: sharedName(name), meta, value });
+    const error = validateSize(value);
+    if (error !== null) return err(`Resource '${name}': ${error}`);
+    if (!isEmptyValue(value)) resources.push({ name: internName(name), meta, value });
   }
-  return ok(made.sort(compareKeys));
+  return ok(resources.sort(compareKeys));
 }
 
 function combine(values: readonly ResourceValue[]): ResourceValue {
@@ -95,35 +95,35 @@ function plainRange({ begin, end }: Range): Range {
   return { begin, end };
 }
 
-function sharedName(name: string): string {
+function internName(name: string): string {
   return COMMON_NAMES.find((common) => common === name) ?? name;
 }
 
-function problemOfName(name: string): string | null {
+function validateName(name: string): string | null {
   if (name === "") return "the name is empty";
   if (name.length > NAME_CHARACTERS_MAX)
     return `the name has more than ${NAME_CHARACTERS_MAX} characters (NAME_CHARACTERS_MAX)`;
   return null;
 }
 
-function problemOfKind(before: ResourceValue["kind"] | undefined, value: ResourceValue): string | null {
-  return before === undefined || before === value.kind ? null : `is both ${before} and ${value.kind}`;
+function validateKind(existing: ResourceValue["kind"] | undefined, value: ResourceValue): string | null {
+  return existing === undefined || existing === value.kind ? null : `is both ${existing} and ${value.kind}`;
 }
 
-function problemOfValue(value: ResourceValue): string | null {
-  if (value.kind === "scalar") return problemOfMillis(value.millis);
-  if (value.kind === "ranges") return problemOfRanges(value.ranges);
+function validateValue(value: ResourceValue): string | null {
+  if (value.kind === "scalar") return validateMillis(value.millis);
+  if (value.kind === "ranges") return validateRanges(value.ranges);
   return value.items.some((item) => item.length > NAME_CHARACTERS_MAX)
     ? `an item has more than ${NAME_CHARACTERS_MAX} characters (NAME_CHARACTERS_MAX)`
     : null;
 }
 
-function problemOfMillis(millis: number): string | null {
+function validateMillis(millis: number): string | null {
   if (!Number.isSafeInteger(millis)) return "the scalar is not a whole number of thousandths";
-  return millis < 0 ? "the scalar is negative" : millis > SCALAR_MILLIS_MAX ? tooLarge() : null;
+  return millis < 0 ? "the scalar is negative" : millis > SCALAR_MILLIS_MAX ? tooLargeMessage() : null;
 }
 
-function problemOfRanges(ranges: readonly Range[]): string | null {
+function validateRanges(ranges: readonly Range[]): string | null {
   for (const { begin, end } of ranges) {
     if (!Number.isSafeInteger(begin) || !Number.isSafeInteger(end)) return "range bounds must be integers";
     if (begin < 0 || end > RANGE_END_MAX)
@@ -133,8 +133,8 @@ function problemOfRanges(ranges: readonly Range[]): string | null {
   return null;
 }
 
-function problemOfSize(value: ResourceValue): string | null {
-  if (value.kind === "scalar") return value.millis > SCALAR_MILLIS_MAX ? tooLarge() : null;
+function validateSize(value: ResourceValue): string | null {
+  if (value.kind === "scalar") return value.millis > SCALAR_MILLIS_MAX ? tooLargeMessage() : null;
   if (value.kind === "ranges") {
     return value.ranges.length > RANGES_COUNT_MAX
       ? `more than ${RANGES_COUNT_MAX} ranges (RANGES_COUNT_MAX)`
@@ -145,6 +145,6 @@ function problemOfSize(value: ResourceValue): string | null {
     : null;
 }
 
-function tooLarge(): string {
+function tooLargeMessage(): string {
   return `a scalar exceeds ${SCALAR_MILLIS_MAX / 1_000}`;
 }

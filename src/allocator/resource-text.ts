@@ -4,16 +4,16 @@
 import { err, ok, type Result } from "../kernel/result.ts";
 import { SCALAR_MILLIS_MAX, TEXT_CHARACTERS_MAX } from "./limits.ts";
 import type { Disk, Meta, Reservation } from "./meta.ts";
-import { metaOf, metaText } from "./meta.ts";
+import { parseMeta, serializeMeta } from "./meta.ts";
 import type { Range } from "./ranges.ts";
 import { makeResources, type ResourcePart } from "./resource-parts.ts";
 import type { Resource, Resources, ResourceValue } from "./resources.ts";
 
 /** The role name that means unreserved. */
-const ANY_ROLE = "*";
+const UNRESERVED_ROLE = "*";
 
 /** Formats resources on one line, such as `cpus:2; mem:4096; ports:[31000-32000]`. Returns "" if there are none. */
-export function format(resources: Resources): string {
+export function formatResources(resources: Resources): string {
   return resources.map((resource) => formatResource(resource)).join("; ");
 }
 
@@ -25,7 +25,7 @@ export function formatMillis(millis: number): string {
 }
 
 /** Parses the agent's `--resources` flag. Ignores a trailing `;` and whitespace around tokens. */
-export function parse(text: string): Result<Resources, string> {
+export function parseResources(text: string): Result<Resources, string> {
   if (text.length > TEXT_CHARACTERS_MAX)
     return err(`more than ${TEXT_CHARACTERS_MAX} characters of resources (TEXT_CHARACTERS_MAX)`);
   const parts: ResourcePart[] = [];
@@ -54,7 +54,11 @@ export function parseMillis(text: string): Result<number, string> {
  * Formats resources as Mesos does: `disk(allocated: dev)(reservations: [(DYNAMIC,dev,op,{for: db})])[vol-1:data]:100`.
  * A null role omits the allocation. Truncates after the resource that reaches `charactersMax`.
  */
-export function formatUpTo(charactersMax: number, resources: Resources, role: string | null): string {
+export function formatResourcesTruncated(
+  charactersMax: number,
+  resources: Resources,
+  role: string | null,
+): string {
   let text = "";
   for (const resource of resources) {
     if (text.length >= charactersMax) return `${text}; ...`;
@@ -65,7 +69,7 @@ export function formatUpTo(charactersMax: number, resources: Resources, role: st
 }
 
 function formatResource({ name, meta, value }: Resource, allocation = ""): string {
-  return `${name}${allocation}${meta === "" ? "" : formatMeta(metaOf(meta))}:${formatValue(value)}`;
+  return `${name}${allocation}${meta === "" ? "" : formatMeta(parseMeta(meta))}:${formatValue(value)}`;
 }
 
 function formatMeta({ reservations = [], disk, revocable, shared }: Meta): string {
@@ -87,9 +91,9 @@ function formatReservation({ type = "UNKNOWN", role, principal, labels }: Reserv
 
 function formatDisk({ source, persistence, volume }: Disk): string {
   const origin = source?.type === undefined ? "" : `${source.type}${formatRoot(source)}`;
-  const kept = persistence === undefined ? "" : persistence.id;
+  const persistenceId = persistence === undefined ? "" : persistence.id;
   const path = volume === undefined ? "" : `:${volume.container_path}`;
-  return `${origin}${origin !== "" && kept !== "" ? "," : ""}${kept}${path}`;
+  return `${origin}${origin !== "" && persistenceId !== "" ? "," : ""}${persistenceId}${path}`;
 }
 
 function formatRoot({ path }: NonNullable<Disk["source"]>): string {
@@ -106,15 +110,15 @@ function parsePart(token: string): Result<ResourcePart, string> {
   const parts = /^([^:()]+)(?:\(([^()]*)\)\s*)?:(.*)$/s.exec(token);
   const name = parts?.[1]?.trim() ?? "";
   if (name === "") return err(`'${token}' is not of the form name:value`);
-  const role = parts?.[2]?.trim() ?? ANY_ROLE;
+  const role = parts?.[2]?.trim() ?? UNRESERVED_ROLE;
   if (role === "") return err(`Resource '${name}': the role is missing`);
   const value = parseValue((parts?.[3] ?? "").trim());
   if (!value.ok) return err(`Resource '${name}': ${value.error}`);
-  return ok({ name, meta: role === ANY_ROLE ? "" : reservedFor(role), value: value.value });
+  return ok({ name, meta: role === UNRESERVED_ROLE ? "" : reservedFor(role), value: value.value });
 }
 
 function reservedFor(role: string): string {
-  return metaText({ name: "", type: "SCALAR", reservations: [{ type: "STATIC", role }] });
+  return serializeMeta({ name: "", type: "SCALAR", reservations: [{ type: "STATIC", role }] });
 }
 
 function parseValue(text: string): Result<ResourceValue, string> {
@@ -128,9 +132,9 @@ function parseValue(text: string): Result<ResourceValue, string> {
 function parseRanges(text: string): Result<ResourceValue, string> {
   const ranges: Range[] = [];
   for (const item of splitList(text)) {
-    const ends = /^(\d{1,16})\s*-\s*(\d{1,16})$/.exec(item);
-    if (ends === null) return err(`'${item}' is not of the form begin-end`);
-    ranges.push({ begin: Number(ends[1]), end: Number(ends[2]) });
+    const bounds = /^(\d{1,16})\s*-\s*(\d{1,16})$/.exec(item);
+    if (bounds === null) return err(`'${item}' is not of the form begin-end`);
+    ranges.push({ begin: Number(bounds[1]), end: Number(bounds[2]) });
   }
   return ok({ kind: "ranges", ranges });
 }

@@ -59,26 +59,26 @@ export function scalarOf(resources: Resources, name: string): number {
 export function add(a: Resources, b: Resources): Resources {
   if (b.length === 0) return a;
   if (a.length === 0) return b;
-  const both: Resource[] = [];
+  const result: Resource[] = [];
   let index = 0;
   let right = b[index];
   for (const left of a) {
     while (right !== undefined && compareKeys(right, left) < 0) {
-      both.push(right);
+      result.push(right);
       right = b[++index];
     }
     if (right === undefined || compareKeys(right, left) !== 0) {
-      both.push(left);
+      result.push(left);
     } else {
-      both.push({ ...left, value: addValues(left.value, right.value) });
+      result.push({ ...left, value: addValues(left.value, right.value) });
       right = b[++index];
     }
   }
   while (right !== undefined) {
-    both.push(right);
+    result.push(right);
     right = b[++index];
   }
-  return both;
+  return result;
 }
 
 /** Returns `a` minus `b`. `a` must contain `b`. */
@@ -94,30 +94,30 @@ export function subtract(a: Resources, b: Resources): Resources {
 export function without(a: Resources, b: Resources): Resources {
   if (a === b) return NO_RESOURCES;
   if (b.length === 0) return a;
-  const left: Resource[] = [];
+  const remaining: Resource[] = [];
   let index = 0;
   for (const resource of a) {
     let taken = b[index];
     while (taken !== undefined && compareKeys(taken, resource) < 0) taken = b[++index];
     if (taken === undefined || compareKeys(taken, resource) !== 0) {
-      left.push(resource);
+      remaining.push(resource);
       continue;
     }
     const value = withoutValue(resource.value, taken.value);
-    if (!isEmptyValue(value)) left.push({ ...resource, value });
+    if (!isEmptyValue(value)) remaining.push({ ...resource, value });
   }
-  return left;
+  return remaining;
 }
 
 /** Whether `a` contains `b`, matching by name and metadata. */
 export function contains(a: Resources, b: Resources): boolean {
   if (a === b || b.length === 0) return true;
   let index = 0;
-  for (const wanted of b) {
-    let held = a[index];
-    while (held !== undefined && compareKeys(held, wanted) < 0) held = a[++index];
-    if (held === undefined || compareKeys(held, wanted) !== 0) return false;
-    if (!containsValue(held.value, wanted.value)) return false;
+  for (const required of b) {
+    let available = a[index];
+    while (available !== undefined && compareKeys(available, required) < 0) available = a[++index];
+    if (available === undefined || compareKeys(available, required) !== 0) return false;
+    if (!containsValue(available.value, required.value)) return false;
   }
   return true;
 }
@@ -129,8 +129,8 @@ export function equal(a: Resources, b: Resources): boolean {
 /** Whether `a` and `b` have a range value or set item in common. Scalars never overlap. */
 export function overlap(a: Resources, b: Resources): boolean {
   if (a.length === 0) return false;
-  const divisible = b.filter((resource) => resource.value.kind !== "scalar");
-  return divisible.length > 0 && !equal(without(divisible, a), divisible);
+  const nonScalars = b.filter((resource) => resource.value.kind !== "scalar");
+  return nonScalars.length > 0 && !equal(without(nonScalars, a), nonScalars);
 }
 
 export function sum(all: Iterable<Resources>): Resources {

@@ -1,9 +1,9 @@
 // Maintains the role tree and the sums that are aggregated along it.
 import { asId, type RoleName } from "../kernel/ids.ts";
-import { type Amounts, addAmounts, takeAmounts } from "./amounts.ts";
+import { addQuantities, type Quantities, subtractQuantities } from "./amounts.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
 import { roleOf } from "./lookups.ts";
-import { factsOf, isPlain } from "./meta.ts";
+import { isPlain, traitsOf } from "./meta.ts";
 import type { AllocatorState, RoleEntry } from "./model.ts";
 import { NO_RESOURCES, type Resource, type Resources } from "./resources.ts";
 
@@ -17,7 +17,7 @@ export function parentOf(role: RoleName): RoleName | null {
 
 /** Yields the role, then its ancestors from the nearest to the top. */
 export function* withAncestors(role: RoleName): Generator<RoleName> {
-  for (let each: RoleName | null = role; each !== null; each = parentOf(each)) yield each;
+  for (let ancestor: RoleName | null = role; ancestor !== null; ancestor = parentOf(ancestor)) yield ancestor;
 }
 
 /** Returns the top-level roles in insertion order. */
@@ -39,75 +39,76 @@ export function ensureRole(s: AllocatorState, role: RoleName): RoleEntry {
 }
 
 /** Removes the role if it is unused, then any ancestors that become unused. */
-export function forgetRoleIfUnused(s: AllocatorState, role: RoleName): void {
+export function removeRoleIfUnused(s: AllocatorState, role: RoleName): void {
   const entry = roleOf(s, role);
-  const isKept = entry.clients.size > 0 || entry.children.size > 0;
-  if (isKept || entry.weightMillis !== WEIGHT_MILLIS_DEFAULT) return;
+  const isInUse = entry.clients.size > 0 || entry.children.size > 0;
+  if (isInUse || entry.weightMillis !== WEIGHT_MILLIS_DEFAULT) return;
   if (entry.quota !== null || entry.reservedFree.size > 0) return;
   s.roles.delete(role);
   const parent = parentOf(role);
   if (parent === null) return;
-  const above = roleOf(s, parent);
-  above.children.delete(role);
-  if (above.children.size === 0) above.own.given = above.given;
-  forgetRoleIfUnused(s, parent);
+  const parentEntry = roleOf(s, parent);
+  parentEntry.children.delete(role);
+  if (parentEntry.children.size === 0) parentEntry.own.given = parentEntry.given;
+  removeRoleIfUnused(s, parent);
 }
 
 export function addToRole(s: AllocatorState, role: RoleName, resources: Resources): void {
-  forEachSum(s, role, (amounts) => addAmounts(amounts, resources));
+  forEachSum(s, role, (quantities) => addQuantities(quantities, resources));
   const revocable = revocableOf(resources);
   if (revocable.length === 0) return;
-  for (const each of withAncestors(role)) addAmounts(roleOf(s, each).revocable, revocable);
+  for (const ancestor of withAncestors(role)) addQuantities(roleOf(s, ancestor).revocable, revocable);
 }
 
-export function takeFromRole(s: AllocatorState, role: RoleName, resources: Resources): void {
-  forEachSum(s, role, (amounts) => takeAmounts(amounts, resources));
+export function subtractFromRole(s: AllocatorState, role: RoleName, resources: Resources): void {
+  forEachSum(s, role, (quantities) => subtractQuantities(quantities, resources));
   const revocable = revocableOf(resources);
   if (revocable.length === 0) return;
-  for (const each of withAncestors(role)) takeAmounts(roleOf(s, each).revocable, revocable);
+  for (const ancestor of withAncestors(role)) subtractQuantities(roleOf(s, ancestor).revocable, revocable);
 }
 
 /** Updates the roles after an agent's unallocated resources changed from `before` to `now`. */
 export function replaceReservedFree(s: AllocatorState, before: Resources, now: Resources): void {
   for (const [role, resource] of reservedIn(now)) {
     ensureRole(s, role);
-    for (const each of withAncestors(role)) addAmounts(roleOf(s, each).reservedFree, [resource]);
+    for (const ancestor of withAncestors(role)) addQuantities(roleOf(s, ancestor).reservedFree, [resource]);
   }
   const taken = reservedIn(before);
   for (const [role, resource] of taken) {
-    for (const each of withAncestors(role)) takeAmounts(roleOf(s, each).reservedFree, [resource]);
+    for (const ancestor of withAncestors(role))
+      subtractQuantities(roleOf(s, ancestor).reservedFree, [resource]);
   }
-  for (const [role] of taken) if (s.roles.has(role)) forgetRoleIfUnused(s, role);
+  for (const [role] of taken) if (s.roles.has(role)) removeRoleIfUnused(s, role);
 }
 
 function reservedIn(resources: Resources): readonly (readonly [RoleName, Resource])[] {
   const reserved: (readonly [RoleName, Resource])[] = [];
   for (const resource of resources) {
-    const { reservedTo } = factsOf(resource.meta);
+    const { reservedTo } = traitsOf(resource.meta);
     if (reservedTo !== null) reserved.push([reservedTo, resource]);
   }
   return reserved;
 }
 
 function revocableOf(resources: Resources): Resources {
-  return isPlain(resources) ? NO_RESOURCES : resources.filter(({ meta }) => factsOf(meta).revocable);
+  return isPlain(resources) ? NO_RESOURCES : resources.filter(({ meta }) => traitsOf(meta).revocable);
 }
 
 /** Increments the allocation count of the role and its ancestors. */
-export function noteGiven(s: AllocatorState, role: RoleName): void {
+export function incrementAllocationCount(s: AllocatorState, role: RoleName): void {
   roleOf(s, role).own.given++;
-  for (const each of withAncestors(role)) roleOf(s, each).given++;
+  for (const ancestor of withAncestors(role)) roleOf(s, ancestor).given++;
 }
 
 /** Records that a client of the role became live (1) or stopped being live (-1). */
-export function noteLive(s: AllocatorState, role: RoleName, change: 1 | -1): void {
+export function updateLiveCount(s: AllocatorState, role: RoleName, change: 1 | -1): void {
   roleOf(s, role).own.liveClients += change;
-  for (const each of withAncestors(role)) roleOf(s, each).liveClients += change;
+  for (const ancestor of withAncestors(role)) roleOf(s, ancestor).liveClients += change;
 }
 
-function forEachSum(s: AllocatorState, role: RoleName, change: (amounts: Amounts) => void): void {
+function forEachSum(s: AllocatorState, role: RoleName, change: (quantities: Quantities) => void): void {
   change(roleOf(s, role).own.allocated);
-  for (const each of withAncestors(role)) change(roleOf(s, each).allocated);
+  for (const ancestor of withAncestors(role)) change(roleOf(s, ancestor).allocated);
 }
 
 function newRole(): RoleEntry {

@@ -11,7 +11,7 @@ export interface Fraction {
   readonly weight: number;
 }
 
-const NOTHING: Fraction = { amount: 0, total: 1, weight: 1 };
+const ZERO_SHARE: Fraction = { amount: 0, total: 1, weight: 1 };
 
 /**
  * Each floating-point product and quotient has a relative error of at most 2^-53, so quotients whose relative
@@ -41,11 +41,11 @@ function compareProducts(a: number, b: number, c: number, d: number): number {
   const left = a * b;
   const right = c * d;
   if (left !== right) return left - right;
-  return left <= Number.MAX_SAFE_INTEGER ? 0 : roundedOff(a, b, left) - roundedOff(c, d, right);
+  return left <= Number.MAX_SAFE_INTEGER ? 0 : roundingError(a, b, left) - roundingError(c, d, right);
 }
 
 /** `a × b - product`, exactly. */
-function roundedOff(a: number, b: number, product: number): number {
+function roundingError(a: number, b: number, product: number): number {
   const highA = upperHalf(a);
   const highB = upperHalf(b);
   const lowA = a - highA;
@@ -68,13 +68,13 @@ export function dominantFraction(
   totals: readonly number[],
   weight: number,
 ): Fraction {
-  let best = NOTHING;
+  let best = ZERO_SHARE;
   for (let index = 0; index < totals.length; index++) {
     const total = totals[index] ?? 0;
     const amount = amounts[index] ?? 0;
     if (amount === 0 || total === 0) continue;
     const fraction = { amount, total, weight };
-    if (best === NOTHING || compareFractions(fraction, best) > 0) best = fraction;
+    if (best === ZERO_SHARE || compareFractions(fraction, best) > 0) best = fraction;
   }
   return best;
 }
@@ -91,7 +91,7 @@ export function dominantShare(
   const allocated = allocatedOf(s, owner);
   const names = [...s.totals.keys()].filter((name) => !excluded.has(name)).sort(compareText);
   let resource: string | null = null;
-  let best = NOTHING;
+  let best = ZERO_SHARE;
   for (const name of names) {
     const fraction = { amount: allocated.get(name) ?? 0, total: s.totals.get(name) ?? 1, weight: 1 };
     if (compareFractions(fraction, best) <= 0) continue;
@@ -109,14 +109,14 @@ export function totals(s: AllocatorState): ReadonlyMap<string, number> {
 /** Returns the scalars offered to or used by the owner, in thousandths by name. Empty for an unknown owner. */
 export function allocatedOf(s: AllocatorState, owner: ShareOwner): ReadonlyMap<string, number> {
   if (!("frameworkId" in owner)) return s.roles.get(owner.role)?.allocated ?? new Map();
-  return clientAmounts(s, owner.frameworkId, owner.role);
+  return clientQuantities(s, owner.frameworkId, owner.role);
 }
 
-function clientAmounts(
+function clientQuantities(
   s: AllocatorState,
   frameworkId: FrameworkId,
   role: RoleName,
 ): ReadonlyMap<string, number> {
-  const number = s.frameworks.get(frameworkId)?.clients.get(role);
-  return (number === undefined ? undefined : s.clients.get(number)?.allocated) ?? new Map();
+  const clientNumber = s.frameworks.get(frameworkId)?.clients.get(role);
+  return (clientNumber === undefined ? undefined : s.clients.get(clientNumber)?.allocated) ?? new Map();
 }

@@ -13,8 +13,8 @@ export class SortedList<C> {
   constructor(list: readonly C[], compare: (a: C, b: C) => number) {
     this.#compare = compare;
     this.#blocks = [];
-    for (let at = 0; at < list.length; at += BLOCK_LENGTH) {
-      this.#blocks.push(list.slice(at, at + BLOCK_LENGTH));
+    for (let index = 0; index < list.length; index += BLOCK_LENGTH) {
+      this.#blocks.push(list.slice(index, index + BLOCK_LENGTH));
     }
   }
 
@@ -23,12 +23,12 @@ export class SortedList<C> {
    * @param take may only change the sort key of the element for which it returns a result
    * @returns the result of `take`, or null if there was none
    */
-  first<R>(take: (each: C) => R | null): R | null {
-    for (const [place, block] of this.#blocks.entries()) {
-      for (const [at, each] of block.entries()) {
-        const taken = take(each);
+  takeFirst<R>(take: (item: C) => R | null): R | null {
+    for (const [blockIndex, block] of this.#blocks.entries()) {
+      for (const [index, item] of block.entries()) {
+        const taken = take(item);
         if (taken === null) continue;
-        this.#moveBack(place, at, each);
+        this.#moveBack(blockIndex, index, item);
         return taken;
       }
     }
@@ -40,23 +40,23 @@ export class SortedList<C> {
     for (const block of this.#blocks) yield* block;
   }
 
-  #moveBack(place: number, at: number, moved: C): void {
-    const from = this.#blocks[place];
+  #moveBack(blockIndex: number, index: number, moved: C): void {
+    const from = this.#blocks[blockIndex];
     if (from === undefined) return;
-    from.splice(at, 1);
-    const to = this.#lastThatBegins(place, moved);
+    from.splice(index, 1);
+    const to = this.#findBlock(blockIndex, moved);
     const block = this.#blocks[to] ?? from;
-    block.splice(this.#placeIn(block, moved), 0, moved);
+    block.splice(this.#insertionIndex(block, moved), 0, moved);
     if (block.length >= 2 * BLOCK_LENGTH) this.#blocks.splice(to + 1, 0, block.splice(BLOCK_LENGTH));
-    if (from.length === 0) this.#blocks.splice(place, 1);
+    if (from.length === 0) this.#blocks.splice(blockIndex, 1);
   }
 
   /**
    * Returns the last block after `blockIndex` whose first element sorts before `moved`, or `blockIndex` if there is
    * none.
    */
-  #lastThatBegins(place: number, moved: C): number {
-    let low = place + 1;
+  #findBlock(blockIndex: number, moved: C): number {
+    let low = blockIndex + 1;
     let high = this.#blocks.length;
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -67,7 +67,7 @@ export class SortedList<C> {
     return low - 1;
   }
 
-  #placeIn(block: readonly C[], moved: C): number {
+  #insertionIndex(block: readonly C[], moved: C): number {
     let low = 0;
     let high = block.length;
     while (low < high) {

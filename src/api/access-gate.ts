@@ -1,62 +1,66 @@
 // The gate of a secured master: applies the authenticator and authorizer of src/access to HTTP requests.
 import type { IncomingMessage } from "node:http";
 import type { Acls } from "../access/acls.ts";
-import { type Admission, admit, type Denial, denialOf } from "../access/gate.ts";
-import type { Register } from "../access/identify.ts";
-import { isVisible, mayDoToAll, verdictOn } from "../access/verdicts.ts";
+import { type AuthenticationResult, authenticateRequest, type Denial, findDenial } from "../access/gate.ts";
+import type { Authenticator } from "../access/identify.ts";
+import { authorize, isAllowedForAll, isVisible } from "../access/verdicts.ts";
 import type { PathName } from "../contract/master-calls.ts";
-import { ASKING_AGENT, shownBy } from "../contract/shown-proof.ts";
+import { AGENT_ID_HEADER, requestCredential } from "../contract/shown-proof.ts";
 import { err, ok } from "../kernel/result.ts";
-import type { Gate, Identified } from "./entrance.ts";
+import type { Gate, Identity } from "./entrance.ts";
 import { type Reply, text } from "./http/reply.ts";
-import { routeOf, rowOf } from "./paths/routes.ts";
+import { findEndpoint, findRoute } from "./paths/routes.ts";
 
 /** Mesos' HTTP authentication realms, plus one for registering agents. */
 export type Realm = "readonly" | "readwrite" | "frameworks" | "agents";
 
 export interface AccessRules {
-  readonly register: Register;
+  readonly authenticator: Authenticator;
   acls(): Acls | null;
   /** Whether each realm requires authentication. */
-  readonly asks: Readonly<Record<Realm, boolean>>;
+  readonly requiresAuthentication: Readonly<Record<Realm, boolean>>;
 }
 
-const NOBODY: Identified = ok(null);
+const ANONYMOUS: Identity = ok(null);
 
-export function accessGate({ register, acls, asks }: AccessRules): Gate {
-  const asksNobody = !Object.values(asks).includes(true);
+export function createAccessGate({
+  authenticator: register,
+  acls,
+  requiresAuthentication,
+}: AccessRules): Gate {
+  const isAuthenticationOff = !Object.values(requiresAuthentication).includes(true);
   return {
-    isClosed: asks.readwrite,
-    identify(request, isOpen) {
-      const shown = shownBy(request);
-      if (shown === "nothing" && asksNobody) return NOBODY;
+    isSecured: requiresAuthentication.readwrite,
+    authenticate(request, isOpen) {
+      const credential = requestCredential(request);
+      if (credential === "nothing" && isAuthenticationOff) return ANONYMOUS;
       const realm = realmOf(request);
-      const isAsked = asks[realm] && !isOpen;
-      if (shown === "nothing" && !isAsked) return NOBODY;
-      const admission = admit(register, shown, isAsked);
-      const misused = isAsked ? TICKET : NOBODY_KNOWN;
-      const answer = (found: Admission): Identified =>
-        identified(isMisused(found, request) ? misused : found, realm);
-      return admission instanceof Promise ? admission.then(answer) : answer(admission);
+      const isRequired = requiresAuthentication[realm] && !isOpen;
+      if (credential === "nothing" && !isRequired) return ANONYMOUS;
+      const result = authenticateRequest(register, credential, isRequired);
+      const onMisusedTicket = isRequired ? TICKET_REJECTED : ACCEPTED_AS_ANONYMOUS;
+      const finish = (found: AuthenticationResult): Identity =>
+        toIdentity(isMisusedTicket(found, request) ? onMisusedTicket : found, realm);
+      return result instanceof Promise ? result.then(finish) : finish(result);
     },
-    refusal(caller, needs) {
-      const denial = denialOf(acls(), caller, needs);
+    authorize(principal, requests) {
+      const denial = findDenial(acls(), principal, requests);
       return denial === null ? null : text(denial.status, denial.text);
     },
-    sees: (caller, { permission, subject }) => isVisible(acls(), caller, permission, subject),
-    seesAll(caller, permission) {
+    canView: (principal, { permission, object }) => isVisible(acls(), principal, permission, object),
+    canViewAll(principal, permission) {
       const rules = acls();
-      const isUnlimited = rules === null && caller?.role === undefined;
-      return isUnlimited || mayDoToAll(rules, caller, permission);
+      const isUnlimited = rules === null && principal?.role === undefined;
+      return isUnlimited || isAllowedForAll(rules, principal, permission);
     },
     acls,
-    verdict: (caller, { permission, subject }) => verdictOn(acls(), caller, permission, subject),
+    decide: (principal, { permission, object }) => authorize(acls(), principal, permission, object),
   };
 }
 
-const NOBODY_KNOWN: Admission = { isAdmitted: true, caller: null };
-const TICKET: Admission = {
-  isAdmitted: false,
+const ACCEPTED_AS_ANONYMOUS: AuthenticationResult = { isAccepted: true, principal: null };
+const TICKET_REJECTED: AuthenticationResult = {
+  isAccepted: false,
   denial: { status: 401, text: "This token is a ticket for agents; masters do not accept it" },
 };
 
@@ -64,17 +68,20 @@ const TICKET: Admission = {
  * A ticket is valid at a master only for `whoami`, which agents call to identify its holder. Older agents do not send
  * their own id with that request.
  */
-function isMisused(admission: Admission, { url = "/", method = "GET", headers }: IncomingMessage): boolean {
-  const onlyAt = admission.isAdmitted ? admission.caller?.onlyAt : undefined;
+function isMisusedTicket(
+  result: AuthenticationResult,
+  { url = "/", method = "GET", headers }: IncomingMessage,
+): boolean {
+  const onlyAt = result.isAccepted ? result.principal?.onlyAt : undefined;
   if (onlyAt === undefined) return false;
-  const route = routeOf(url)?.route;
-  const isQuestion = typeof route === "object" && rowOf(route, method) === "GET /tepui/v1/whoami";
-  const asking = headers[ASKING_AGENT];
-  return !isQuestion || (asking !== undefined && asking !== onlyAt && onlyAt !== "*");
+  const route = findRoute(url)?.route;
+  const isWhoami = typeof route === "object" && findEndpoint(route, method) === "GET /tepui/v1/whoami";
+  const agentId = headers[AGENT_ID_HEADER];
+  return !isWhoami || (agentId !== undefined && agentId !== onlyAt && onlyAt !== "*");
 }
 
-function identified(admission: Admission, realm: Realm): Identified {
-  return admission.isAdmitted ? ok(admission.caller) : err(challenge(admission.denial, realm));
+function toIdentity(result: AuthenticationResult, realm: Realm): Identity {
+  return result.isAccepted ? ok(result.principal) : err(challenge(result.denial, realm));
 }
 
 const REALM_NAMES: Readonly<Record<Realm, string>> = {
@@ -93,7 +100,7 @@ function challenge(denial: Denial, realm: Realm): Reply {
 }
 
 /** GET endpoints that must stay protected when read-only access is unauthenticated. */
-const NO_READS: ReadonlySet<PathName> = new Set([
+const PRIVILEGED_READS: ReadonlySet<PathName> = new Set([
   "ANY /logging/toggle",
   "GET /tepui/v1/tokens",
   "GET /tepui/v1/certificates",
@@ -102,11 +109,11 @@ const NO_READS: ReadonlySet<PathName> = new Set([
 
 /** Chooses the realm by endpoint, not by HTTP method: a POST that only reads belongs to the read-only realm. */
 function realmOf({ url = "/", method = "GET" }: IncomingMessage): Realm {
-  const route = routeOf(url)?.route;
+  const route = findRoute(url)?.route;
   if (route === "scheduler") return "frameworks";
   if (route === "operator" || route === undefined) return "readwrite";
-  const name = rowOf(route, method);
+  const name = findEndpoint(route, method);
   if (name === "ANY /tepui/v1/agent") return "agents";
-  if (name !== undefined && NO_READS.has(name)) return "readwrite";
+  if (name !== undefined && PRIVILEGED_READS.has(name)) return "readwrite";
   return name?.startsWith("ANY ") === true || name?.startsWith("GET ") === true ? "readonly" : "readwrite";
 }

@@ -1,39 +1,39 @@
 // Builds the MasterInfo and VersionInfo that this master advertises.
-import { MESOS_VERSION, versionInfoOf } from "../contract/api-version.ts";
+import { MESOS_VERSION, toVersionInfo } from "../contract/api-version.ts";
 import type { MasterInfo, VersionInfo } from "../contract/types.ts";
-import { addressText } from "../kernel/address.ts";
-import { ipNumber, ipOf } from "./convert/addresses.ts";
+import { formatAddress } from "../kernel/address.ts";
+import { canonicalIp, ipNumber } from "./convert/addresses.ts";
 import type { Advertised } from "./types.ts";
 
 const UNKNOWN_IP = "0.0.0.0";
 
-export function masterInfo(own: Advertised): MasterInfo {
-  const ip = addressOf(own);
+export function masterInfo(advertised: Advertised): MasterInfo {
+  const ip = addressOf(advertised);
   return {
-    id: own.id,
+    id: advertised.id,
     ip: ipNumber(ip ?? UNKNOWN_IP),
-    port: own.port,
-    pid: masterPid(own),
-    hostname: own.host,
+    port: advertised.port,
+    pid: masterPid(advertised),
+    hostname: advertised.host,
     version: MESOS_VERSION,
-    address: { hostname: own.host, ...(ip === null ? {} : { ip }), port: own.port },
-    ...(own.domain === undefined ? {} : { domain: domainOf(own.domain) }),
+    address: { hostname: advertised.host, ...(ip === null ? {} : { ip }), port: advertised.port },
+    ...(advertised.domain === undefined ? {} : { domain: domainOf(advertised.domain) }),
     capabilities: [{ type: "AGENT_UPDATE" }, { type: "AGENT_DRAINING" }],
   };
 }
 
 /** `master@127.0.0.1:5050`, `master@[::1]:5050` */
-export function masterPid(own: Advertised): string {
-  return `master@${addressText({ host: addressOf(own) ?? own.host, port: own.port })}`;
+export function masterPid(advertised: Advertised): string {
+  return `master@${formatAddress({ host: addressOf(advertised) ?? advertised.host, port: advertised.port })}`;
 }
 
 export function versionInfo({ version, build }: Advertised): VersionInfo {
   return {
-    ...versionInfoOf(version),
+    ...toVersionInfo(version),
     ...(build === undefined
       ? {}
       : {
-          build_date: dateText(build.timeSeconds),
+          build_date: formatBuildDate(build.timeSeconds),
           build_time: build.timeSeconds,
           build_user: build.user,
           git_sha: build.gitSha,
@@ -42,11 +42,11 @@ export function versionInfo({ version, build }: Advertised): VersionInfo {
 }
 
 function addressOf({ ip, host }: Advertised): string | null {
-  return ip ?? ipOf(host);
+  return ip ?? canonicalIp(host);
 }
 
 /** `2026-11-22 21:00:00 UTC` */
-function dateText(seconds: number): string {
+function formatBuildDate(seconds: number): string {
   return `${new Date(seconds * 1_000).toISOString().slice(0, 19).replace("T", " ")} UTC`;
 }
 

@@ -4,26 +4,26 @@ import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
-import { callerWith } from "../access/callers.ts";
-import { loneFile, shelfOf } from "../contract/file-shelf.ts";
-import { newHttpServer, type TlsPort } from "../contract/http-server.ts";
+import { parsePrincipal } from "../access/callers.ts";
+import { combineFileSources, singleFileSource } from "../contract/file-shelf.ts";
+import { createHttpServer, type TlsPort } from "../contract/http-server.ts";
 import { MASTER_PATHS } from "../contract/master-calls.ts";
 import { STATUS_CODES } from "../contract/node-http.ts";
-import { type PageGuard, pageGuard } from "../contract/page-guard.ts";
-import type { Routed } from "../contract/routes.ts";
-import { certificateOn } from "../contract/shown-proof.ts";
-import { UNCHANGING } from "../contract/verbosity.ts";
+import { createOriginGuard, type OriginGuard } from "../contract/page-guard.ts";
+import type { RouteMatch } from "../contract/routes.ts";
+import { peerCertificate } from "../contract/shown-proof.ts";
+import { FIXED_VERBOSITY } from "../contract/verbosity.ts";
 import type { MemberId, Term } from "../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../kernel/ports.ts";
 import type { Effect } from "../state/effects.ts";
 import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
-import { acceptUpgrade, isAgentConnection, refuseUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
+import { acceptUpgrade, isAgentConnection, rejectUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
 import { LeaderCommit } from "./answers/leader-commit.ts";
 import { Reads } from "./answers/reads.ts";
-import type { ApiBasics } from "./basics.ts";
+import type { BaseContext } from "./basics.ts";
 import type { ApiContext } from "./context.ts";
-import { OPEN_GATE, whenIdentified, wholeNeeds } from "./entrance.ts";
+import { ALLOW_ALL_GATE, requestsForAll, whenAuthenticated } from "./entrance.ts";
 import { Backlog } from "./http/backlog.ts";
 import { Compressor } from "./http/compressor.ts";
 import { httpDate } from "./http/date.ts";
@@ -33,18 +33,18 @@ import * as limits from "./limits.ts";
 import { MasterMetrics } from "./metrics/metrics.ts";
 import { OperatorEndpoint } from "./operator/endpoint.ts";
 import { OperatorStreams } from "./operator/subscribers.ts";
-import { joinsSession, Sessions } from "./passing/sessions.ts";
+import { isSessionUpgrade, TerminalSessions } from "./passing/sessions.ts";
 import { Tickets } from "./passing/tickets.ts";
-import { standInFor } from "./paths/access.ts";
-import { PathEndpoint, type PathExchange } from "./paths/endpoint.ts";
-import { OWN_LOG } from "./paths/machine.ts";
-import { isOpenTo, type Route, routeOf } from "./paths/routes.ts";
+import { issueProxyToken } from "./paths/access.ts";
+import { EndpointDispatcher, type PathExchange } from "./paths/endpoint.ts";
+import { MASTER_LOG_PATH } from "./paths/machine.ts";
+import { findRoute, isPublicRoute, type Route } from "./paths/routes.ts";
 import { SchedulerEndpoint } from "./scheduler/endpoint.ts";
 import { FrameworkSessions } from "./scheduler/sessions.ts";
 import { StoreWatchers } from "./store/watchers.ts";
 import type { Advertised, Api, ApiOptions } from "./types.ts";
-import { OpenPages } from "./ui/live.ts";
-import { SharedAnswers } from "./ui/shared-answers.ts";
+import { LiveUpdates } from "./ui/live.ts";
+import { ResponseCache } from "./ui/shared-answers.ts";
 
 /** Creates the API without listening yet. The caller attaches the result to the master. */
 export function createApi(options: ApiOptions): Api {
@@ -58,9 +58,9 @@ class HttpApi implements Api {
   private readonly agents: AgentSessions;
   private readonly scheduler: SchedulerEndpoint;
   private readonly operator: OperatorEndpoint;
-  private readonly paths: PathEndpoint;
+  private readonly paths: EndpointDispatcher;
   private readonly server: Server;
-  private readonly guard: PageGuard;
+  private readonly originGuard: OriginGuard;
   private readonly compressor: Compressor;
   private readonly tags = new EntityTags();
   private readonly upgraded = new Set<SocketConnection>();
@@ -69,16 +69,19 @@ class HttpApi implements Api {
 
   constructor(options: ApiOptions) {
     this.advertised = options.advertised;
-    this.compressor = new Compressor((part) => options.lists?.packed?.(part));
-    this.context = this.contextOf(options);
+    this.compressor = new Compressor((part) => options.lists?.compressed?.(part));
+    this.context = this.createContext(options);
     this.frameworks = new FrameworkSessions(this.context);
     this.operators = new OperatorStreams(this.context);
     this.agents = new AgentSessions(this.context);
     this.scheduler = new SchedulerEndpoint(this.context, this.frameworks);
     this.operator = new OperatorEndpoint(this.context, this.operators);
-    this.paths = new PathEndpoint(this.context, this.operator, options.allowJsonp === true);
-    this.guard = pageGuard({ own: () => this.ownAddresses(), allowed: options.allowedHosts ?? [] });
-    this.server = this.newServer(options.tls);
+    this.paths = new EndpointDispatcher(this.context, this.operator, options.allowJsonp === true);
+    this.originGuard = createOriginGuard({
+      own: () => this.ownAddresses(),
+      allowed: options.allowedHosts ?? [],
+    });
+    this.server = this.createServer(options.tls);
   }
 
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }> {
@@ -87,11 +90,11 @@ class HttpApi implements Api {
       this.server.listen(port, host, () => {
         this.server.off("error", reject);
         this.server.on("error", (error) =>
-          this.context.tracer.error("http server", { error: error.message }),
+          this.context.logger.error("http server", { error: error.message }),
         );
-        const taken = (this.server.address() as AddressInfo).port;
-        if (this.advertised.port === 0) this.advertised = { ...this.advertised, port: taken };
-        resolve({ host, port: taken });
+        const boundPort = (this.server.address() as AddressInfo).port;
+        if (this.advertised.port === 0) this.advertised = { ...this.advertised, port: boundPort };
+        resolve({ host, port: boundPort });
       });
     });
   }
@@ -102,10 +105,10 @@ class HttpApi implements Api {
 
   async close(): Promise<void> {
     this.frameworks.endAll();
-    this.frameworks.dropWaiting();
+    this.frameworks.dropPending();
     this.operators.endAll();
     this.context.watchers.endAll();
-    this.context.reads.end();
+    this.context.reads.close();
     this.agents.closeAll();
     this.context.sessions.endAll();
     const closed = new Promise<void>((resolve) => this.server.close(() => resolve()));
@@ -142,25 +145,25 @@ class HttpApi implements Api {
 
   onLeading(term: Term): void {
     this.leading = true;
-    this.context.tracer.debug("api is accepting calls", { term });
+    this.context.logger.debug("api is accepting calls", { term });
   }
 
   onNotLeading(leader: MemberId | null): void {
     this.leading = false;
     this.frameworks.endAll();
-    this.operators.endLeaders();
+    this.operators.endLeaderStreams();
     this.context.watchers.endAll();
-    this.context.reads.end();
+    this.context.reads.close();
     this.agents.redirectAll(leader);
   }
 
-  private contextOf(options: ApiOptions): ApiContext {
-    const { master, clock, random, tracer, history, flags = {}, logFile = null } = options;
-    const basics: ApiBasics = {
+  private createContext(options: ApiOptions): ApiContext {
+    const { master, clock, random, logger, history, flags = {}, logFile = null } = options;
+    const basics: BaseContext = {
       master,
       clock,
       random,
-      tracer,
+      logger,
       flags,
       limits: {
         streamUnsentBytesMax: limits.STREAM_UNSENT_BYTES_MAX,
@@ -175,7 +178,7 @@ class HttpApi implements Api {
       memberApiAddress: (memberId) => options.memberApiAddress(memberId),
     };
     const unsentBytesMax = options.limits?.allUnsentBytesMax ?? limits.ALL_UNSENT_BYTES_MAX;
-    const backlog = new Backlog(unsentBytesMax, tracer);
+    const backlog = new Backlog(unsentBytesMax, logger);
     const operatorStreams = () => this.operators.count;
     const trust = () => options.trust?.() ?? null;
     const metrics = new MasterMetrics({ ...options, basics, backlog, operatorStreams });
@@ -184,11 +187,11 @@ class HttpApi implements Api {
       reads: new Reads(basics, options.lists ?? null, new LeaderCommit({ ...basics, trust })),
       backlog,
       metrics,
-      verbosity: options.verbosity ?? UNCHANGING,
-      files: shelfOf(logFile === null ? [] : [loneFile(OWN_LOG, logFile)]),
+      verbosity: options.verbosity ?? FIXED_VERBOSITY,
+      files: combineFileSources(logFile === null ? [] : [singleFileSource(MASTER_LOG_PATH, logFile)]),
       logFile,
-      gate: options.gate ?? OPEN_GATE,
-      openness: options.openness ?? null,
+      gate: options.gate ?? ALLOW_ALL_GATE,
+      insecureReason: options.openness ?? null,
       expiries: options.expiries ?? (() => []),
       signer: options.signer ?? null,
       secrets: options.secrets ?? null,
@@ -197,10 +200,10 @@ class HttpApi implements Api {
       history:
         history === undefined
           ? null
-          : { answers: new SharedAnswers(history), pages: new OpenPages(history, basics, backlog) },
+          : { cache: new ResponseCache(history), liveUpdates: new LiveUpdates(history, basics, backlog) },
       ui: options.ui ?? (async () => null),
-      sessions: new Sessions(basics.date),
-      tickets: new Tickets((caller) => standInFor(basics, caller)),
+      sessions: new TerminalSessions(basics.date),
+      tickets: new Tickets((principal) => issueProxyToken(basics, principal)),
       trust,
       watch: (...call) => {
         metrics.calls.watch(...call);
@@ -209,18 +212,18 @@ class HttpApi implements Api {
     };
   }
 
-  private newServer(tls: TlsPort | undefined): Server {
-    const server = newHttpServer(
+  private createServer(tls: TlsPort | undefined): Server {
+    const server = createHttpServer(
       {
         connections: { name: "CONNECTIONS_MAX", max: limits.CONNECTIONS_MAX },
-        shouldUpgradeCallback: (request) => isAgentConnection(request) || joinsSession(request),
+        shouldUpgradeCallback: (request) => isAgentConnection(request) || isSessionUpgrade(request),
         tls,
       },
       (request, response) => this.handle(request, response),
     );
     server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Uint8Array) => {
       if (isAgentConnection(request)) this.upgrade(request, socket, head);
-      else if (joinsSession(request)) this.joinSession(request, socket, head);
+      else if (isSessionUpgrade(request)) this.joinSession(request, socket, head);
       else serveWithoutUpgrade(server, request, socket, head);
     });
     return server;
@@ -233,40 +236,40 @@ class HttpApi implements Api {
   }
 
   private upgrade(request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
-    const failed = (error: unknown): void => {
-      this.context.tracer.error("upgrade failed", { error: String(error) });
+    const onError = (error: unknown): void => {
+      this.context.logger.error("upgrade failed", { error: String(error) });
       socket.destroy();
     };
     socket.on("error", () => socket.destroy());
-    if (this.guard(request.headers) !== null) {
-      refuseUpgrade(socket, "403 Forbidden");
+    if (this.originGuard(request.headers) !== null) {
+      rejectUpgrade(socket, "403 Forbidden");
       return;
     }
-    whenIdentified(this.context.gate, request, false, failed, (identified) => {
-      const refusal = identified.ok
-        ? this.context.gate.refusal(identified.value, wholeNeeds(MASTER_PATHS["ANY /tepui/v1/agent"]))
-        : identified.error;
-      if (refusal !== null) refuseUpgrade(socket, `${refusal.status} ${STATUS_CODES[refusal.status]}`);
-      else this.connect(socket, head, this.holderOf(request));
+    whenAuthenticated(this.context.gate, request, false, onError, (identity) => {
+      const rejection = identity.ok
+        ? this.context.gate.authorize(identity.value, requestsForAll(MASTER_PATHS["ANY /tepui/v1/agent"]))
+        : identity.error;
+      if (rejection !== null) rejectUpgrade(socket, `${rejection.status} ${STATUS_CODES[rejection.status]}`);
+      else this.connect(socket, head, this.certificateName(request));
     });
   }
 
   /** The session id serves as the credential: only the browser tab that launched the session knows it. */
   private joinSession(request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
     socket.on("error", () => socket.destroy());
-    if (this.guard(request.headers) === null) this.context.sessions.join(request, socket, head);
-    else refuseUpgrade(socket, "403 Forbidden");
+    if (this.originGuard(request.headers) === null) this.context.sessions.join(request, socket, head);
+    else rejectUpgrade(socket, "403 Forbidden");
   }
 
   /**
    * Returns the name on the agent's certificate, even if the agent authenticated with a secret. Null without a valid
    * certificate.
    */
-  private holderOf({ socket }: IncomingMessage): string | null {
-    const certificate = certificateOn(socket);
+  private certificateName({ socket }: IncomingMessage): string | null {
+    const certificate = peerCertificate(socket);
     if (certificate === null || this.context.master.state().revokedCertificates.has(certificate.id))
       return null;
-    return callerWith(certificate.name, certificate.role)?.name ?? null;
+    return parsePrincipal(certificate.name, certificate.role)?.name ?? null;
   }
 
   private connect(socket: Duplex, head: Uint8Array, holder: string | null): void {
@@ -276,56 +279,60 @@ class HttpApi implements Api {
   }
 
   private handle(request: IncomingMessage, response: ServerResponse): void {
-    const failed = (error: unknown): void => this.failed(request, response, error);
+    const onError = (error: unknown): void => this.handleError(request, response, error);
     try {
-      const refusal = this.guard(request.headers);
-      const routed = refusal === null ? routeOf(request.url ?? "/") : null;
-      if (refusal !== null) this.reply(response, forbidden(refusal));
+      const rejection = this.originGuard(request.headers);
+      const routed = rejection === null ? findRoute(request.url ?? "/") : null;
+      if (rejection !== null) this.reply(response, forbidden(rejection));
       else if (routed === null) this.reply(response, notFound());
       else {
-        const isOpen = isOpenTo(routed.route, request.method);
-        whenIdentified(this.context.gate, request, isOpen, failed, (identified) => {
-          if (!identified.ok) this.reply(response, identified.error);
-          else this.enter({ request, response, caller: identified.value }, routed, failed);
+        const isPublic = isPublicRoute(routed.route, request.method);
+        whenAuthenticated(this.context.gate, request, isPublic, onError, (identity) => {
+          if (!identity.ok) this.reply(response, identity.error);
+          else this.dispatch({ request, response, principal: identity.value }, routed, onError);
         });
       }
     } catch (error) {
-      failed(error);
+      onError(error);
     }
   }
 
-  private enter(exchange: PathExchange, routed: Routed<Route>, failed: (error: unknown) => void): void {
-    const { request, response, caller } = exchange;
+  private dispatch(
+    exchange: PathExchange,
+    routed: RouteMatch<Route>,
+    onError: (error: unknown) => void,
+  ): void {
+    const { request, response, principal } = exchange;
     const { route, rest } = routed;
     if (route === "scheduler") {
-      this.scheduler.handle(request, response, caller, failed);
+      this.scheduler.handle(request, response, principal, onError);
       return;
     }
-    const answered =
+    const pendingReply =
       route === "operator"
-        ? this.operator.handle(request, response, caller)
+        ? this.operator.handle(request, response, principal)
         : this.paths.handle(exchange, { route, rest });
-    answered
+    pendingReply
       .then((reply) => {
         if (reply !== null) this.reply(response, reply);
       })
-      .catch(failed);
+      .catch(onError);
   }
 
   /** Logs an internal error and responds with 500. Only that request fails. */
-  private failed(request: IncomingMessage, response: ServerResponse, error: unknown): void {
-    this.context.tracer.error("request failed", { path: request.url, error: String(error) });
+  private handleError(request: IncomingMessage, response: ServerResponse, error: unknown): void {
+    this.context.logger.error("request failed", { path: request.url, error: String(error) });
     if (response.headersSent) response.destroy();
     else this.reply(response, text(500, "Internal error"));
   }
 
   private reply(response: ServerResponse, reply: Reply): void {
-    const ready = this.compressor.of(response, this.tags.of(response.req, reply));
+    const ready = this.compressor.compress(response, this.tags.apply(response.req, reply));
     if (!(ready instanceof Promise)) send(response, ready, this.context.date());
     else {
       ready
         .then((compressed) => send(response, compressed, this.context.date()))
-        .catch((error: unknown) => this.failed(response.req, response, error));
+        .catch((error: unknown) => this.handleError(response.req, response, error));
     }
   }
 }

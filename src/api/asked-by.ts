@@ -1,11 +1,12 @@
 // Wraps the master so that every submitted command records the principal that requested it.
-import type { Caller } from "../contract/permissions.ts";
+import type { Principal } from "../contract/permissions.ts";
 import type { Master } from "../master/types.ts";
 import type { Command } from "../state/commands.ts";
 
-export function askedBy(master: Master, caller: Caller | null): Master {
-  if (caller === null) return master;
-  const submit: Master["submit"] = (command: Command) => master.submit({ ...command, askedBy: caller.name });
+export function withPrincipal(master: Master, principal: Principal | null): Master {
+  if (principal === null) return master;
+  const submit: Master["submit"] = (command: Command) =>
+    master.submit({ ...command, askedBy: principal.name });
   return new Proxy(master, {
     get(target, name) {
       if (name === "submit") return submit;

@@ -1,14 +1,14 @@
 // The dependencies that all parts of the API are built from.
 import type { MemberId } from "../kernel/ids.ts";
-import type { Clock, Random, Tracer } from "../kernel/ports.ts";
+import type { Clock, Logger, Random } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
 import type { Advertised, ApiLimits } from "./types.ts";
 
-export interface ApiBasics {
+export interface BaseContext {
   readonly master: Master;
   readonly clock: Clock;
   readonly random: Random;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly limits: ApiLimits;
   readonly flags: Readonly<Record<string, string>>;
   /** The wall-clock time at which the API was created. */

@@ -1,29 +1,29 @@
 // The context that every API handler receives, and the leadership checks that the handlers share.
 import type { Trust } from "../contract/cluster-request.ts";
-import type { FileShelf } from "../contract/file-shelf.ts";
+import type { FileSource } from "../contract/file-shelf.ts";
 import type { Verbosity } from "../contract/verbosity.ts";
 import type { MemberId, StreamId } from "../kernel/ids.ts";
 import { asId } from "../kernel/ids.ts";
-import { uuidFrom } from "../kernel/random.ts";
+import { randomUuid } from "../kernel/random.ts";
 import type { Outcome } from "../master/types.ts";
 import type { Rejection } from "../state/commands.ts";
-import type { Built } from "./answers/answers.ts";
+import type { BuildResult } from "./answers/answers.ts";
 import type { Reads } from "./answers/reads.ts";
-import type { ApiBasics } from "./basics.ts";
-import type { CallWatch, Gate } from "./entrance.ts";
+import type { BaseContext } from "./basics.ts";
+import type { CallObserver, Gate } from "./entrance.ts";
 import type { Expiry } from "./expiries.ts";
 import type { Backlog } from "./http/backlog.ts";
 import { badRequest, type Reply, redirect, text } from "./http/reply.ts";
 import type { MasterMetrics } from "./metrics/metrics.ts";
-import type { Sessions } from "./passing/sessions.ts";
+import type { TerminalSessions } from "./passing/sessions.ts";
 import type { Tickets } from "./passing/tickets.ts";
 import type { SecretBox } from "./store/secrets.ts";
 import type { StoreWatchers } from "./store/watchers.ts";
-import type { CertificateSigner, SignInPlace, UiFiles } from "./types.ts";
-import type { OpenPages } from "./ui/live.ts";
-import type { SharedAnswers } from "./ui/shared-answers.ts";
+import type { CertificateSigner, SignInProvider, UiFiles } from "./types.ts";
+import type { LiveUpdates } from "./ui/live.ts";
+import type { ResponseCache } from "./ui/shared-answers.ts";
 
-export interface ApiContext extends ApiBasics {
+export interface ApiContext extends BaseContext {
   /** Serves cluster-wide list queries. */
   readonly reads: Reads;
   /** Tracks the unsent bytes of all clients. */
@@ -31,43 +31,43 @@ export interface ApiContext extends ApiBasics {
   readonly metrics: MasterMetrics;
   readonly verbosity: Verbosity;
   /** The files that the files API serves: the master's log, if it is written to a file. */
-  readonly files: FileShelf;
+  readonly files: FileSource;
   /** The path of the log file, or null. */
   readonly logFile: string | null;
   /** Authenticates and authorizes requests. */
   readonly gate: Gate;
   /** Why unauthenticated clients have full access, or null if they do not. */
-  readonly openness: string | null;
+  readonly insecureReason: string | null;
   /** Certificates and tokens that expire soon. */
   expiries(): readonly Expiry[];
   readonly ui: UiFiles;
   /** The web UI's terminal sessions in containers. */
-  readonly sessions: Sessions;
+  readonly sessions: TerminalSessions;
   readonly tickets: Tickets;
   /** The TLS settings for requests that are proxied for the web UI. Null for plain HTTP. */
   trust(): Trust | null;
   /** Null if this master does not serve history. */
-  readonly history: { readonly answers: SharedAnswers; readonly pages: OpenPages } | null;
+  readonly history: { readonly cache: ResponseCache; readonly liveUpdates: LiveUpdates } | null;
   /** The single sign-on provider, or null if none is configured. */
-  readonly signIn: SignInPlace | null;
+  readonly signIn: SignInProvider | null;
   /** Null if an external CA issues the certificates. */
   readonly signer: CertificateSigner | null;
   /** Null if no encryption key for secrets is configured. */
   readonly secrets: SecretBox | null;
   readonly watchers: StoreWatchers;
   /** Null if calls are not measured. */
-  readonly watch: CallWatch | null;
+  readonly watch: CallObserver | null;
 }
 
-export function newStreamId(context: ApiBasics): StreamId {
-  return asId<StreamId>(uuidFrom(context.random));
+export function newStreamId(context: BaseContext): StreamId {
+  return asId<StreamId>(randomUuid(context.random));
 }
 
 /**
  * Returns null if this master is the leader and ready for commands, otherwise the redirect or error to send. This check
  * precedes all others.
  */
-export function refusalUnlessLeading(context: ApiBasics, path: string): Reply | null {
+export function rejectUnlessLeader(context: BaseContext, path: string): Reply | null {
   if (context.isLeading()) return null;
   const { role, ready, leader, self } = context.master.status();
   if (role === "leader") return ready ? null : text(503, "Master has not finished recovery");
@@ -75,23 +75,23 @@ export function refusalUnlessLeading(context: ApiBasics, path: string): Reply | 
 }
 
 /** @param path includes the query string; "" for the root */
-export function redirectTo(context: ApiBasics, leader: MemberId | null, path: string): Reply {
+export function redirectTo(context: BaseContext, leader: MemberId | null, path: string): Reply {
   const address = leader === null ? null : context.memberApiAddress(leader);
   return address === null ? text(503, "No leader elected") : redirect(`//${address}${path}`);
 }
 
 /** Replies with a built response if its read was confirmed. */
-export async function ifConfirmed<Made>(
+export async function replyIfConfirmed<Value>(
   context: ApiContext,
-  built: Built<Made> | null,
-  reply: (made: Made) => Reply,
+  built: BuildResult<Value> | null,
+  reply: (value: Value) => Reply,
   path: string,
 ): Promise<Reply> {
-  return built !== null && (await built.confirmed) ? reply(built.made) : unconfirmed(context, path);
+  return built !== null && (await built.confirmed) ? reply(built.value) : unconfirmedReply(context, path);
 }
 
-export function unconfirmed(context: ApiBasics, path: string): Reply {
-  return refusalUnlessLeading(context, path) ?? text(503, "Leadership could not be confirmed");
+export function unconfirmedReply(context: BaseContext, path: string): Reply {
+  return rejectUnlessLeader(context, path) ?? text(503, "Leadership could not be confirmed");
 }
 
 /**
@@ -100,8 +100,8 @@ export function unconfirmed(context: ApiBasics, path: string): Reply {
  * leader has committed.
  * @param path includes the query string, for redirects
  */
-export async function confirmed(context: ApiBasics, reply: Reply, path: string): Promise<Reply> {
-  return (await context.master.confirmRead()) ? reply : unconfirmed(context, path);
+export async function confirmReply(context: BaseContext, reply: Reply, path: string): Promise<Reply> {
+  return (await context.master.confirmRead()) ? reply : unconfirmedReply(context, path);
 }
 
 /**
@@ -109,7 +109,7 @@ export async function confirmed(context: ApiBasics, reply: Reply, path: string):
  * @param done the reply on success
  */
 export async function replyToOutcome(
-  context: ApiBasics,
+  context: BaseContext,
   outcome: Outcome,
   done: Reply,
   path: string,
@@ -118,7 +118,7 @@ export async function replyToOutcome(
     case "done":
       return done;
     case "rejected":
-      return confirmed(context, replyToRejection(outcome.rejection), path);
+      return confirmReply(context, replyToRejection(outcome.rejection), path);
     case "not-leader":
       return redirectTo(context, outcome.leader, path);
     case "overloaded":

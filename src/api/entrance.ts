@@ -2,30 +2,36 @@
 // injected gate. Without a gate, every request is allowed.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Acls } from "../access/acls.ts";
-import type { Row } from "../contract/call-rows.ts";
-import type { Caller, Need, Permission, Subject, Verdict } from "../contract/permissions.ts";
+import type { AccessSpec } from "../contract/call-rows.ts";
+import type {
+  AclObject,
+  Decision,
+  Permission,
+  Principal,
+  RequiredPermission,
+} from "../contract/permissions.ts";
 import { ok, type Result } from "../kernel/result.ts";
 import type { Reply } from "./http/reply.ts";
 
 /** The principal, null for an anonymous client, or the error response if authentication failed. */
-export type Identified = Result<Caller | null, Reply>;
+export type Identity = Result<Principal | null, Reply>;
 
 /** Authenticates clients and authorizes their requests. */
 export interface Gate {
   /** Whether writes require authentication. */
-  readonly isClosed: boolean;
+  readonly isSecured: boolean;
   /**
    * Runs before the body is read.
    * @param isPublic whether the endpoint needs no authentication
    */
-  identify(request: IncomingMessage, isOpen: boolean): Identified | Promise<Identified>;
+  authenticate(request: IncomingMessage, isPublic: boolean): Identity | Promise<Identity>;
   /** Returns the error response if any request is not authorized, otherwise null. */
-  refusal(caller: Caller | null, needs: readonly Need[]): Reply | null;
+  authorize(principal: Principal | null, needs: readonly RequiredPermission[]): Reply | null;
   /** Whether a list may include the object for this principal. */
-  sees(caller: Caller | null, need: Need): boolean;
+  canView(principal: Principal | null, request: RequiredPermission): boolean;
   /** Whether the principal has the permission on every object. */
-  seesAll(caller: Caller | null, permission: Permission): boolean;
-  verdict(caller: Caller | null, need: Need): Verdict;
+  canViewAll(principal: Principal | null, permission: Permission): boolean;
+  decide(principal: Principal | null, request: RequiredPermission): Decision;
   /** The ACLs that `canView` applies, for use by another thread. Null if none are configured. */
   acls(): Acls | null;
 }
@@ -34,21 +40,21 @@ export interface Gate {
  * Called when a call reaches its handler.
  * @param name such as `ACCEPT` or `GET /weights`
  */
-export type CallWatch = (
+export type CallObserver = (
   api: "scheduler" | "operator" | "path",
   name: string,
   response: ServerResponse,
 ) => void;
 
-const NOBODY: Identified = ok(null);
+const ANONYMOUS: Identity = ok(null);
 
-export const OPEN_GATE: Gate = {
-  isClosed: false,
-  identify: () => NOBODY,
-  refusal: () => null,
-  sees: () => true,
-  seesAll: () => true,
-  verdict: () => ({ isAllowed: true, reason: "authentication is disabled" }),
+export const ALLOW_ALL_GATE: Gate = {
+  isSecured: false,
+  authenticate: () => ANONYMOUS,
+  authorize: () => null,
+  canView: () => true,
+  canViewAll: () => true,
+  decide: () => ({ isAllowed: true, reason: "authentication is disabled" }),
   acls: () => null,
 };
 
@@ -56,36 +62,39 @@ export const OPEN_GATE: Gate = {
  * Calls `onIdentity` synchronously unless the gate returns a promise, because this runs tens of thousands of times per
  * second.
  */
-export function whenIdentified(
+export function whenAuthenticated(
   gate: Gate,
   request: IncomingMessage,
-  isOpen: boolean,
-  failed: (error: unknown) => void,
-  then: (identified: Identified) => void,
+  isPublic: boolean,
+  onError: (error: unknown) => void,
+  onIdentity: (identity: Identity) => void,
 ): void {
-  const identified = gate.identify(request, isOpen);
-  if (!(identified instanceof Promise)) then(identified);
+  const identity = gate.authenticate(request, isPublic);
+  if (!(identity instanceof Promise)) onIdentity(identity);
   else {
-    identified
-      .then((late) => {
-        if (!request.socket.destroyed) then(late);
+    identity
+      .then((resolved) => {
+        if (!request.socket.destroyed) onIdentity(resolved);
       })
-      .catch(failed);
+      .catch(onError);
   }
 }
 
-const NONE: readonly Need[] = [];
+const NONE: readonly RequiredPermission[] = [];
 
 /** Requests a call's permissions on all objects, for calls that need no per-object check. */
-export function wholeNeeds({ needs, hides }: Row, path?: string): readonly Need[] {
+export function requestsForAll(
+  { needs, filtersResponse: hides }: AccessSpec,
+  path?: string,
+): readonly RequiredPermission[] {
   if (hides === true || needs.length === 0) return NONE;
   return needs.map((permission) => ({
     permission,
-    subject: permission === "get_endpoints" && path !== undefined ? { path } : {},
+    object: permission === "get_endpoints" && path !== undefined ? { path } : {},
   }));
 }
 
 /** Requests a call's permissions on one object. */
-export function needsOf({ needs }: Row, subject: Subject): readonly Need[] {
-  return needs.map((permission) => ({ permission, subject }));
+export function requestsFor({ needs }: AccessSpec, object: AclObject): readonly RequiredPermission[] {
+  return needs.map((permission) => ({ permission, object }));
 }

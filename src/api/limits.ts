@@ -41,9 +41,9 @@ export const LONG_BODY_BYTES = 64 * 1024;
 /** The bytes written to one client per event-loop tick, unless a single piece is longer. */
 export const SEND_WINDOW_BYTES = 256 * 1024;
 /** The bytes written per event-loop tick to all clients with long queues together. */
-export const TURN_BYTES_MAX = 1024 * 1024;
+export const TICK_BYTES_MAX = 1024 * 1024;
 /** How long a closing stream waits for a stalled client before the connection is destroyed. */
-export const STREAM_ENDING_MS_MAX = 10_000;
+export const STREAM_CLOSE_TIMEOUT_MS = 10_000;
 /** Framework subscriptions, including those not yet committed. A further SUBSCRIBE gets a 503. */
 export const FRAMEWORK_STREAMS_MAX = 20_000;
 /** Subscribers of the operator API. A further subscriber disconnects the oldest. */
@@ -53,20 +53,20 @@ export const OPERATOR_STREAMS_MAX = 1_000;
 export const STORE_WATCHERS_MAX = 10_000;
 
 /** The time slice for building cluster-wide responses, and the pause after each slice. */
-export const ANSWER_SLICE_MS = 2;
-export const ANSWER_REST_MS = 2;
+export const BUILD_SLICE_MS = 2;
+export const BUILD_PAUSE_MS = 2;
 /**
  * With fewer agents and tasks, the leader's main thread builds list responses itself. That takes only a few
  * milliseconds and saves the memory of a read replica.
  */
-export const LISTS_ELSEWHERE_OBJECTS_MIN = 2_000;
+export const READ_REPLICA_OBJECTS_MIN = 2_000;
 /**
  * The target size of a cached page of list items. A page that shrinks below the minimum is merged with the next one.
  */
 export const PAGE_BYTES = 64 * 1024;
 export const PAGE_BYTES_MIN = 16 * 1024;
 /** How long cached pages are retained after their last use. */
-export const PAGES_KEPT_MS = 60_000;
+export const PAGE_CACHE_TTL_MS = 60_000;
 
 /** The interval between pings to an agent. */
 export const AGENT_PING_INTERVAL_MS = 5_000;
@@ -80,7 +80,7 @@ export const AGENT_SILENCE_MS_MAX = 20_000;
 /**
  * The extra wait before a connection times out, because the expected frame may have arrived while this master was busy.
  */
-export const AGENT_LAST_LOOK_MS = 1_000;
+export const AGENT_TIMEOUT_GRACE_MS = 1_000;
 /**
  * The interval between pings while a registration is being committed. Without them the agent would give up on a silent
  * master.
@@ -90,7 +90,7 @@ export const AGENT_REGISTERING_PING_MS = 2_000;
  * When a second agent claims an id, the first agent is considered gone if it does not respond to a ping within this
  * time.
  */
-export const AGENT_RIVAL_MS_MAX = 10_000;
+export const AGENT_PROBE_TIMEOUT_MS = 10_000;
 /** The time allowed between connecting and the register frame. */
 export const AGENT_REGISTER_TIMEOUT_MS = 30_000;
 /** The unsent bytes at which an agent's connection is closed. */
@@ -121,16 +121,16 @@ export const MEMBERS_BODY_BYTES_MAX = 16 * 1024;
  */
 export const WARM_UP_CALLS = 40;
 export const WARM_UP_TASKS_PER_CALL = 25;
-export const WARM_UP_REST_FACTOR = 4;
+export const WARM_UP_PAUSE_FACTOR = 4;
 
 /** How long before its expiry a certificate or token causes a warning: 30 days. */
 export const EXPIRY_WARNING_MS = 30 * 24 * 60 * 60 * 1_000;
 
 /** The lifetime of a login token: 30 days. */
-export const LOGIN_MS = 30 * 24 * 60 * 60 * 1_000;
+export const LOGIN_TTL_MS = 30 * 24 * 60 * 60 * 1_000;
 
 /** The lifetime of a ticket for agents. */
-export const TICKET_MS = 5 * 60 * 1_000;
+export const TICKET_TTL_MS = 5 * 60 * 1_000;
 
 /** The maximum lifetime of an expiring token: ten years. */
 export const TOKEN_SECONDS_MAX = 10 * 365 * 86_400;

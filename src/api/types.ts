@@ -1,20 +1,20 @@
 // The interfaces between the API and the composition root.
-import type { NamesContact } from "../contract/agent-protocol.ts";
+import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { Trust } from "../contract/cluster-request.ts";
-import type { Pieces } from "../contract/composed.ts";
+import type { Chunks } from "../contract/composed.ts";
 import type { TlsPort } from "../contract/http-server.ts";
-import type { Packed } from "../contract/packed-pieces.ts";
+import type { DeflatedChunk } from "../contract/packed-pieces.ts";
 import type { AllowedHost } from "../contract/page-guard.ts";
 import type { Verbosity } from "../contract/verbosity.ts";
 import type { LogIndex, MemberId } from "../kernel/ids.ts";
-import type { Clock, Connection, ConnectionHandler, Random, Tracer } from "../kernel/ports.ts";
+import type { Clock, Connection, ConnectionHandler, Logger, Random } from "../kernel/ports.ts";
 import type { Result } from "../kernel/result.ts";
 import type { EffectSink, Master } from "../master/types.ts";
-import type { ListQuestion } from "./answers/questions.ts";
-import type { Eyes } from "./answers/seen.ts";
-import type { CallWatch, Gate } from "./entrance.ts";
+import type { ListQuery } from "./answers/questions.ts";
+import type { ViewFilter } from "./answers/seen.ts";
+import type { CallObserver, Gate } from "./entrance.ts";
 import type { Expiry } from "./expiries.ts";
-import type { Watched } from "./metrics/gathered.ts";
+import type { ThreadMonitor } from "./metrics/gathered.ts";
 import type { SecretBox } from "./store/secrets.ts";
 
 /** Signs the certificates of agents. */
@@ -25,28 +25,28 @@ export interface CertificateSigner {
    * @param from the client's address
    * @returns the certificate in PEM, or an error message
    */
-  sign(wanted: WantedCertificate, from: string): Promise<Result<string, string>>;
+  sign(request: SigningRequest, from: string): Promise<Result<string, string>>;
 }
 
 /** Serves queries about any log position. */
-export interface PastReader {
+export interface HistoryService {
   /** @param signal aborts the query with an error if it has not started yet */
-  ask(question: PastQuestion, over?: AbortSignal): Promise<PastAnswer>;
+  query(query: HistoryRequest, signal?: AbortSignal): Promise<HistoryResponse>;
   /** The log index that the response to a query made now includes at least. */
   asOf(): number;
   /**
    * Reports changes until the returned function is called.
    * @param onEnd called when the changes stop; following again may succeed
    */
-  follow(listener: (news: object) => void, onEnd: () => void): () => void;
+  follow(listener: (changes: object) => void, onEnd: () => void): () => void;
 }
 
-export interface PastQuestion {
+export interface HistoryRequest {
   readonly path: string;
   readonly query: Readonly<Record<string, string>>;
 }
 
-export interface PastAnswer {
+export interface HistoryResponse {
   /** The HTTP status code. */
   readonly status: number;
   /** JSON if the status is 200, otherwise an error message. */
@@ -59,9 +59,9 @@ export interface ListReader {
    * Returns null if the replica cannot respond now.
    * @param feed receives the operator events that follow the response
    */
-  list(asked: AskedList, feed?: Feed): Promise<Pieces | null>;
+  list(request: ListRequest, feed?: Feed): Promise<Chunks | null>;
   /** Returns the compressed form of a piece of such a response, if the replica has produced it. */
-  packed?(piece: Uint8Array): Packed | undefined;
+  compressed?(piece: Uint8Array): DeflatedChunk | undefined;
 }
 
 /**
@@ -73,9 +73,9 @@ export interface Feed {
    * Whether the stream must continue across leader changes. Only the replica can provide that, so the request waits
    * longer for it.
    */
-  readonly isLasting: boolean;
+  readonly survivesFailover: boolean;
   /** Aborted when the subscriber is gone. */
-  readonly over: AbortSignal;
+  readonly signal: AbortSignal;
   /** @param chunks records encoded as HTTP chunks, possibly shared with other feeds */
   send(chunks: Uint8Array): void;
   /** Called when no more events will follow. */
@@ -83,24 +83,24 @@ export interface Feed {
 }
 
 /** A request to the read replica. Plain data, because it is sent to another thread. */
-export interface AskedList {
-  readonly question: ListQuestion;
+export interface ListRequest {
+  readonly query: ListQuery;
   /** The response must include at least this log entry. */
   readonly asOf: LogIndex;
-  readonly own: OwnFacts;
+  readonly self: OwnMasterInfo;
   /** Null if the client may view everything. */
-  readonly eyes: Eyes | null;
+  readonly filter: ViewFilter | null;
   /**
    * The leader's details if this master is a follower, otherwise null. A follower has no fallback, so the request waits
    * longer.
    */
-  readonly leader: OwnFacts["advertised"] | null;
+  readonly leader: OwnMasterInfo["advertised"] | null;
   /** Whether the pieces should also be compressed. */
-  readonly isPacked: boolean;
+  readonly wantsCompressed: boolean;
 }
 
 /** The details of this master that responses include. */
-export interface OwnFacts {
+export interface OwnMasterInfo {
   readonly advertised: Omit<Advertised, "names">;
   /** Wall-clock time. */
   readonly startedAt: number;
@@ -117,16 +117,16 @@ export interface UiFile {
   readonly type: string;
   readonly bytes: Uint8Array;
   /** Whether the file's name changes with its content, so that it can be cached forever. */
-  readonly isLasting: boolean;
+  readonly isImmutable: boolean;
 }
 
 /** An OpenID Connect provider, and this cluster's client id there. */
-export interface SignInPlace {
+export interface SignInProvider {
   readonly issuer: string;
   readonly clientId: string;
 }
 
-export interface WantedCertificate {
+export interface SigningRequest {
   /** PKCS #10, PEM. */
   readonly request: string;
   readonly name: string;
@@ -138,7 +138,7 @@ export interface ApiOptions {
   readonly master: Master;
   readonly clock: Clock;
   readonly random: Random;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly advertised: Advertised;
   /** `host:port` of a member's API, or null if there is no such member. */
   memberApiAddress(memberId: MemberId): string | null;
@@ -154,10 +154,10 @@ export interface ApiOptions {
   readonly logFile?: string | null;
   /** Authenticates and authorizes requests. Without it, every request is allowed. */
   readonly gate?: Gate;
-  readonly watch?: CallWatch;
+  readonly watch?: CallObserver;
   /** For metrics: the main thread's monitor and the directory of the log. */
-  readonly watched?: Watched;
-  readonly dataFolder?: string;
+  readonly watched?: ThreadMonitor;
+  readonly dataDir?: string;
   /** Why unauthenticated clients have full access and how to fix that. Null or absent if they do not. */
   readonly openness?: string | null;
   /** Certificates and tokens that expire soon. */
@@ -172,11 +172,11 @@ export interface ApiOptions {
   /** The web UI's files. Without it, no web UI is served. */
   readonly ui?: UiFiles;
   /** Serves history queries. Without it, they get a 501. */
-  readonly history?: PastReader;
+  readonly history?: HistoryService;
   /** Builds long lists. Without it, the main thread builds them. */
   readonly lists?: ListReader;
   /** The single sign-on provider, if any. */
-  readonly signIn?: SignInPlace;
+  readonly signIn?: SignInProvider;
   /** Absent if an external CA issues the certificates. */
   readonly signer?: CertificateSigner;
   /** Without it, stores reject secret values. */
@@ -216,7 +216,7 @@ export interface Advertised {
   };
   readonly domain?: { readonly region: string; readonly zone: string };
   /** The DNS server that agents are told to use for task names. Absent if this master does not serve DNS. */
-  readonly names?: () => NamesContact;
+  readonly names?: () => DnsContact;
 }
 
 /** A master's HTTP server. It is the sink of the master's effects, so attach it before the master starts. */

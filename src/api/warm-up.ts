@@ -2,7 +2,7 @@
 // agent. Without this, a new leader's first ACCEPT of a thousand tasks takes three times as long as later ones and
 // blocks everything else.
 import { Packr } from "msgpackr";
-import { parse } from "../allocator/index.ts";
+import { parseResources } from "../allocator/index.ts";
 import { messageTypes } from "../contract/message-types.ts";
 import type { SchedulerCall } from "../contract/types.ts";
 import {
@@ -17,7 +17,7 @@ import {
 } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { Clock } from "../kernel/ports.ts";
-import { decodeEntry, encodeEntry, eventsBytesAtMost } from "../state/codec.ts";
+import { decodeEntry, encodeEntry, maxEventBytes } from "../state/codec.ts";
 import type { Command, Context } from "../state/commands.ts";
 import { decide } from "../state/decide.ts";
 import type { Effect } from "../state/effects.ts";
@@ -26,11 +26,11 @@ import { evolve } from "../state/evolve.ts";
 import { FORMAT_VERSION } from "../state/migrations/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { createClusterState } from "../state/snapshot.ts";
-import { RunGatherer } from "./agents/run-gatherer.ts";
+import { LaunchBatcher } from "./agents/run-gatherer.ts";
 import { decode, encode } from "./http/formats.ts";
-import { WARM_UP_CALLS, WARM_UP_REST_FACTOR, WARM_UP_TASKS_PER_CALL } from "./limits.ts";
-import { commandOf } from "./scheduler/commands.ts";
-import { problemOfCall } from "./scheduler/validate.ts";
+import { WARM_UP_CALLS, WARM_UP_PAUSE_FACTOR, WARM_UP_TASKS_PER_CALL } from "./limits.ts";
+import { toCommand } from "./scheduler/commands.ts";
+import { validateSchedulerCall } from "./scheduler/validate.ts";
 
 const NOW = asMillis(1);
 const CONTEXT: Context = {
@@ -39,16 +39,16 @@ const CONTEXT: Context = {
   newClusterId: asId("practice"),
   settings: { frameworkReconnectMs: 1, agentReconnectMs: 1 },
 };
-const ROOM = "cpus:1000000;mem:1000000000";
+const AGENT_RESOURCES = "cpus:1000000;mem:1000000000";
 
 /** Runs one call at a time, with pauses in between. */
 export function warmUp(clock: Clock): void {
-  const practice = new WarmUp();
+  const warmUpCluster = new WarmUp();
   const step = (calls: number): void => {
     const started = clock.monotonicMs();
-    practice.launch(calls);
+    warmUpCluster.launch(calls);
     const workedMs = clock.monotonicMs() - started;
-    if (calls < WARM_UP_CALLS) clock.after(workedMs * WARM_UP_REST_FACTOR, () => step(calls + 1));
+    if (calls < WARM_UP_CALLS) clock.after(workedMs * WARM_UP_PAUSE_FACTOR, () => step(calls + 1));
   };
   clock.after(0, () => step(1));
 }
@@ -58,9 +58,9 @@ export class WarmUp {
   readonly #packr = new Packr({ useRecords: false });
 
   constructor() {
-    const resources = parse(ROOM);
+    const resources = parseResources(AGENT_RESOURCES);
     if (!resources.ok) throw new Error(resources.error);
-    this.#carryOut({ kind: "lead", memberId: asId("practice"), term: asTerm(1) });
+    this.#execute({ kind: "lead", memberId: asId("practice"), term: asTerm(1) });
     const framework = {
       name: "practice",
       user: "nobody",
@@ -74,7 +74,7 @@ export class WarmUp {
       capabilities: [],
       wire: { name: "practice", user: "nobody" },
     } as const;
-    this.#carryOut({
+    this.#execute({
       kind: "subscribe",
       frameworkId: null,
       spec,
@@ -88,7 +88,7 @@ export class WarmUp {
       version: "",
       wire: { hostname: "practice" },
     };
-    this.#carryOut({
+    this.#execute({
       kind: "register-agent",
       agentId: null,
       spec: { ...agent, resources: resources.value },
@@ -103,35 +103,35 @@ export class WarmUp {
    * @returns the total number of tasks
    */
   launch(round: number): number {
-    this.#carryOut({ kind: "allocate" });
+    this.#execute({ kind: "allocate" });
     for (const { id, frameworkId, agentId } of this.#state.offers.values()) {
       const format = round % 2 === 0 ? "protobuf" : "json";
       const bytes = encode(messageTypes.SchedulerCall, format, acceptOf(frameworkId, agentId, id, round));
       const forms = { of: messageTypes.TaskInfo, found: null };
       const call = decode(messageTypes.SchedulerCall, format, bytes, forms);
-      if (!call.ok || problemOfCall(call.value) !== null) continue;
-      const command = commandOf(call.value, frameworkId, this.#state, forms.found);
-      if (command !== null) this.#carryOut(command);
+      if (!call.ok || validateSchedulerCall(call.value) !== null) continue;
+      const command = toCommand(call.value, frameworkId, this.#state, forms.found);
+      if (command !== null) this.#execute(command);
     }
     let tasks = 0;
     for (const framework of this.#state.frameworks.values()) tasks += framework.tasks.size;
     return tasks;
   }
 
-  #carryOut(command: Command): void {
+  #execute(command: Command): void {
     const decision = decide(this.#state, command, CONTEXT);
     if (decision.kind === "rejected") return;
-    eventsBytesAtMost(decision.events);
-    const runs = new RunGatherer(WARM_UP_TASKS_PER_CALL, (frame) => void this.#packr.pack(frame));
+    maxEventBytes(decision.events);
+    const launches = new LaunchBatcher(WARM_UP_TASKS_PER_CALL, (frame) => void this.#packr.pack(frame));
     const effects: Effect[] = [];
     for (const event of decision.events) {
       evolve(this.#state, event, NOW);
       pushAll(effects, effectsOf(event, this.#state));
     }
     for (const effect of effects) {
-      if (effect.to === "agent" && effect.message.kind === "run") runs.add(effect.message);
+      if (effect.to === "agent" && effect.message.kind === "run") launches.add(effect.message);
     }
-    runs.release();
+    launches.flush();
     decodeEntry(encodeEntry({ time: NOW, wall: CONTEXT.wall, events: decision.events }, FORMAT_VERSION));
   }
 }

@@ -1,14 +1,14 @@
 // Authentication and authorization settings of masters and agents.
 import { InvalidArgumentError } from "commander";
-import { CALLER_ROLES } from "../access/callers.ts";
-import { type RoleRule, readRoleRule } from "../access/people.ts";
+import { PRINCIPAL_ROLES } from "../access/callers.ts";
+import { parseRoleRule, type RoleRule } from "../access/people.ts";
 import type { AccessPaths } from "../host/access-files.ts";
 import type { AgentAccessConfig } from "../host/agent-access.ts";
 import type { MasterAccessConfig } from "../host/master-access.ts";
-import { isOnThisMachine, type SignInSettings } from "../host/sign-in.ts";
-import { checked, type Setting } from "./settings.ts";
+import { isLoopbackHttp, type OidcSettings } from "../host/sign-in.ts";
+import { type Setting, validated } from "./settings.ts";
 
-const YES_OR_NO = ["true", "false"];
+const BOOLEAN_CHOICES = ["true", "false"];
 
 const sharedSettings: readonly Setting[] = [
   {
@@ -21,8 +21,8 @@ const sharedSettings: readonly Setting[] = [
     description: "access control lists in Mesos' format; the file is reloaded when it changes",
     isJson: true,
   },
-  asks("readonly", "reads"),
-  asks("readwrite", "write endpoints and all calls to /api/v1"),
+  authenticationSetting("readonly", "reads"),
+  authenticationSetting("readwrite", "write endpoints and all calls to /api/v1"),
 ];
 
 export const masterAccessSettings: readonly Setting[] = [
@@ -36,7 +36,7 @@ export const masterAccessSettings: readonly Setting[] = [
   {
     flags: "--oidc-issuer <url>",
     description: "OpenID Connect provider for single sign-on (tepui login --sso)",
-    parse: readIssuer,
+    parse: parseIssuer,
   },
   { flags: "--oidc-client-id <id>", description: "client ID of this cluster at the OpenID Connect provider" },
   {
@@ -47,12 +47,12 @@ export const masterAccessSettings: readonly Setting[] = [
   {
     flags: "--oidc-roles <claim:value=role,...>",
     description:
-      `rules that map claims to roles, such as groups:admins=admin,*=operator. Roles: ${CALLER_ROLES.join(", ")}. ` +
+      `rules that map claims to roles, such as groups:admins=admin,*=operator. Roles: ${PRINCIPAL_ROLES.join(", ")}. ` +
       "The first match wins; users without a match are viewers",
     separator: ",",
-    parse: (text) => checked(text, roleRuleOf),
+    parse: (text) => validated(text, roleRuleFlag),
   },
-  asks("frameworks", "frameworks"),
+  authenticationSetting("frameworks", "frameworks"),
   {
     flags: "--rate-limits <file|json>",
     description:
@@ -63,7 +63,7 @@ export const masterAccessSettings: readonly Setting[] = [
     flags: "--authenticate-agents [true|false]",
     description: "require agents to authenticate (see the agent's --credential)",
     defaultText: "true with --credentials or --jwt-secret-key",
-    choices: YES_OR_NO,
+    choices: BOOLEAN_CHOICES,
   },
 ];
 
@@ -86,25 +86,25 @@ export const agentAccessSettings: readonly Setting[] = [
       "additional principals that the agent authenticates locally, in the format of the master's --credentials",
   },
   ...sharedSettings,
-  asks("executors", "executors, each of which gets a token for its own container"),
+  authenticationSetting("executors", "executors, each of which gets a token for its own container"),
 ];
 
-function asks(whom: string, what: string): Setting {
+function authenticationSetting(realm: string, subject: string): Setting {
   return {
-    flags: `--authenticate-http-${whom} [true|false]`,
-    description: `require authentication for ${what}`,
+    flags: `--authenticate-http-${realm} [true|false]`,
+    description: `require authentication for ${subject}`,
     defaultText: "true if an authentication method is configured",
-    choices: YES_OR_NO,
+    choices: BOOLEAN_CHOICES,
   };
 }
 
-type YesOrNo = true | "true" | "false";
+type BooleanFlag = true | "true" | "false";
 
 interface SharedFlags {
   readonly jwtSecretKey?: string;
   readonly acls?: string;
-  readonly authenticateHttpReadonly?: YesOrNo;
-  readonly authenticateHttpReadwrite?: YesOrNo;
+  readonly authenticateHttpReadonly?: BooleanFlag;
+  readonly authenticateHttpReadwrite?: BooleanFlag;
 }
 
 export interface MasterAccessFlags extends SharedFlags {
@@ -114,79 +114,80 @@ export interface MasterAccessFlags extends SharedFlags {
   readonly oidcRoles?: readonly string[];
   readonly rateLimits?: string;
   readonly credentials?: string;
-  readonly authenticateHttpFrameworks?: YesOrNo;
-  readonly authenticateAgents?: YesOrNo;
+  readonly authenticateHttpFrameworks?: BooleanFlag;
+  readonly authenticateAgents?: BooleanFlag;
 }
 
 export interface AgentAccessFlags extends SharedFlags {
   readonly join?: string;
   readonly credential?: string;
   readonly httpCredentials?: string;
-  readonly authenticateHttpExecutors?: YesOrNo;
+  readonly authenticateHttpExecutors?: BooleanFlag;
 }
 
-export function masterAccessOf(flags: MasterAccessFlags): MasterAccessConfig {
-  const signIn = signInOf(flags);
-  const isKnown = flags.credentials !== undefined || flags.jwtSecretKey !== undefined || signIn !== null;
+export function toMasterAccessConfig(flags: MasterAccessFlags): MasterAccessConfig {
+  const signIn = toOidcSettings(flags);
+  const hasAuthMethod =
+    flags.credentials !== undefined || flags.jwtSecretKey !== undefined || signIn !== null;
   return {
     ...(signIn === null ? {} : { signIn }),
     paths: {
-      ...pathsOf(flags.credentials, flags),
+      ...toAccessPaths(flags.credentials, flags),
       ...(flags.rateLimits === undefined ? {} : { rateLimits: flags.rateLimits }),
     },
     asks: {
-      readonly: isOn(flags.authenticateHttpReadonly, isKnown),
-      readwrite: isOn(flags.authenticateHttpReadwrite, isKnown),
-      frameworks: isOn(flags.authenticateHttpFrameworks, isKnown),
-      agents: isOn(flags.authenticateAgents, isKnown),
+      readonly: isEnabled(flags.authenticateHttpReadonly, hasAuthMethod),
+      readwrite: isEnabled(flags.authenticateHttpReadwrite, hasAuthMethod),
+      frameworks: isEnabled(flags.authenticateHttpFrameworks, hasAuthMethod),
+      agents: isEnabled(flags.authenticateAgents, hasAuthMethod),
     },
   };
 }
 
 /** @throws Error if only one of the issuer and the client ID is set */
-function signInOf({
+function toOidcSettings({
   oidcIssuer,
   oidcClientId,
   oidcPrincipal = "email",
   oidcRoles = [],
-}: MasterAccessFlags): SignInSettings | null {
+}: MasterAccessFlags): OidcSettings | null {
   if (oidcIssuer === undefined && oidcClientId === undefined) return null;
   if (oidcIssuer === undefined || oidcClientId === undefined)
     throw new Error("--oidc-issuer and --oidc-client-id must be set together");
-  const roles = oidcRoles.map(roleRuleOf);
+  const roles = oidcRoles.map(roleRuleFlag);
   return { issuer: oidcIssuer, clientId: oidcClientId.trim(), principal: oidcPrincipal.trim(), roles };
 }
 
-function readIssuer(text: string): string {
+function parseIssuer(text: string): string {
   const issuer = text.trim();
-  if (URL.canParse(issuer) && (issuer.startsWith("https://") || isOnThisMachine(new URL(issuer))))
+  if (URL.canParse(issuer) && (issuer.startsWith("https://") || isLoopbackHttp(new URL(issuer))))
     return issuer;
   throw new InvalidArgumentError("It must start with https://.");
 }
 
-function roleRuleOf(text: string): RoleRule {
-  const rule = readRoleRule(text);
+function roleRuleFlag(text: string): RoleRule {
+  const rule = parseRoleRule(text);
   if (rule !== null) return rule;
   throw new InvalidArgumentError(
-    `"${text}" is not of the form groups:admins=admin. Valid roles: ${CALLER_ROLES.join(", ")}.`,
+    `"${text}" is not of the form groups:admins=admin. Valid roles: ${PRINCIPAL_ROLES.join(", ")}.`,
   );
 }
 
-export function agentAccessOf(flags: AgentAccessFlags): AgentAccessConfig {
+export function toAgentAccessConfig(flags: AgentAccessFlags): AgentAccessConfig {
   const { join, credential, httpCredentials, jwtSecretKey } = flags;
-  const isKnown = [join, credential, httpCredentials, jwtSecretKey].some((path) => path !== undefined);
+  const hasAuthMethod = [join, credential, httpCredentials, jwtSecretKey].some((path) => path !== undefined);
   return {
-    paths: pathsOf(httpCredentials, flags),
+    paths: toAccessPaths(httpCredentials, flags),
     ...(credential === undefined ? {} : { credential }),
     asks: {
-      readonly: isOn(flags.authenticateHttpReadonly, isKnown),
-      readwrite: isOn(flags.authenticateHttpReadwrite, isKnown),
-      executor: isOn(flags.authenticateHttpExecutors, isKnown),
+      readonly: isEnabled(flags.authenticateHttpReadonly, hasAuthMethod),
+      readwrite: isEnabled(flags.authenticateHttpReadwrite, hasAuthMethod),
+      executor: isEnabled(flags.authenticateHttpExecutors, hasAuthMethod),
     },
   };
 }
 
-function pathsOf(credentials: string | undefined, { jwtSecretKey, acls }: SharedFlags): AccessPaths {
+function toAccessPaths(credentials: string | undefined, { jwtSecretKey, acls }: SharedFlags): AccessPaths {
   return {
     ...(credentials === undefined ? {} : { credentials }),
     ...(jwtSecretKey === undefined ? {} : { jwtKey: jwtSecretKey }),
@@ -194,6 +195,6 @@ function pathsOf(credentials: string | undefined, { jwtSecretKey, acls }: Shared
   };
 }
 
-function isOn(given: YesOrNo | undefined, otherwise: boolean): boolean {
-  return given === undefined ? otherwise : given !== "false";
+function isEnabled(value: BooleanFlag | undefined, fallback: boolean): boolean {
+  return value === undefined ? fallback : value !== "false";
 }

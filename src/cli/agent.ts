@@ -1,41 +1,41 @@
 // `tepui agent`: runs an agent.
 import { Command, InvalidArgumentError } from "commander";
-import { readAllowedHosts } from "../contract/page-guard.ts";
+import { parseAllowedHosts } from "../contract/page-guard.ts";
 import { configuredResources, parseAttributes } from "../host/agent-resources.ts";
-import { readDomain } from "../host/domain.ts";
-import { toldIp } from "../host/host-ip.ts";
+import { parseDomain } from "../host/domain.ts";
+import { advertisedIp } from "../host/host-ip.ts";
 import type { LogLevel } from "../host/log-levels.ts";
 import { nodeClock } from "../host/node-clock.ts";
-import { createTracer } from "../host/pino-tracer.ts";
+import { createLogger } from "../host/pino-tracer.ts";
 import {
   DEFAULT_CONTAINERD_ADDRESS,
-  DEFAULT_HOSTS_FOLDER,
+  DEFAULT_HOSTS_DIR,
   type RunningAgent,
   runAgent,
 } from "../host/run-agent.ts";
-import { joinFrom } from "../host/tls/join.ts";
-import { verbosityOf } from "../host/verbosity.ts";
-import { type AgentAccessFlags, agentAccessOf, agentAccessSettings } from "./access-settings.ts";
+import { joinWithInvitation } from "../host/tls/join.ts";
+import { createVerbosity } from "../host/verbosity.ts";
+import { type AgentAccessFlags, agentAccessSettings, toAgentAccessConfig } from "./access-settings.ts";
 import {
   allowedHostsSetting,
-  dialedMastersSetting,
   domainSetting,
   logFileSetting,
   logSettings,
+  masterAddressesSetting,
   parseHost,
   parsePort,
 } from "./common-settings.ts";
-import { type FetcherFlags, fetcherCacheOf, fetcherSettings } from "./fetcher-settings.ts";
-import { type IsolationFlags, isolationOf, isolationSettings } from "./isolation-settings.ts";
-import { type NetworkFlags, networkSettings, networksOf } from "./network-settings.ts";
+import { type FetcherFlags, fetcherSettings, toFetcherCache } from "./fetcher-settings.ts";
+import { type IsolationFlags, isolationSettings, toIsolation } from "./isolation-settings.ts";
+import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network-settings.ts";
 import { wholeNumber } from "./setting-values.ts";
-import { checked, type Setting, withSettings } from "./settings.ts";
-import { shownOfAgent } from "./shown-flags.ts";
+import { type Setting, validated, withSettings } from "./settings.ts";
+import { reportedAgentFlags } from "./shown-flags.ts";
 import { watchShutdown } from "./shutdown.ts";
-import { apiTlsOf, type TlsSettings, tlsSettings } from "./tls-settings.ts";
+import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
 const settings: readonly Setting[] = [
-  dialedMastersSetting,
+  masterAddressesSetting,
   {
     flags: "--port <port>",
     description: "port of the agent's HTTP API",
@@ -90,7 +90,7 @@ const settings: readonly Setting[] = [
     flags: "--registry-hosts <path>",
     description:
       "directory of containerd hosts.toml files, which configure registry mirrors, plain HTTP and certificates",
-    default: DEFAULT_HOSTS_FOLDER,
+    default: DEFAULT_HOSTS_DIR,
   },
   {
     flags: "--docker-config <path>",
@@ -103,7 +103,7 @@ const settings: readonly Setting[] = [
       "remove unused images when the free fraction of the disk under --image-dir falls below this, such as 0.1; they are pulled again " +
       "when needed",
     defaultText: "never remove images",
-    parse: share,
+    parse: parseFraction,
   },
   {
     flags: "--image-dir <path>",
@@ -128,18 +128,18 @@ const settings: readonly Setting[] = [
     description:
       'resources to offer, such as "cpus:4;mem:8192;disk:20000;ports:[31000-32000]"; mem and disk in MB',
     defaultText: "detected from the host",
-    joint: ";",
+    joiner: ";",
     file: "lines",
-    parse: (text) => checked(text, configuredResources),
+    parse: (text) => validated(text, configuredResources),
   },
   domainSetting,
   {
     flags: "--attributes <text>",
     description: 'agent attributes, such as "rack:r1;zone:z1"',
     default: "",
-    joint: ";",
+    joiner: ";",
     file: "lines",
-    parse: (text) => checked(text, parseAttributes),
+    parse: (text) => validated(text, parseAttributes),
   },
   ...isolationSettings,
   ...agentAccessSettings,
@@ -149,7 +149,7 @@ const settings: readonly Setting[] = [
 ];
 
 /** Interval between checks of the free space on the image disk. */
-const IMAGES_LOOKED_AT_MS = 60_000;
+const IMAGE_GC_INTERVAL_MS = 60_000;
 
 interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAccessFlags, TlsSettings {
   readonly master: readonly string[];
@@ -187,62 +187,63 @@ export function agentCommand(): Command {
 
 async function run(flags: AgentFlags): Promise<void> {
   // Install the handlers first, so that a signal during startup is not lost.
-  const leaveAsked = untilLeaveAsked();
+  const leaveRequested = waitForLeaveSignal();
   const shutdown = watchShutdown();
-  const tracer = await createTracer({
+  const logger = await createLogger({
     level: flags.logLevel,
     name: `agent ${flags.port}`,
     pretty: flags.logFormat === "text",
   });
-  const fetcherCache = fetcherCacheOf(flags);
+  const fetcherCache = toFetcherCache(flags);
   const { join: invitation, workDir, hostname, ip } = flags;
-  const joined = invitation === undefined ? null : await joinFrom(workDir, invitation, { hostname, ip });
-  joined?.keepUp(tracer);
+  const joined =
+    invitation === undefined ? null : await joinWithInvitation(workDir, invitation, { hostname, ip });
+  joined?.startRenewal(logger);
   const agent = await runAgent({
     masters: joined?.masters ?? flags.master,
     listenHost: flags.listen,
     port: flags.port,
-    ip: await toldIp(flags.ip, flags.listen),
+    ip: await advertisedIp(flags.ip, flags.listen),
     hostname: flags.hostname ?? null,
     workDirectory: flags.workDir,
-    runtime: runtimeOf(flags),
+    runtime: toRuntimeConfig(flags),
     switchUser: flags.switchUser,
-    networks: networksOf(flags),
+    networks: toNetworkSettings(flags),
     fetcherCache,
     diskWatchMs: flags.enforceContainerDiskQuota === true ? flags.containerDiskWatchInterval * 1_000 : null,
     resources: flags.resources ?? null,
     attributes: parseAttributes(flags.attributes),
-    domain: flags.domain === undefined ? null : readDomain(flags.domain),
-    allowedHosts: readAllowedHosts(flags.allowedHosts ?? []),
-    access: agentAccessOf(flags),
-    tls: joined === null ? apiTlsOf(flags) : { paths: joined.tls, isOptional: flags.tlsOptional === true },
-    tracer,
+    domain: flags.domain === undefined ? null : parseDomain(flags.domain),
+    allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
+    access: toAgentAccessConfig(flags),
+    tls: joined === null ? toApiTls(flags) : { paths: joined.tls, isOptional: flags.tlsOptional === true },
+    logger,
     logFile: flags.externalLogFile ?? null,
-    flags: shownOfAgent({
+    flags: reportedAgentFlags({
       // The former name of --image-dir, for clients that read it from /flags.
       imageFolder: flags.imageDir,
       ...flags,
-      fetcherCacheDir: fetcherCache.folder,
+      fetcherCacheDir: fetcherCache.dir,
       ...(joined === null ? {} : { join: "***" }),
     }),
-    verbosity: verbosityOf(tracer.setLevel, flags.logLevel, nodeClock),
+    verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
   });
-  await end(agent, await Promise.race([leaveAsked, shutdown.requested()]));
+  await stopAgent(agent, await Promise.race([leaveRequested, shutdown.requested()]));
   shutdown.exit();
 }
 
 /** Uses `on` rather than `once`, because the signal may be repeated. */
-function untilLeaveAsked(): Promise<"leave"> {
+function waitForLeaveSignal(): Promise<"leave"> {
   return new Promise((resolve) => process.on("SIGUSR1", () => resolve("leave")));
 }
 
-async function end(agent: RunningAgent, cause: string): Promise<void> {
+async function stopAgent(agent: RunningAgent, cause: string): Promise<void> {
   // If the parent process has died, nothing else would clean up the tasks.
   if (cause === "leave" || cause === "orphaned") await agent.shutdown();
   else await agent.stop();
 }
 
-function runtimeOf(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"] {
+function toRuntimeConfig(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"] {
   if (flags.runtime === "process") return { kind: "process" };
   return {
     kind: "containerd",
@@ -251,20 +252,20 @@ function runtimeOf(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"]
     snapshotter: flags.containerdSnapshotter ?? null,
     registryHosts: flags.registryHosts,
     dockerConfig: flags.dockerConfig ?? null,
-    isolation: isolationOf(flags),
+    isolation: toIsolation(flags),
     collection:
       flags.imageDiskHeadroom === undefined
         ? null
         : {
             headroom: flags.imageDiskHeadroom,
-            folder: flags.imageDir,
-            intervalMs: IMAGES_LOOKED_AT_MS,
+            dir: flags.imageDir,
+            intervalMs: IMAGE_GC_INTERVAL_MS,
             excluded: [],
           },
   };
 }
 
-function share(text: string): number {
+function parseFraction(text: string): number {
   const value = Number(text);
   if (text.trim() === "" || !(value > 0 && value < 1))
     throw new InvalidArgumentError("It must be a fraction between 0 and 1.");

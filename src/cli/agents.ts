@@ -1,17 +1,17 @@
 // `tepui agents`: lists agents and takes them out of service (deactivate, drain, mark gone).
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
-import { addressText } from "../kernel/address.ts";
+import { formatAddress } from "../kernel/address.ts";
 import { RejectedError } from "./client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader, sendToLeader } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { invite, inviteSettings } from "./invite.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
-import { type Line, print, printJson, tell } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { type Line, print, printJson, printNotice } from "./terminal.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
-const LOOK = "tepui agents list";
+const LIST_COMMAND = "tepui agents list";
 const POLL_MS = 250;
 
 /** The fields of the `/state` response that this command reads. */
@@ -45,8 +45,9 @@ interface DrainFlags extends OperatorFlags {
   readonly wait?: number;
 }
 
-const WHICH = "<agent>";
-const WHICH_TEXT = "agent ID or its last part (S3), host:port, or hostname if the host has only one agent";
+const AGENT_ARGUMENT = "<agent>";
+const AGENT_ARGUMENT_HELP =
+  "agent ID or its last part (S3), host:port, or hostname if the host has only one agent";
 
 const drainSettings: readonly Setting[] = [
   ...operatorSettings,
@@ -65,10 +66,10 @@ const drainSettings: readonly Setting[] = [
 
 export function agentsCommand(): Command {
   const command = new Command("agents").description("list, invite, deactivate and drain agents");
-  add(command, "list", "list agents with their state and number of tasks", [
+  addSubcommand(command, "list", "list agents with their state and number of tasks", [
     watchSetting,
     ...operatorSettings,
-  ]).action(watched(list));
+  ]).action(withWatch(list));
   withSettings(
     command
       .command("invite")
@@ -76,40 +77,46 @@ export function agentsCommand(): Command {
       .action(invite),
     inviteSettings,
   );
-  add(command, "deactivate", "stop offering an agent's resources; its tasks keep running")
-    .argument(WHICH, WHICH_TEXT)
-    .action((which: string, flags: OperatorFlags) => order("DEACTIVATE_AGENT", which, {}, flags, true));
-  add(command, "reactivate", "resume offering the resources of a deactivated or drained agent")
-    .argument(WHICH, WHICH_TEXT)
-    .action((which: string, flags: OperatorFlags) => order("REACTIVATE_AGENT", which, {}, flags, false));
-  add(
+  addSubcommand(command, "deactivate", "stop offering an agent's resources; its tasks keep running")
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action((agentName: string, flags: OperatorFlags) =>
+      updateAndList("DEACTIVATE_AGENT", agentName, {}, flags, true),
+    );
+  addSubcommand(command, "reactivate", "resume offering the resources of a deactivated or drained agent")
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action((agentName: string, flags: OperatorFlags) =>
+      updateAndList("REACTIVATE_AGENT", agentName, {}, flags, false),
+    );
+  addSubcommand(
     command,
     "drain",
     "deactivate an agent and kill its tasks, so that frameworks can reschedule them; run it again to change " +
       "the options of a drain in progress",
     drainSettings,
   )
-    .argument(WHICH, WHICH_TEXT)
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
     .action(drain);
-  add(
+  addSubcommand(
     command,
     "mark-gone",
     "mark an agent as permanently gone; its tasks become TASK_GONE_BY_OPERATOR, and it is shut down if still connected",
   )
     .alias("gone")
-    .argument(WHICH, WHICH_TEXT)
-    .action((which: string, flags: OperatorFlags) => order("MARK_AGENT_GONE", which, {}, flags, true));
-  add(
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action((agentName: string, flags: OperatorFlags) =>
+      updateAndList("MARK_AGENT_GONE", agentName, {}, flags, true),
+    );
+  addSubcommand(
     command,
     "release",
     "unbind an agent ID from its certificate, so that a reinstalled host can reuse the ID",
   )
-    .argument(WHICH, WHICH_TEXT)
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
     .action(release);
   return command;
 }
 
-function add(
+function addSubcommand(
   parent: Command,
   name: string,
   description: string,
@@ -127,7 +134,7 @@ export function parseSeconds(text: string): number {
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const state = await withUnreachable(await agentsState(flags), flags);
+  const state = await withUnreachable(await fetchAgentsState(flags), flags);
   if (flags.json === true) printJson(state.slaves);
   else print(state.slaves.length === 0 ? "No agents are registered." : agentsTable(state, Date.now()));
 }
@@ -136,7 +143,7 @@ async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promis
   if ((state.unreachable_slaves ?? 0) === 0) return state;
   const path = "/tepui/v1/history/agents?state=unreachable&limit=1000";
   const response = await queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
-    tell(`cannot list ${state.unreachable_slaves} unreachable agents: ${error.message}`);
+    printNotice(`cannot list ${state.unreachable_slaves} unreachable agents: ${error.message}`);
     return { rows: [] };
   });
   const { rows } = response as { readonly rows: readonly { id: string; host: string; port: number }[] };
@@ -158,14 +165,14 @@ export function agentsTable({ slaves, frameworks }: AgentsState, now: number): r
   const tasks = frameworks.flatMap((framework) => framework.tasks);
   const rows = slaves.map((agent) => [
     agent.id,
-    addressText({ host: agent.hostname, port: agent.port }),
-    stateText(agent, now),
+    formatAddress({ host: agent.hostname, port: agent.port }),
+    formatAgentState(agent, now),
     String(tasks.filter(({ slave_id }) => slave_id === agent.id).length),
   ]);
   return table(["ID", "ADDRESS", "STATE", "TASKS"], rows);
 }
 
-export function stateText(agent: AgentRow, now: number): string {
+export function formatAgentState(agent: AgentRow, now: number): string {
   if (agent.unreachable === true) return "unreachable";
   const { drain_info: drain, estimated_drain_start_time_seconds: since = 0 } = agent;
   if (drain === undefined)
@@ -175,81 +182,81 @@ export function stateText(agent: AgentRow, now: number): string {
   return drain.state === "DRAINED" ? "drained" : `draining for ${seconds} s${gone}`;
 }
 
-async function drain(which: string, flags: DrainFlags): Promise<void> {
+async function drain(agentName: string, flags: DrainFlags): Promise<void> {
   const { maxGrace, markGone = false, wait } = flags;
-  const grace = maxGrace === undefined ? {} : { max_grace_period: durationOf(maxGrace) };
-  const more = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
-  const agentId = await carryOut("DRAIN_AGENT", which, more, flags, true);
-  if (wait !== undefined) await drained(agentId, flags, performance.now() + wait * 1_000);
+  const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
+  const fields = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
+  const agentId = await updateAgent("DRAIN_AGENT", agentName, fields, flags, true);
+  if (wait !== undefined) await waitUntilDrained(agentId, flags, performance.now() + wait * 1_000);
   await list(flags);
 }
 
 /** Converts to a google.protobuf.Duration. */
-export function durationOf(seconds: number): { readonly seconds: number; readonly nanos: number } {
+export function toDuration(seconds: number): { readonly seconds: number; readonly nanos: number } {
   const whole = Math.floor(seconds);
   return { seconds: whole, nanos: Math.round((seconds - whole) * 1_000) * 1_000_000 };
 }
 
-async function order(
+async function updateAndList(
   type: string,
-  which: string,
-  more: object,
+  agentName: string,
+  fields: object,
   flags: OperatorFlags,
   idempotent: boolean,
 ): Promise<void> {
-  await carryOut(type, which, more, flags, idempotent);
+  await updateAgent(type, agentName, fields, flags, idempotent);
   await list(flags);
 }
 
-async function carryOut(
+async function updateAgent(
   type: string,
-  which: string,
-  more: object,
+  agentName: string,
+  fields: object,
   flags: OperatorFlags,
   idempotent: boolean,
 ): Promise<string> {
-  const id = idOf(which, await withUnreachable(await agentsState(flags), flags));
-  const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...more } };
+  const id = resolveAgentId(agentName, await withUnreachable(await fetchAgentsState(flags), flags));
+  const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...fields } };
   try {
-    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LOOK });
+    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
   } catch (error) {
     if (!(error instanceof RejectedError && error.code === "agent-not-found")) throw error;
-    throw new Error(`agent "${which}" not found; see ${LOOK}`, { cause: error });
+    throw new Error(`agent "${agentName}" not found; see ${LIST_COMMAND}`, { cause: error });
   }
   return id;
 }
 
 /** A name that matches no agent is treated as an ID. @throws Error if the name is ambiguous */
-export function idOf(which: string, { slaves }: AgentsState): string {
-  const namesOf = ({ id, hostname: host, port }: AgentRow) => [id, host, addressText({ host, port })];
-  const called = slaves.filter((agent) => namesOf(agent).includes(which));
-  const named = called.length > 0 ? called : slaves.filter(({ id }) => id.endsWith(`-${which}`));
-  if (named.length < 2) return named[0]?.id ?? which;
+export function resolveAgentId(agentName: string, { slaves }: AgentsState): string {
+  const namesOf = ({ id, hostname: host, port }: AgentRow) => [id, host, formatAddress({ host, port })];
+  const exact = slaves.filter((agent) => namesOf(agent).includes(agentName));
+  const matches = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${agentName}`));
+  if (matches.length < 2) return matches[0]?.id ?? agentName;
   throw new Error(
-    `"${which}" matches ${named.length} agents; use an ID (${named.map(({ id }) => id).join(", ")})`,
+    `"${agentName}" matches ${matches.length} agents; use an ID (${matches.map(({ id }) => id).join(", ")})`,
   );
 }
 
-async function release(which: string, flags: OperatorFlags): Promise<void> {
-  const id = idOf(which, await agentsState(flags));
+async function release(agentName: string, flags: OperatorFlags): Promise<void> {
+  const id = resolveAgentId(agentName, await fetchAgentsState(flags));
   const query = new URLSearchParams({ agent: id });
   await sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/agent-holder?${query}`);
   print(`Released ${id}. It will be bound to the next certificate that registers with this ID.`);
 }
 
-async function drained(agentId: string, flags: OperatorFlags, deadlineMs: number): Promise<void> {
+async function waitUntilDrained(agentId: string, flags: OperatorFlags, deadlineMs: number): Promise<void> {
   for (;;) {
-    const agent = (await agentsState(flags)).slaves.find(({ id }) => id === agentId);
+    const agent = (await fetchAgentsState(flags)).slaves.find(({ id }) => id === agentId);
     if (agent === undefined || agent.drain_info?.state === "DRAINED") return;
     if (performance.now() > deadlineMs) {
       throw new Error(
-        `timed out waiting for agent ${agentId} to drain; check with ${LOOK}, or run the command again to keep waiting`,
+        `timed out waiting for agent ${agentId} to drain; check with ${LIST_COMMAND}, or run the command again to keep waiting`,
       );
     }
     await sleep(POLL_MS);
   }
 }
 
-async function agentsState(flags: OperatorFlags): Promise<AgentsState> {
+async function fetchAgentsState(flags: OperatorFlags): Promise<AgentsState> {
   return (await queryLeader("/state", clusterTarget(flags))) as AgentsState;
 }

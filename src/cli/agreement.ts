@@ -3,13 +3,13 @@ import { createInterface } from "node:readline/promises";
 import { Interrupted } from "../host/exit-codes.ts";
 
 /** Returns whether the user typed the word. @throws Error if standard input is not a terminal */
-export async function isAgreed(word: string): Promise<boolean> {
+export async function confirm(word: string): Promise<boolean> {
   if (!process.stdin.isTTY) throw new Error("confirmation required: run this in a terminal, or pass --yes");
-  return (await answerTo(`Type "${word}" to continue: `)) === word;
+  return (await promptLine(`Type "${word}" to continue: `)) === word;
 }
 
 /** Reads a trimmed line from the terminal. @throws Interrupted on Ctrl-C */
-export async function answerTo(question: string): Promise<string> {
+export async function promptLine(question: string): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
   try {
     return (await terminal.question(question)).trim();

@@ -5,11 +5,11 @@ import { Writable } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
 import { AgentError, openAgentCall } from "./client/agent-calls.ts";
-import type { KeyWatch } from "./detach-keys.ts";
-import { inOwnTerminal, windowOf } from "./own-terminal.ts";
-import { bytesFrom, copyFile, NoFile } from "./sandbox-file.ts";
-import { ContainerInput, containerId, copyOutput, exitStatus } from "./session.ts";
-import { tellBetween } from "./terminal.ts";
+import type { DetachKeyDetector } from "./detach-keys.ts";
+import { windowSize, withLocalTerminal } from "./own-terminal.ts";
+import { copyFile, FileNotFoundError, readRange } from "./sandbox-file.ts";
+import { ContainerInput, containerId, copyOutput, waitForExitStatus } from "./session.ts";
+import { printNoticeOnNewLine } from "./terminal.ts";
 
 const RETRY_MS = 200;
 /** How far to search back for the start of an unfinished line, such as a prompt. */
@@ -19,7 +19,7 @@ const CTRL_C = 0x03;
 const NOT_FOUND = 404;
 const RECOVERING = 503;
 
-export interface AttachedOptions {
+export interface AttachOptions {
   readonly sandbox: SandboxAddress;
   /** The container's ID, preceded by its ancestors, outermost first. */
   readonly containers: readonly string[];
@@ -27,31 +27,31 @@ export interface AttachedOptions {
   readonly fromStart: boolean;
   readonly hasInput: boolean;
   /** Detects the detach keys. Null if the user cannot detach. */
-  readonly leaving: KeyWatch | null;
+  readonly detachKeys: DetachKeyDetector | null;
 }
 
-export type AttachedEnd =
+export type AttachResult =
   /** @property status as returned by wait(2); null if unknown */
-  { readonly how: "ended"; readonly status: number | null } | { readonly how: "left" };
+  { readonly kind: "ended"; readonly status: number | null } | { readonly kind: "left" };
 
 export class AttachedTask {
-  readonly #options: AttachedOptions;
+  readonly #options: AttachOptions;
   /** How much of the task's `stdout` file has been printed. Null before the first output. */
   #offset: number | null;
   /** Null while the agent is unreachable. */
   #input: ContainerInput | null = null;
-  readonly #left = new AbortController();
+  readonly #detached = new AbortController();
 
-  constructor(options: AttachedOptions) {
+  constructor(options: AttachOptions) {
     this.#options = options;
     this.#offset = options.fromStart ? 0 : null;
   }
 
   /** @throws AgentError if the agent rejects the attach call */
-  async join(): Promise<AttachedEnd> {
+  async attach(): Promise<AttachResult> {
     const { stdin } = process;
     const { hasInput } = this.#options;
-    const type = (typed: Uint8Array): void => this.#type(typed);
+    const type = (keys: Uint8Array): void => this.#forwardInput(keys);
     // Input is buffered until the connection is open.
     if (hasInput) stdin.on("data", type).pause();
     const terminal = {
@@ -59,32 +59,32 @@ export class AttachedTask {
       resize: (window: Parameters<ContainerInput["resize"]>[0]) => this.#input?.resize(window),
     };
     try {
-      return await inOwnTerminal(terminal, () => this.#follow());
+      return await withLocalTerminal(terminal, () => this.#follow());
     } finally {
       if (hasInput) stdin.off("data", type).pause();
       this.#input?.close();
     }
   }
 
-  async #follow(): Promise<AttachedEnd> {
+  async #follow(): Promise<AttachResult> {
     const { sandbox, containers } = this.#options;
     const id = containerId(containers);
-    for (let isAway = false; !this.#left.signal.aborted; await sleep(RETRY_MS)) {
-      const answer = await this.#open(id);
-      if (answer === "ended") return await this.#finish(null);
-      if (answer !== "away") {
-        if (isAway) tellBetween("reconnected to the agent");
-        isAway = false;
-        const status = exitStatus(sandbox.agent, id, this.#left.signal);
-        if (await this.#show(answer, id)) return await this.#finish(await status);
+    for (let isDisconnected = false; !this.#detached.signal.aborted; await sleep(RETRY_MS)) {
+      const response = await this.#open(id);
+      if (response === "ended") return await this.#finish(null);
+      if (response !== "away") {
+        if (isDisconnected) printNoticeOnNewLine("reconnected to the agent");
+        isDisconnected = false;
+        const status = waitForExitStatus(sandbox.agent, id, this.#detached.signal);
+        if (await this.#streamOutput(response, id)) return await this.#finish(await status);
       }
-      if (!isAway && !this.#left.signal.aborted)
-        tellBetween("lost the connection to the agent, reconnecting; press Ctrl-C to detach");
-      isAway = true;
+      if (!isDisconnected && !this.#detached.signal.aborted)
+        printNoticeOnNewLine("lost the connection to the agent, reconnecting; press Ctrl-C to detach");
+      isDisconnected = true;
       // Keep reading input, so that the user can detach.
       if (this.#options.hasInput) process.stdin.resume();
     }
-    return { how: "left" };
+    return { kind: "left" };
   }
 
   async #open(id: ReturnType<typeof containerId>): Promise<IncomingMessage | "ended" | "away"> {
@@ -103,15 +103,15 @@ export class AttachedTask {
   }
 
   /** @returns whether the task has exited */
-  async #show(answer: IncomingMessage, id: ReturnType<typeof containerId>): Promise<boolean> {
-    const begins = Number(answer.headers["tepui-output-begins"] ?? 0);
-    const leave = (): void => void answer.destroy();
-    this.#left.signal.addEventListener("abort", leave);
+  async #streamOutput(response: IncomingMessage, id: ReturnType<typeof containerId>): Promise<boolean> {
+    const streamOffset = Number(response.headers["tepui-output-begins"] ?? 0);
+    const detach = (): void => void response.destroy();
+    this.#detached.signal.addEventListener("abort", detach);
     try {
-      process.stdout.write(await this.#missed(begins));
-      this.#offset = begins;
+      process.stdout.write(await this.#readMissedOutput(streamOffset));
+      this.#offset = streamOffset;
       if (this.#options.hasInput) {
-        this.#input = await this.#keyboard(id);
+        this.#input = await this.#openInput(id);
         process.stdin.resume();
       }
       const stdout = new Writable({
@@ -120,34 +120,39 @@ export class AttachedTask {
           process.stdout.write(bytes, done);
         },
       });
-      return (await copyOutput(answer, { stdout, stderr: process.stderr })) && !this.#left.signal.aborted;
+      return (
+        (await copyOutput(response, { stdout, stderr: process.stderr })) && !this.#detached.signal.aborted
+      );
     } finally {
-      this.#left.signal.removeEventListener("abort", leave);
+      this.#detached.signal.removeEventListener("abort", detach);
       this.#input?.close();
       this.#input = null;
     }
   }
 
   /** The output written while disconnected or, on the first connection, the unfinished last line. */
-  async #missed(begins: number): Promise<Uint8Array> {
-    const from = this.#offset ?? Math.max(0, begins - LINE_BYTES_MAX);
-    const bytes = await orNothing(bytesFrom(this.#options.sandbox, "stdout", from, begins - from));
+  async #readMissedOutput(streamOffset: number): Promise<Uint8Array> {
+    const from = this.#offset ?? Math.max(0, streamOffset - LINE_BYTES_MAX);
+    const bytes = await emptyIfMissing(readRange(this.#options.sandbox, "stdout", from, streamOffset - from));
     return this.#offset === null ? bytes.subarray(bytes.lastIndexOf(NEWLINE) + 1) : bytes;
   }
 
   /** Resizes the terminal twice, which makes full-screen programs redraw. */
-  async #keyboard(id: ReturnType<typeof containerId>): Promise<ContainerInput> {
+  async #openInput(id: ReturnType<typeof containerId>): Promise<ContainerInput> {
     const input = await ContainerInput.open(this.#options.sandbox.agent, id);
-    const window = windowOf(process.stdout);
+    const window = windowSize(process.stdout);
     if (!this.#options.fromStart) input.resize({ ...window, rows: window.rows + 1 });
     input.resize(window);
     return input;
   }
 
-  #type(typed: Uint8Array): void {
+  #forwardInput(keys: Uint8Array): void {
     const input = this.#input;
-    const { rest, isLeaving } = this.#options.leaving?.take(typed) ?? { rest: typed, isLeaving: false };
-    if (isLeaving || (input === null && typed.includes(CTRL_C))) this.#left.abort();
+    const { rest, shouldDetach: isLeaving } = this.#options.detachKeys?.take(keys) ?? {
+      rest: keys,
+      shouldDetach: false,
+    };
+    if (isLeaving || (input === null && keys.includes(CTRL_C))) this.#detached.abort();
     else if (input !== null && rest.length > 0 && !input.type(rest)) {
       process.stdin.pause();
       void input.drained().then(() => process.stdin.resume());
@@ -155,20 +160,20 @@ export class AttachedTask {
   }
 
   /** Prints any output that is in the file but was not streamed. */
-  async #finish(status: number | null): Promise<AttachedEnd> {
+  async #finish(status: number | null): Promise<AttachResult> {
     const show = async (bytes: Uint8Array): Promise<void> => void process.stdout.write(bytes);
     if (this.#offset !== null) {
-      await orNothing(copyFile(this.#options.sandbox, "stdout", this.#offset, show).then(() => NOTHING));
+      await emptyIfMissing(copyFile(this.#options.sandbox, "stdout", this.#offset, show).then(() => EMPTY));
     }
-    return { how: "ended", status };
+    return { kind: "ended", status };
   }
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 
-async function orNothing(work: Promise<Uint8Array>): Promise<Uint8Array> {
-  return await work.catch((error: unknown) => {
-    if (error instanceof NoFile) return NOTHING;
+async function emptyIfMissing(bytes: Promise<Uint8Array>): Promise<Uint8Array> {
+  return await bytes.catch((error: unknown) => {
+    if (error instanceof FileNotFoundError) return EMPTY;
     throw error;
   });
 }

@@ -5,17 +5,19 @@ import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Configuration } from "openid-client";
 import { discoverProvider } from "../host/sign-in.ts";
-import { tell } from "./terminal.ts";
+import { printNotice } from "./terminal.ts";
 
 const SCOPE = "openid email profile";
 /** How long the user has to log in. */
-const PATIENCE_MS = 10 * 60_000;
+const TIMEOUT_MS = 10 * 60_000;
 
 /** @returns the ID token @throws Error on timeout, or if the provider rejects the login */
-export async function signIn(place: { readonly issuer: string; readonly clientId: string }): Promise<string> {
-  const provider = await discoverProvider(place.issuer, place.clientId);
-  const hasCodes = provider.serverMetadata().device_authorization_endpoint !== undefined;
-  return hasCodes && !hasBrowser() ? await byCode(provider) : await byBrowser(provider);
+export async function signIn(oidc: { readonly issuer: string; readonly clientId: string }): Promise<string> {
+  const provider = await discoverProvider(oidc.issuer, oidc.clientId);
+  const hasDeviceFlow = provider.serverMetadata().device_authorization_endpoint !== undefined;
+  return hasDeviceFlow && !hasBrowser()
+    ? await signInWithDeviceCode(provider)
+    : await signInWithBrowser(provider);
 }
 
 function hasBrowser(): boolean {
@@ -23,16 +25,18 @@ function hasBrowser(): boolean {
   return process.platform !== "linux" || (Boolean(DISPLAY || WAYLAND_DISPLAY) && !SSH_CONNECTION);
 }
 
-async function byCode(provider: Configuration): Promise<string> {
+async function signInWithDeviceCode(provider: Configuration): Promise<string> {
   const client = await import("openid-client");
-  const asked = await client.initiateDeviceAuthorization(provider, { scope: SCOPE });
-  tell(`open ${asked.verification_uri} in a browser and enter the code ${asked.user_code}`);
-  const signal = AbortSignal.timeout(PATIENCE_MS);
-  const answer = await client.pollDeviceAuthorizationGrant(provider, asked, undefined, { signal });
-  return tokenIn(answer);
+  const authorization = await client.initiateDeviceAuthorization(provider, { scope: SCOPE });
+  printNotice(
+    `open ${authorization.verification_uri} in a browser and enter the code ${authorization.user_code}`,
+  );
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  const tokens = await client.pollDeviceAuthorizationGrant(provider, authorization, undefined, { signal });
+  return requireIdToken(tokens);
 }
 
-async function byBrowser(provider: Configuration): Promise<string> {
+async function signInWithBrowser(provider: Configuration): Promise<string> {
   const client = await import("openid-client");
   const verifier = client.randomPKCECodeVerifier();
   const [state, nonce] = [client.randomState(), client.randomNonce()];
@@ -42,15 +46,15 @@ async function byBrowser(provider: Configuration): Promise<string> {
   });
   const { port } = server.address() as AddressInfo;
   try {
-    const page = client.buildAuthorizationUrl(provider, {
+    const authorizationUrl = client.buildAuthorizationUrl(provider, {
       ...{ redirect_uri: `http://127.0.0.1:${port}/`, scope: SCOPE, state, nonce },
       ...{ code_challenge: await client.calculatePKCECodeChallenge(verifier), code_challenge_method: "S256" },
     });
-    tell(`sign in at ${page.href}`);
-    openBrowser(page.href);
-    const back = await answerTo(server, port);
+    printNotice(`sign in at ${authorizationUrl.href}`);
+    openBrowser(authorizationUrl.href);
+    const redirectUrl = await waitForRedirect(server, port);
     const checks = { pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce };
-    return tokenIn(await client.authorizationCodeGrant(provider, back, checks));
+    return requireIdToken(await client.authorizationCodeGrant(provider, redirectUrl, checks));
   } finally {
     server.close();
     server.closeAllConnections();
@@ -58,20 +62,20 @@ async function byBrowser(provider: Configuration): Promise<string> {
 }
 
 /** Resolves with the URL to which the provider redirects the browser. */
-function answerTo(server: Server, port: number): Promise<URL> {
+function waitForRedirect(server: Server, port: number): Promise<URL> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(
       () => reject(new Error("timed out after ten minutes waiting for the sign-in")),
-      PATIENCE_MS,
+      TIMEOUT_MS,
     );
     server.on("request", ({ url = "/" }, response: ServerResponse) => {
-      const found = new URL(url, `http://127.0.0.1:${port}`);
-      const isAnswer = found.searchParams.has("code") || found.searchParams.has("error");
-      response.writeHead(isAnswer ? 200 : 404, { "Content-Type": "text/plain", Connection: "close" });
-      response.end(isAnswer ? "You can close this page and return to the terminal.\n" : "");
-      if (!isAnswer) return;
+      const requestUrl = new URL(url, `http://127.0.0.1:${port}`);
+      const isRedirect = requestUrl.searchParams.has("code") || requestUrl.searchParams.has("error");
+      response.writeHead(isRedirect ? 200 : 404, { "Content-Type": "text/plain", Connection: "close" });
+      response.end(isRedirect ? "You can close this page and return to the terminal.\n" : "");
+      if (!isRedirect) return;
       clearTimeout(timer);
-      resolve(found);
+      resolve(requestUrl);
     });
   });
 }
@@ -85,7 +89,7 @@ function openBrowser(address: string): void {
     .unref();
 }
 
-function tokenIn({ id_token }: { readonly id_token?: string | undefined }): string {
+function requireIdToken({ id_token }: { readonly id_token?: string | undefined }): string {
   if (id_token === undefined) throw new Error("the provider's response has no ID token");
   return id_token;
 }

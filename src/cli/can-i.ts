@@ -6,7 +6,7 @@ import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { print, printJson } from "./terminal.ts";
 
-interface Verdict {
+interface AccessDecision {
   readonly name: string | null;
   readonly permission: string;
   readonly isAllowed: boolean;
@@ -22,14 +22,14 @@ export function canICommand(): Command {
   return withSettings(command, operatorSettings).action(canI);
 }
 
-async function canI(words: readonly string[], flags: OperatorFlags): Promise<void> {
-  const all = words.flatMap((word) => word.trim().split(/\s+/));
-  const text = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/can-i", { words: all });
-  const verdict = JSON.parse(text) as Verdict;
-  if (flags.json === true) printJson(verdict);
+async function canI(args: readonly string[], flags: OperatorFlags): Promise<void> {
+  const terms = args.flatMap((word) => word.trim().split(/\s+/));
+  const text = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/can-i", { words: terms });
+  const decision = JSON.parse(text) as AccessDecision;
+  if (flags.json === true) printJson(decision);
   else {
-    const who = verdict.name === null ? "an anonymous user" : verdict.name;
-    print(`${verdict.isAllowed ? "yes" : "no"}, as ${who}: ${verdict.reason}`);
+    const principal = decision.name === null ? "an anonymous user" : decision.name;
+    print(`${decision.isAllowed ? "yes" : "no"}, as ${principal}: ${decision.reason}`);
   }
-  if (!verdict.isAllowed) process.exitCode = EXIT.failed;
+  if (!decision.isAllowed) process.exitCode = EXIT.failed;
 }

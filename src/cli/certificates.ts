@@ -47,30 +47,30 @@ async function list(flags: OperatorFlags): Promise<void> {
   };
   if (flags.json === true) printJson(certificates);
   else if (certificates.length === 0) print("No client has presented a certificate yet.");
-  else print(table(["ID", "NAME", "ROLE", "AGENT", "EXPIRES", "STATE"], certificates.map(rowOf)));
+  else print(table(["ID", "NAME", "ROLE", "AGENT", "EXPIRES", "STATE"], certificates.map(toRow)));
 }
 
-function rowOf({ id, name, role, agentId, expiresAt, revokedAt }: CertificateView): readonly string[] {
+function toRow({ id, name, role, agentId, expiresAt, revokedAt }: CertificateView): readonly string[] {
   const expires = `in ${Math.ceil((expiresAt - Date.now()) / DAY_MS)} days`;
   const state = revokedAt === undefined ? "valid" : `revoked ${new Date(revokedAt).toISOString()}`;
   return [id, name, role, agentId ?? "", expires, state];
 }
 
-async function revoke(which: readonly string[], flags: OperatorFlags): Promise<void> {
+async function revoke(certificates: readonly string[], flags: OperatorFlags): Promise<void> {
   const revoked: CertificateView[] = [];
-  for (const each of which) {
-    const body = { certificate: await contentOf(each) };
-    const answer = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/revoked-certificates", body);
-    pushAll(revoked, (JSON.parse(answer) as { readonly revoked: readonly CertificateView[] }).revoked);
+  for (const certificate of certificates) {
+    const body = { certificate: await readIfFile(certificate) };
+    const response = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/revoked-certificates", body);
+    pushAll(revoked, (JSON.parse(response) as { readonly revoked: readonly CertificateView[] }).revoked);
   }
   if (flags.json === true) printJson(revoked);
   else print(revoked.map(({ id, name }) => `Revoked certificate ${id} of ${name}.`));
 }
 
 /** Reads the certificate if the argument is a file. An ID or name is returned unchanged. */
-async function contentOf(which: string): Promise<string> {
-  return await readFile(which, "utf8").catch((error: NodeJS.ErrnoException) => {
-    if (error.code !== "ENOENT" || /\/|\.(?:pem|crt|cer)$/.test(which)) throw error;
-    return which;
+async function readIfFile(fileOrName: string): Promise<string> {
+  return await readFile(fileOrName, "utf8").catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "ENOENT" || /\/|\.(?:pem|crt|cer)$/.test(fileOrName)) throw error;
+    return fileOrName;
   });
 }

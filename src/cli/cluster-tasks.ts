@@ -1,5 +1,5 @@
 // Lists the cluster's tasks from the leader's `/state`, and finds a task by ID or name.
-import { addressText } from "../kernel/address.ts";
+import { formatAddress } from "../kernel/address.ts";
 import { isTerminal } from "../kernel/task-states.ts";
 import { type ClusterTarget, queryLeader } from "./client/masters.ts";
 
@@ -82,15 +82,19 @@ interface PortMapping {
 }
 
 /** Running tasks first, then newest first. @throws as `queryLeader` */
-export async function clusterTasks(patience: ClusterTarget): Promise<readonly ClusterTask[]> {
-  return tasksIn((await queryLeader("/state", patience)) as LegacyState);
+export async function fetchTasks(target: ClusterTarget): Promise<readonly ClusterTask[]> {
+  return tasksFromState((await queryLeader("/state", target)) as LegacyState);
 }
 
-export function tasksIn({ slaves, frameworks, completed_frameworks }: LegacyState): readonly ClusterTask[] {
+export function tasksFromState({
+  slaves,
+  frameworks,
+  completed_frameworks,
+}: LegacyState): readonly ClusterTask[] {
   const agents = new Map(slaves.map((agent) => [agent.id, agent]));
   const tasks = [...frameworks, ...completed_frameworks].flatMap((framework) =>
     [...framework.tasks, ...framework.unreachable_tasks, ...framework.completed_tasks].map((task) =>
-      clusterTask(task, framework, agents.get(task.slave_id)),
+      toClusterTask(task, framework, agents.get(task.slave_id)),
     ),
   );
   return tasks.sort(
@@ -98,7 +102,7 @@ export function tasksIn({ slaves, frameworks, completed_frameworks }: LegacyStat
   );
 }
 
-function clusterTask(
+function toClusterTask(
   task: LegacyTask,
   framework: LegacyFramework,
   agent: LegacyState["slaves"][number] | undefined,
@@ -139,12 +143,13 @@ function containersOf({ statuses = [] }: LegacyTask): readonly string[] {
 function portsOf({ resources, container, statuses = [] }: LegacyTask): readonly string[] {
   const inNetworks = (networks: readonly NetworkInfo[] = []) =>
     networks.flatMap(({ port_mappings = [] }) => port_mappings);
-  const told = inNetworks(statuses.at(-1)?.container_status?.network_infos);
-  const asked = [...(container?.docker?.port_mappings ?? []), ...inNetworks(container?.network_infos)];
-  const mappings = told.length > 0 ? told : asked;
+  const reported = inNetworks(statuses.at(-1)?.container_status?.network_infos);
+  const requested = [...(container?.docker?.port_mappings ?? []), ...inNetworks(container?.network_infos)];
+  const mappings = reported.length > 0 ? reported : requested;
   if (mappings.length > 0) {
     return mappings.map(
-      (each) => `${each.host_port}->${each.container_port}/${(each.protocol ?? "tcp").toLowerCase()}`,
+      (mapping) =>
+        `${mapping.host_port}->${mapping.container_port}/${(mapping.protocol ?? "tcp").toLowerCase()}`,
     );
   }
   const ranges = String(resources.ports ?? "").replace(/[[\]]/g, "");
@@ -157,7 +162,7 @@ function portsOf({ resources, container, statuses = [] }: LegacyTask): readonly 
 }
 
 /** Every search term must occur in at least one of the task's fields. */
-export function isMeantBy(words: readonly string[], task: ClusterTask): boolean {
+export function matchesAll(terms: readonly string[], task: ClusterTask): boolean {
   const text = [
     task.id,
     task.name,
@@ -168,38 +173,38 @@ export function isMeantBy(words: readonly string[], task: ClusterTask): boolean 
     task.state,
     ...task.ports,
   ].join("\n");
-  return words.every((word) => text.toLowerCase().includes(word.toLowerCase()));
+  return terms.every((word) => text.toLowerCase().includes(word.toLowerCase()));
 }
 
 /** The most candidates to list in the error for an ambiguous name. */
-const CHOICES_MAX = 5;
+const CANDIDATES_MAX = 5;
 
 /**
  * Finds a task by ID, then by name, then by a substring of either. Running tasks take precedence over terminated ones.
  * @throws Error if no task matches, or several do
  */
-export function taskCalled(which: string, tasks: readonly ClusterTask[]): ClusterTask {
-  const ways: readonly ((task: ClusterTask) => boolean)[] = [
-    ({ id }) => id === which,
-    ({ name }) => name === which,
+export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+  const matchers: readonly ((task: ClusterTask) => boolean)[] = [
+    ({ id }) => id === query,
+    ({ name }) => name === query,
     // The tasks of the service /shop/db are named db.shop.
-    ({ name }) => name === which.split("/").filter(Boolean).reverse().join("."),
-    ({ id, name }) => id.includes(which) || name.includes(which),
+    ({ name }) => name === query.split("/").filter(Boolean).reverse().join("."),
+    ({ id, name }) => id.includes(query) || name.includes(query),
   ];
-  const meant = ways.map((isIt) => tasks.filter(isIt)).find((found) => found.length > 0) ?? [];
-  const live = meant.filter(({ isOver }) => !isOver);
-  const choice = live.length > 0 ? live : meant;
-  const [only, another] = choice;
-  if (only === undefined || which === "") throw new Error(`task "${which}" not found; see tepui ps -a`);
+  const matches = matchers.map((matcher) => tasks.filter(matcher)).find((found) => found.length > 0) ?? [];
+  const live = matches.filter(({ isOver }) => !isOver);
+  const candidates = live.length > 0 ? live : matches;
+  const [only, another] = candidates;
+  if (only === undefined || query === "") throw new Error(`task "${query}" not found; see tepui ps -a`);
   if (another === undefined) return only;
-  const names = choice.slice(0, CHOICES_MAX).map(({ id, framework }) => `${id} (${framework.name})`);
-  const more = choice.length - names.length;
+  const names = candidates.slice(0, CANDIDATES_MAX).map(({ id, framework }) => `${id} (${framework.name})`);
+  const more = candidates.length - names.length;
   const all = `${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-  throw new Error(`"${which}" matches ${choice.length} tasks; use an ID or a unique part of one: ${all}`);
+  throw new Error(`"${query}" matches ${candidates.length} tasks; use an ID or a unique part of one: ${all}`);
 }
 
 /** Returns `hostname:port`, or the agent ID if the hostname is unknown. */
-export function agentText({ agent }: ClusterTask): string {
+export function formatAgentAddress({ agent }: ClusterTask): string {
   const port = Number(/:(\d+)$/.exec(agent.address ?? "")?.[1] ?? 0);
-  return agent.hostname === "" ? agent.id : addressText({ host: agent.hostname, port });
+  return agent.hostname === "" ? agent.id : formatAddress({ host: agent.hostname, port });
 }

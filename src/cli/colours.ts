@@ -6,7 +6,7 @@ export interface Output {
 }
 
 /** FORCE_COLOR takes precedence over NO_COLOR. Without either, only terminals other than "dumb" get color. */
-export function isColoured({ isTTY }: Output, env: NodeJS.ProcessEnv = process.env): boolean {
+export function supportsColor({ isTTY }: Output, env: NodeJS.ProcessEnv = process.env): boolean {
   const { FORCE_COLOR, NO_COLOR, TERM } = env;
   if (FORCE_COLOR !== undefined && FORCE_COLOR !== "") return !/^(0|false)$/.test(FORCE_COLOR);
   return !NO_COLOR && TERM !== "dumb" && isTTY === true;
@@ -17,7 +17,7 @@ const YELLOW = 33;
 const RED = 31;
 const BOLD = 1;
 
-const TONES: readonly (readonly [colour: number, words: RegExp])[] = [
+const STATE_COLORS: readonly (readonly [colour: number, words: RegExp])[] = [
   [
     RED,
     /\b(failed|lost|error|unreachable|gone|dropped|not healthy|unhealthy|does not answer|not responding)\b/i,
@@ -30,18 +30,20 @@ const TONES: readonly (readonly [colour: number, words: RegExp])[] = [
 ];
 
 /** The columns that are colored by their content. */
-const TOLD = new Set(["STATE", "ROLE", "STATUS"]);
+const COLORED_COLUMNS = new Set(["STATE", "ROLE", "STATUS"]);
 
-export function headText(text: string): string {
-  return painted(BOLD, text);
+export function styleHeader(text: string): string {
+  return withStyle(BOLD, text);
 }
 
 /** @param padded the cell, padded to the width of its column */
-export function cellText(header: string, padded: string): string {
-  const tone = TOLD.has(header) ? TONES.find(([, words]) => words.test(padded)) : undefined;
-  return tone === undefined ? padded : painted(tone[0], padded);
+export function styleCell(header: string, padded: string): string {
+  const color = COLORED_COLUMNS.has(header)
+    ? STATE_COLORS.find(([, pattern]) => pattern.test(padded))
+    : undefined;
+  return color === undefined ? padded : withStyle(color[0], padded);
 }
 
-function painted(code: number, text: string): string {
+function withStyle(code: number, text: string): string {
   return `\u001b[${code}m${text}\u001b[0m`;
 }

@@ -61,7 +61,7 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         name: "dns",
         formerName: "names",
         summary: "list and resolve the DNS names of tasks",
-        load: async () => (await import("./names.ts")).namesCommand(),
+        load: async () => (await import("./names.ts")).dnsCommand(),
       },
     ],
   },

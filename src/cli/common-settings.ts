@@ -1,18 +1,18 @@
 // Settings that several commands share.
 import { InvalidArgumentError } from "commander";
-import { readDomain } from "../host/domain.ts";
+import { parseDomain } from "../host/domain.ts";
 import { LOG_LEVELS } from "../host/log-levels.ts";
-import { addressText, DEFAULT_PORTS, readAddress, readHost } from "../kernel/address.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress, parseHost as readHost } from "../kernel/address.ts";
 import type { Setting } from "./settings.ts";
-import { checked, wholeNumber } from "./settings.ts";
+import { validated, wholeNumber } from "./settings.ts";
 
 export const DEFAULT_PORT = DEFAULT_PORTS.api;
 export const parsePort = wholeNumber(0, 65_535);
 
 /** Normalizes a master's API address to `host:port`. @throws InvalidArgumentError */
 export function parseApiAddress(text: string): string {
-  const address = readAddress(text, DEFAULT_PORTS.api);
-  if (address.ok) return addressText(address.value);
+  const address = parseAddress(text, DEFAULT_PORTS.api);
+  if (address.ok) return formatAddress(address.value);
   throw new InvalidArgumentError(`${address.error}.`);
 }
 
@@ -55,7 +55,7 @@ export const domainSetting: Setting = {
     "leading master's region are offered only to REGION_AWARE frameworks",
   defaultText: "none",
   file: "json",
-  parse: (text) => checked(text, readDomain),
+  parse: (text) => validated(text, parseDomain),
 };
 
 /** Shared by masters and agents. */
@@ -67,7 +67,7 @@ export const allowedHostsSetting: Setting = {
   separator: ",",
 };
 
-export const dialedMastersSetting: Setting = {
+export const masterAddressesSetting: Setting = {
   flags: "--master <host:port>",
   description: "address of any master (default port 5050); separate several with commas or repeat the flag",
   default: [`127.0.0.1:${DEFAULT_PORT}`],
@@ -77,4 +77,4 @@ export const dialedMastersSetting: Setting = {
 };
 
 /** For client commands, which authenticate with the user's saved login. */
-export const mastersSetting: Setting = { ...dialedMastersSetting, isCalled: true };
+export const mastersSetting: Setting = { ...masterAddressesSetting, isTargetCluster: true };

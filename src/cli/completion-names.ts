@@ -1,24 +1,24 @@
 // Fetches the names of tasks, agents and other objects for shell completion. Returns none if the cluster is slow to
 // respond.
 import { setTimeout as sleep } from "node:timers/promises";
-import { addressText } from "../kernel/address.ts";
+import { formatAddress } from "../kernel/address.ts";
 import { requestJson } from "./client/http.ts";
 import { fetchAnyStatus } from "./client/masters.ts";
-import { servicesClient } from "./client/services.ts";
+import { createServicesClient } from "./client/services.ts";
 import { DEFAULT_PORT, parseApiAddress } from "./common-settings.ts";
 import { useLogin } from "./logins.ts";
 
 export interface Candidate {
   readonly word: string;
   /** A description of the candidate. May be empty. */
-  readonly text: string;
+  readonly description: string;
 }
 
 /** Any longer and the shell would seem to hang. */
-const PATIENCE_MS = 1_000;
+const TIMEOUT_MS = 1_000;
 const NAMES_MAX = 500;
 
-type Ask = (masters: readonly string[]) => Promise<readonly Candidate[]>;
+type NameSource = (masters: readonly string[]) => Promise<readonly Candidate[]>;
 
 interface Named {
   readonly id: string;
@@ -26,7 +26,7 @@ interface Named {
 }
 
 /** Keyed by the name of the argument that is being completed. */
-const KINDS: Readonly<Record<string, readonly Ask[]>> = {
+const SOURCES: Readonly<Record<string, readonly NameSource[]>> = {
   task: [tasks],
   "running-task": [runningTasks],
   framework: [frameworks],
@@ -39,74 +39,77 @@ const KINDS: Readonly<Record<string, readonly Ask[]>> = {
 };
 
 /** @param before the preceding arguments, which may include `--master` */
-export async function namesOf(kind: string, before: readonly string[]): Promise<readonly Candidate[]> {
-  const asked = Object.hasOwn(KINDS, kind) ? (KINDS[kind] ?? []) : [];
-  if (asked.length === 0) return [];
-  const masters = mastersIn(before);
-  const found = Promise.all(asked.map((ask) => ask(masters))).then((all) => all.flat());
-  return await Promise.race([found, sleep(PATIENCE_MS, [])]).catch(() => []);
+export async function fetchNames(kind: string, before: readonly string[]): Promise<readonly Candidate[]> {
+  const sources = Object.hasOwn(SOURCES, kind) ? (SOURCES[kind] ?? []) : [];
+  if (sources.length === 0) return [];
+  const masters = findMasters(before);
+  const found = Promise.all(sources.map((source) => source(masters))).then((all) => all.flat());
+  return await Promise.race([found, sleep(TIMEOUT_MS, [])]).catch(() => []);
 }
 
-function mastersIn(before: readonly string[]): readonly string[] {
+function findMasters(before: readonly string[]): readonly string[] {
   const at = before.findIndex((word) => /^--master(=|$)/.test(word));
-  const given = before[at]?.split("=")[1] ?? (at < 0 ? process.env.TEPUI_MASTER : before[at + 1]);
-  return (given ?? `127.0.0.1:${DEFAULT_PORT}`).split(",").map(parseApiAddress);
+  const addresses = before[at]?.split("=")[1] ?? (at < 0 ? process.env.TEPUI_MASTER : before[at + 1]);
+  return (addresses ?? `127.0.0.1:${DEFAULT_PORT}`).split(",").map(parseApiAddress);
 }
 
-async function ask<Shown>(masters: readonly string[], path: string): Promise<Shown> {
+async function query<T>(masters: readonly string[], path: string): Promise<T> {
   await useLogin(masters);
   const { leader } = await fetchAnyStatus(masters);
-  return (await requestJson(`http://${leader?.apiAddress ?? masters[0]}${path}`)) as Shown;
+  return (await requestJson(`http://${leader?.apiAddress ?? masters[0]}${path}`)) as T;
 }
 
 async function tasks(masters: readonly string[]): Promise<readonly Candidate[]> {
-  const shown = await ask<{ readonly tasks: readonly (Named & { readonly state: string })[] }>(
+  const response = await query<{ readonly tasks: readonly (Named & { readonly state: string })[] }>(
     masters,
     `/tasks?limit=${NAMES_MAX}`,
   );
-  return shown.tasks.map(({ id, state }) => ({ word: id, text: state.replace(/^TASK_/, "").toLowerCase() }));
+  return response.tasks.map(({ id, state }) => ({
+    word: id,
+    description: state.replace(/^TASK_/, "").toLowerCase(),
+  }));
 }
 
 async function runningTasks(masters: readonly string[]): Promise<readonly Candidate[]> {
-  return (await tasks(masters)).filter(({ text }) => text === "running");
+  return (await tasks(masters)).filter(({ description: text }) => text === "running");
 }
 
 async function frameworks(masters: readonly string[]): Promise<readonly Candidate[]> {
-  const shown = await ask<{ readonly frameworks: readonly Named[] }>(masters, "/frameworks");
-  return shown.frameworks.map(({ id, name }) => ({ word: name, text: id }));
+  const response = await query<{ readonly frameworks: readonly Named[] }>(masters, "/frameworks");
+  return response.frameworks.map(({ id, name }) => ({ word: name, description: id }));
 }
 
 async function agents(masters: readonly string[]): Promise<readonly Candidate[]> {
-  const shown = await ask<{
+  const response = await query<{
     readonly slaves: readonly { readonly id: string; readonly hostname: string; readonly port: number }[];
   }>(masters, "/slaves");
-  return shown.slaves.map(({ id, hostname, port }) => ({
+  return response.slaves.map(({ id, hostname, port }) => ({
     word: id,
-    text: addressText({ host: hostname, port }),
+    description: formatAddress({ host: hostname, port }),
   }));
 }
 
 async function roles(masters: readonly string[]): Promise<readonly Candidate[]> {
-  const shown = await ask<{ readonly roles: readonly { readonly name: string }[] }>(masters, "/roles");
-  return shown.roles.map(({ name }) => ({ word: name, text: "role" }));
+  const response = await query<{ readonly roles: readonly { readonly name: string }[] }>(masters, "/roles");
+  return response.roles.map(({ name }) => ({ word: name, description: "role" }));
 }
 
 async function members(masters: readonly string[]): Promise<readonly Candidate[]> {
   await useLogin(masters);
-  return (await fetchAnyStatus(masters)).members.map(({ id, kind }) => ({ word: id, text: kind }));
+  return (await fetchAnyStatus(masters)).members.map(({ id, kind }) => ({ word: id, description: kind }));
 }
 
 async function services(masters: readonly string[]): Promise<readonly Candidate[]> {
   await useLogin(masters);
-  const client = await servicesClient({ master: masters });
+  const client = await createServicesClient({ master: masters });
   const { apps } = await client.get<{ readonly apps: readonly { readonly id: string }[] }>("/v2/apps");
-  return apps.map(({ id }) => ({ word: id.replace(/^\//, ""), text: "service" }));
+  return apps.map(({ id }) => ({ word: id.replace(/^\//, ""), description: "service" }));
 }
 
 async function jobs(masters: readonly string[]): Promise<readonly Candidate[]> {
   await useLogin(masters);
-  const found = await (await servicesClient({ master: masters })).get<readonly { readonly id: string }[]>(
-    "/v1/jobs",
-  );
-  return found.map(({ id }) => ({ word: id, text: "job" }));
+  const found = await (await createServicesClient({ master: masters })).get<
+    readonly { readonly id: string }[]
+  >("/v1/jobs");
+  return found.map(({ id }) => ({ word: id, description: "job" }));
 }

@@ -1,14 +1,14 @@
 // `tepui completion`: prints the completion script for a shell, and serves that script's queries.
 import { Argument, Command } from "commander";
 import type { Candidate } from "./completion-names.ts";
-import type { Listed } from "./completion-words.ts";
-import { type Line, Painted, print, visible } from "./terminal.ts";
+import type { ListedCommand } from "./completion-words.ts";
+import { escapeControls, type Line, print, StyledLine } from "./terminal.ts";
 
 const SHELLS = ["bash", "zsh", "fish"] as const;
 
 type Shell = (typeof SHELLS)[number];
 
-export function completionCommand(commands: readonly Listed[]): Command {
+export function completionCommand(commands: readonly ListedCommand[]): Command {
   return new Command("completion")
     .description("Print a script that completes commands, flags, and names from the running cluster.")
     .addArgument(new Argument("<shell>", "shell to print the script for").choices(SHELLS))
@@ -16,31 +16,35 @@ export function completionCommand(commands: readonly Listed[]): Command {
     .action((shell: Shell, words: readonly string[]) => complete(commands, shell, words));
 }
 
-async function complete(commands: readonly Listed[], shell: Shell, words: readonly string[]): Promise<void> {
+async function complete(
+  commands: readonly ListedCommand[],
+  shell: Shell,
+  words: readonly string[],
+): Promise<void> {
   if (words.length === 0) {
     print(SCRIPTS[shell].trim().split("\n"));
     return;
   }
-  const { candidatesFor } = await import("./completion-words.ts");
-  const found = await candidatesFor(commands, shell === "bash" ? words.map(unescaped) : words);
-  print(found.map((candidate) => LINES[shell](candidate)));
+  const { findCandidates: candidatesFor } = await import("./completion-words.ts");
+  const candidates = await candidatesFor(commands, shell === "bash" ? words.map(unescapeBash) : words);
+  print(candidates.map((candidate) => FORMATTERS[shell](candidate)));
   // Do not wait for pending requests to an unresponsive master.
   process.exit();
 }
 
 /** Formats a candidate and its description for each shell. */
-const LINES: Readonly<Record<Shell, (candidate: Candidate) => Line>> = {
-  bash: ({ word }) => escaped(word),
-  zsh: ({ word, text }) => `${word.replaceAll(":", "\\:")}:${text}`,
-  fish: ({ word, text }) => new Painted(`${visible(word)}\t${visible(text)}`),
+const FORMATTERS: Readonly<Record<Shell, (candidate: Candidate) => Line>> = {
+  bash: ({ word }) => escapeForBash(word),
+  zsh: ({ word, description: text }) => `${word.replaceAll(":", "\\:")}:${text}`,
+  fish: ({ word, description: text }) => new StyledLine(`${escapeControls(word)}\t${escapeControls(text)}`),
 };
 
 /** Bash inserts candidates verbatim, so a name chosen by a framework could otherwise inject a command. */
-function escaped(word: string): string {
+function escapeForBash(word: string): string {
   return word.replace(/[^\w./:@%+=,-]/g, "\\$&");
 }
 
-function unescaped(word: string): string {
+function unescapeBash(word: string): string {
   return word.replace(/\\(.)/g, "$1");
 }
 

@@ -1,25 +1,25 @@
 // Copies a task's output file to a local stream incrementally.
 import type { SandboxAddress } from "../frameworks/sdk/index.ts";
-import { copyFile, NoFile, startOfTail } from "./sandbox-file.ts";
-import { ShownText } from "./shown-output.ts";
+import { copyFile, FileNotFoundError, startOfTail } from "./sandbox-file.ts";
+import { OutputSanitizer } from "./shown-output.ts";
 
 /** Follows a task's `stdout` or `stderr` file. */
-export class CopiedFile {
+export class FileFollower {
   readonly #name: "stdout" | "stderr";
-  readonly #to: NodeJS.WriteStream;
-  readonly #text: ShownText | null;
+  readonly #output: NodeJS.WriteStream;
+  readonly #text: OutputSanitizer | null;
   #offset = 0;
 
   /** @param isRaw do not escape control characters, even on a terminal */
-  constructor(name: "stdout" | "stderr", to: NodeJS.WriteStream, isRaw: boolean) {
+  constructor(name: "stdout" | "stderr", output: NodeJS.WriteStream, isRaw: boolean) {
     this.#name = name;
-    this.#to = to;
-    this.#text = to.isTTY && !isRaw ? new ShownText() : null;
+    this.#output = output;
+    this.#text = output.isTTY && !isRaw ? new OutputSanitizer() : null;
   }
 
   /** Skips all but the last `lines` lines. */
   async skipTo(sandbox: SandboxAddress, lines: number): Promise<void> {
-    this.#offset = await orNothing(startOfTail(sandbox, this.#name, lines), 0);
+    this.#offset = await orIfMissing(startOfTail(sandbox, this.#name, lines), 0);
   }
 
   /**
@@ -28,10 +28,10 @@ export class CopiedFile {
    */
   copy(sandbox: SandboxAddress): Promise<boolean> {
     const copied = copyFile(sandbox, this.#name, this.#offset, async (bytes) => {
-      await this.#write(this.#text?.take(bytes) ?? bytes);
+      await this.#write(this.#text?.write(bytes) ?? bytes);
       this.#offset += bytes.length;
     });
-    return orNothing(
+    return orIfMissing(
       copied.then(() => true),
       false,
     );
@@ -39,18 +39,18 @@ export class CopiedFile {
 
   end(): void {
     const rest = this.#text?.end() ?? "";
-    if (rest !== "") this.#to.write(rest);
+    if (rest !== "") this.#output.write(rest);
   }
 
-  async #write(shown: string | Uint8Array): Promise<void> {
-    if (this.#to.write(shown)) return;
-    await new Promise<void>((resolve) => void this.#to.once("drain", resolve));
+  async #write(chunk: string | Uint8Array): Promise<void> {
+    if (this.#output.write(chunk)) return;
+    await new Promise<void>((resolve) => void this.#output.once("drain", resolve));
   }
 }
 
-async function orNothing<Value>(work: Promise<Value>, otherwise: Value): Promise<Value> {
-  return work.catch((error: unknown) => {
-    if (error instanceof NoFile) return otherwise;
+async function orIfMissing<T>(promise: Promise<T>, fallback: T): Promise<T> {
+  return promise.catch((error: unknown) => {
+    if (error instanceof FileNotFoundError) return fallback;
     throw error;
   });
 }

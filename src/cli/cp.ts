@@ -8,7 +8,7 @@ import { PassThrough } from "node:stream";
 import { Command } from "commander";
 import { clusterTarget } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
-import { type ClusterTask, clusterTasks, taskCalled } from "./cluster-tasks.ts";
+import { type ClusterTask, fetchTasks, findTask } from "./cluster-tasks.ts";
 import { startSession } from "./session.ts";
 import { withSettings } from "./settings.ts";
 
@@ -29,52 +29,52 @@ export function cpCommand(): Command {
   ).action(copy);
 }
 
-interface InTask {
+interface TaskPath {
   readonly task: string;
   readonly path: string;
 }
 
 /** Parses `TASK:PATH`. A path that starts with a dot or a slash is local, even if it contains a colon. */
-function inTask(text: string): InTask | null {
+function parseTaskPath(text: string): TaskPath | null {
   const colon = text.indexOf(":");
   if (colon <= 0 || /^[./]/.test(text)) return null;
   return { task: text.slice(0, colon), path: text.slice(colon + 1) || "." };
 }
 
 async function copy(from: string, to: string, flags: OperatorFlags): Promise<void> {
-  const [source, target] = [inTask(from), inTask(to)];
-  const place = source ?? target;
-  if (place === null || (source !== null && target !== null)) {
+  const [source, target] = [parseTaskPath(from), parseTaskPath(to)];
+  const taskPath = source ?? target;
+  if (taskPath === null || (source !== null && target !== null)) {
     throw new Error("exactly one of the two paths must be in a task, such as web:logs");
   }
-  const task = taskCalled(place.task, await clusterTasks(clusterTarget(flags)));
+  const task = findTask(taskPath.task, await fetchTasks(clusterTarget(flags)));
   if (task.isOver || task.agent.address === null)
     throw new Error(`task ${task.id} is not running (${task.state})`);
-  if (source !== null && to === "-") await inContainer(task, PACK, [source.path], null, process.stdout);
+  if (source !== null && to === "-") await runScript(task, PACK_SCRIPT, [source.path], null, process.stdout);
   else if (source !== null) await copyOut(task, source.path, to);
-  else if (from === "-") await inContainer(task, 'exec tar -x -C "$1"', [place.path], process.stdin, null);
-  else await copyIn(task, from, place.path);
+  else if (from === "-") await runScript(task, 'exec tar -x -C "$1"', [taskPath.path], process.stdin, null);
+  else await copyIn(task, from, taskPath.path);
 }
 
-const PACK = 'cd "$(dirname -- "$1")" && exec tar -c -- "$(basename -- "$1")"';
+const PACK_SCRIPT = 'cd "$(dirname -- "$1")" && exec tar -c -- "$(basename -- "$1")"';
 
 async function copyOut(task: ClusterTask, path: string, to: string): Promise<void> {
-  const isFolder = await stat(to).then(
-    (found) => found.isDirectory(),
+  const isDir = await stat(to).then(
+    (stats) => stats.isDirectory(),
     () => false,
   );
   const name = basename(resolve("/", path));
-  const folder = isFolder ? to : dirname(resolve(to));
+  const dir = isDir ? to : dirname(resolve(to));
   const rename =
-    isFolder || name === "" ? [] : [`--transform=s,^${pattern(name)},${replacement(basename(to))},`];
-  const unpacking = spawn("tar", ["-x", "-C", folder, ...rename], { stdio: ["pipe", "inherit", "inherit"] });
-  await withTar(unpacking, () => inContainer(task, PACK, [path], null, unpacking.stdin));
+    isDir || name === "" ? [] : [`--transform=s,^${escapePattern(name)},${escapeReplacement(basename(to))},`];
+  const unpacking = spawn("tar", ["-x", "-C", dir, ...rename], { stdio: ["pipe", "inherit", "inherit"] });
+  await withTar(unpacking, () => runScript(task, PACK_SCRIPT, [path], null, unpacking.stdin));
 }
 
 async function copyIn(task: ClusterTask, from: string, path: string): Promise<void> {
   await stat(from);
-  const whole = resolve(from);
-  const packing = spawn("tar", ["-c", "-C", dirname(whole), "--", basename(whole)], {
+  const absolute = resolve(from);
+  const packing = spawn("tar", ["-c", "-C", dirname(absolute), "--", basename(absolute)], {
     stdio: ["ignore", "pipe", "inherit"],
   });
   // If the destination is a directory, copy into it. Otherwise the copy takes the destination's name.
@@ -85,36 +85,36 @@ async function copyIn(task: ClusterTask, from: string, path: string): Promise<vo
   ].join("\n");
   // Node discards a child's unread output when the child exits, unless the output is piped.
   await withTar(packing, () =>
-    inContainer(task, script, [path, basename(whole)], packing.stdout.pipe(new PassThrough()), null),
+    runScript(task, script, [path, basename(absolute)], packing.stdout.pipe(new PassThrough()), null),
   );
 }
 
 async function withTar(tar: ReturnType<typeof spawn>, work: () => Promise<void>): Promise<void> {
-  const ended = once(tar, "exit");
-  ended.catch(() => undefined);
+  const exited = once(tar, "exit");
+  exited.catch(() => undefined);
   await work();
   tar.stdin?.end();
-  const [code] = (await ended) as [number | null];
+  const [code] = (await exited) as [number | null];
   if (code !== 0) throw new Error(`the local tar exited with code ${code}`);
 }
 
-async function inContainer(
+async function runScript(
   { agent, containers, id }: ClusterTask,
   script: string,
-  words: readonly string[],
+  args: readonly string[],
   stdin: NodeJS.ReadableStream | null,
   stdout: NodeJS.WritableStream | null,
 ): Promise<void> {
   const session = await startSession({
     agent: agent.address ?? "",
     container: containers,
-    command: { shell: false, value: "sh", arguments: ["sh", "-c", script, "sh", ...words] },
+    command: { shell: false, value: "sh", arguments: ["sh", "-c", script, "sh", ...args] },
     terminal: null,
     stdin: stdin as PassThrough | null,
     stdout: (stdout ?? new PassThrough().resume()) as PassThrough,
     stderr: process.stderr,
   });
-  const status = await session.ended;
+  const status = await session.exited;
   if (status !== 0)
     throw new Error(
       `the copy failed in task ${id}; check that the path exists and that the container has sh and tar`,
@@ -122,10 +122,10 @@ async function inContainer(
 }
 
 /** Escapes text for the sed expression of `tar --transform`. */
-function pattern(text: string): string {
+function escapePattern(text: string): string {
   return text.replaceAll(/[\\.*[\]^$,]/g, "\\$&");
 }
 
-function replacement(text: string): string {
+function escapeReplacement(text: string): string {
   return text.replaceAll(/[\\&,]/g, "\\$&");
 }

@@ -1,34 +1,34 @@
 // Replaces the long framework and agent IDs in event text with readable names.
 
-import { addressText } from "../kernel/address.ts";
+import { formatAddress } from "../kernel/address.ts";
 import type { ClusterState } from "../state/model.ts";
 
-export class Names {
+export class DisplayNames {
   readonly #names = new Map<string, string>();
   readonly #taken = new Set<string>();
   #ids = /$^/g;
 
   /** Adds the names of all agents and frameworks in the state. Names that are already known are retained. */
-  learn({ clusterId, agents, frameworks, completedFrameworks }: ClusterState): void {
+  addFrom({ clusterId, agents, frameworks, completedFrameworks }: ClusterState): void {
     if (clusterId === null) return;
     this.#ids = new RegExp(`${clusterId.replace(/[^\w-]/g, "\\$&")}-(\\w+)`, "g");
     for (const { id, spec } of agents.values())
-      this.#add(id, addressText({ host: spec.hostname, port: spec.port }));
+      this.#add(id, formatAddress({ host: spec.hostname, port: spec.port }));
     for (const { id, spec } of [...frameworks.values(), ...completedFrameworks.values()])
       this.#add(id, /\s/.test(spec.name) ? `"${spec.name}"` : spec.name);
   }
 
   /** An ID without a name, such as an offer's, loses its cluster prefix. Timestamps become ISO dates. */
-  in(text: string): string {
+  substitute(text: string): string {
     return text
-      .replace(this.#ids, (id, end: string) => this.#names.get(id) ?? end)
+      .replace(this.#ids, (id, suffix: string) => this.#names.get(id) ?? suffix)
       .replace(/\b1\d{12}\b/g, (ms) => new Date(Number(ms)).toISOString());
   }
 
   #add(id: string, name: string): void {
     if (this.#names.has(id)) return;
-    const own = this.#taken.has(name) ? `${name} (${id.slice(id.lastIndexOf("-") + 1)})` : name;
-    this.#names.set(id, own);
-    this.#taken.add(own);
+    const unique = this.#taken.has(name) ? `${name} (${id.slice(id.lastIndexOf("-") + 1)})` : name;
+    this.#names.set(id, unique);
+    this.#taken.add(unique);
   }
 }

@@ -1,36 +1,50 @@
 // The debugger's commands. Each takes the rest of its input line and returns a result as both JSON and text.
 import { TABLES } from "../debugger/index.ts";
-import { judge } from "./debug-judging.ts";
-import { arrive, forget, go, keep, step, stopsReply } from "./debug-moves.ts";
+import { markPosition } from "./debug-judging.ts";
 import {
-  breakReply,
-  differencesReply,
-  eventsReply,
-  exportReply,
-  valueReply,
-  whyReply,
+  addBreakpoint,
+  deleteBreakpoint,
+  listBreakpoints,
+  moveToIndex,
+  runToBreakpoint,
+  step,
+} from "./debug-moves.ts";
+import {
+  bisectCondition,
+  diffPositions,
+  explainWaiting,
+  exportEntries,
+  listEvents,
+  printValue,
 } from "./debug-questions.ts";
-import { expressionOf, indexOf, type Reply, type Session, stopOf, wordsOf } from "./debug-session.ts";
-import { overviewReply, tableReply } from "./debug-tables.ts";
+import {
+  type DebugSession,
+  parseBreakpoint,
+  type Reply,
+  requireExpression,
+  resolvePosition,
+  splitArguments,
+} from "./debug-session.ts";
+import { showOverview, showTable } from "./debug-tables.ts";
 
-export interface Order {
+export interface DebugCommand {
   readonly name: string;
   /** Alternative names, mostly from gdb. */
   readonly aliases?: readonly string[];
   readonly usage: string;
   readonly text: string;
   /** Whether an empty line repeats the command. */
-  readonly isRepeated?: true;
-  run(session: Session, rest: string): Promise<Reply>;
+  readonly isRepeatable?: true;
+  run(session: DebugSession, rest: string): Promise<Reply>;
 }
 
-export const ORDERS: readonly Order[] = [
+export const DEBUG_COMMANDS: readonly DebugCommand[] = [
   {
     name: "step",
     aliases: ["s", "next", "n"],
     usage: "[N]",
     text: "move forward N entries (default 1)",
-    isRepeated: true,
+    isRepeatable: true,
     run: (session, rest) => step(session, 1, rest),
   },
   {
@@ -38,7 +52,7 @@ export const ORDERS: readonly Order[] = [
     aliases: ["reverse-step", "rs", "prev"],
     usage: "[N]",
     text: "move back N entries (default 1)",
-    isRepeated: true,
+    isRepeatable: true,
     run: (session, rest) => step(session, -1, rest),
   },
   {
@@ -46,23 +60,23 @@ export const ORDERS: readonly Order[] = [
     aliases: ["g", "jump"],
     usage: "POSITION",
     text: "move to an entry (812, +10, -10, first, last) or a time (14:05, 10m)",
-    run: async (session, rest) => await arrive(session, await indexOf(session, rest.trim())),
+    run: async (session, rest) => await moveToIndex(session, await resolvePosition(session, rest.trim())),
   },
   {
     name: "continue",
     aliases: ["c"],
     usage: "[FILTER]",
     text: "run forward to the next match or breakpoint",
-    isRepeated: true,
-    run: (session, rest) => go(session, 1, rest),
+    isRepeatable: true,
+    run: (session, rest) => runToBreakpoint(session, 1, rest),
   },
   {
     name: "reverse",
     aliases: ["reverse-continue", "rc"],
     usage: "[FILTER]",
     text: "run backward to the previous match or breakpoint",
-    isRepeated: true,
-    run: (session, rest) => go(session, -1, rest),
+    isRepeatable: true,
+    run: (session, rest) => runToBreakpoint(session, -1, rest),
   },
   {
     name: "break",
@@ -70,7 +84,9 @@ export const ORDERS: readonly Order[] = [
     usage: "[FILTER]",
     text: "set a breakpoint, or list the breakpoints",
     run: async (session, rest) =>
-      rest.trim() === "" ? stopsReply(session) : keep(session, await stopOf(session, rest)),
+      rest.trim() === ""
+        ? listBreakpoints(session)
+        : addBreakpoint(session, await parseBreakpoint(session, rest)),
   },
   {
     name: "watch",
@@ -78,11 +94,11 @@ export const ORDERS: readonly Order[] = [
     usage: "VALUE",
     text: "break when a value changes, such as: watch leader",
     run: async (session, rest) =>
-      keep(session, {
+      addBreakpoint(session, {
         text: `watch ${rest.trim()}`,
         events: null,
         condition: null,
-        watched: expressionOf(session, rest),
+        watched: requireExpression(session, rest),
       }),
   },
   {
@@ -90,7 +106,7 @@ export const ORDERS: readonly Order[] = [
     aliases: ["d"],
     usage: "[N]",
     text: "delete breakpoint N, or all breakpoints",
-    run: async (session, rest) => forget(session, rest.trim()),
+    run: async (session, rest) => deleteBreakpoint(session, rest.trim()),
   },
   {
     name: "show",
@@ -98,64 +114,64 @@ export const ORDERS: readonly Order[] = [
     usage: "[TABLE [TERM…]]",
     text: `show an overview, or a table: ${Object.keys(TABLES).join(", ")}`,
     run: (session, rest) =>
-      rest.trim() === "" ? overviewReply(session) : tableReply(session, wordsOf(rest)),
+      rest.trim() === "" ? showOverview(session) : showTable(session, splitArguments(rest)),
   },
   {
     name: "print",
     aliases: ["p"],
     usage: "VALUE",
     text: 'print a value, such as tasks.running or task("web").state',
-    run: valueReply,
+    run: printValue,
   },
   {
     name: "why",
     usage: "NAME [RESOURCES]",
     text: "explain why a framework or task is waiting; RESOURCES: cpus:1;mem:64",
-    run: whyReply,
+    run: explainWaiting,
   },
   {
     name: "diff",
     usage: "[FROM [TO]]",
     text: "compare two positions, or show what the current entry changed",
-    run: differencesReply,
+    run: diffPositions,
   },
   {
     name: "list",
     aliases: ["l", "log"],
     usage: "[N] [FILTER]",
     text: "list the last N matching events up to the current position",
-    run: eventsReply,
+    run: listEvents,
   },
   {
     name: "bisect",
     usage: "CONDITION [from POSITION] [to POSITION]",
     text: "find the entry at which a condition changed",
-    run: breakReply,
+    run: bisectCondition,
   },
   {
     name: "good",
     usage: "[POSITION]",
     text: "mark a position as good in a manual bisection",
-    run: async (session, rest) => await judge(session, "good", await momentOr(session, rest)),
+    run: async (session, rest) => await markPosition(session, "good", await positionOrCurrent(session, rest)),
   },
   {
     name: "bad",
     usage: "[POSITION]",
     text: "mark a position as bad in a manual bisection",
-    run: async (session, rest) => await judge(session, "bad", await momentOr(session, rest)),
+    run: async (session, rest) => await markPosition(session, "bad", await positionOrCurrent(session, rest)),
   },
   {
     name: "export",
     usage: "FILE [FROM [TO]]",
     text: "save entries and the preceding state to a file for tepui debug",
-    run: exportReply,
+    run: exportEntries,
   },
 ];
 
-async function momentOr(session: Session, rest: string): Promise<number> {
-  return rest.trim() === "" ? session.at : await indexOf(session, rest.trim());
+async function positionOrCurrent(session: DebugSession, rest: string): Promise<number> {
+  return rest.trim() === "" ? session.at : await resolvePosition(session, rest.trim());
 }
 
-export const ORDER_HELP = ORDERS.map(
+export const DEBUG_COMMANDS_HELP = DEBUG_COMMANDS.map(
   ({ name, usage, text }) => `  ${`${name} ${usage}`.padEnd(24)} ${text}`,
 ).join("\n");

@@ -4,86 +4,90 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import { EXIT } from "../host/exit-codes.ts";
-import type { Patience, Reply, Session } from "./debug-session.ts";
-import { overviewReply } from "./debug-tables.ts";
-import { carryOut, completionsOf, orderOf } from "./debug-words.ts";
+import type { Cancellation, DebugSession, Reply } from "./debug-session.ts";
+import { showOverview } from "./debug-tables.ts";
+import { completeLine, findDebugCommand, runDebugCommand } from "./debug-words.ts";
 import { messageOf } from "./setting-values.ts";
-import { emptyLine, tell } from "./terminal.ts";
+import { clearInput, printNotice } from "./terminal.ts";
 
-const LINES_KEPT_MAX = 1_000;
-const ENDS = new Set(["quit", "q", "exit"]);
+const HISTORY_LINES_MAX = 1_000;
+const QUIT_COMMANDS = new Set(["quit", "q", "exit"]);
 
-export async function converse(
-  session: Session,
-  patience: Patience,
+export async function runPrompt(
+  session: DebugSession,
+  cancellation: Cancellation,
   show: (reply: Reply) => void,
 ): Promise<void> {
-  const isTyped = process.stdin.isTTY && process.stdout.isTTY;
+  const isInteractive = process.stdin.isTTY && process.stdout.isTTY;
   const lines = createInterface({
     input: process.stdin,
-    ...(isTyped
-      ? { output: process.stdout, completer: completerOf(session), history: await readHistory() }
+    ...(isInteractive
+      ? { output: process.stdout, completer: createCompleter(session), history: await readHistory() }
       : {}),
-    historySize: LINES_KEPT_MAX,
+    historySize: HISTORY_LINES_MAX,
     removeHistoryDuplicates: true,
   });
-  if (isTyped) {
-    lines.on("history", (kept: readonly string[]) => void writeHistory(kept));
-    lines.on("SIGINT", () => interrupted(lines, patience));
+  if (isInteractive) {
+    lines.on("history", (history: readonly string[]) => void writeHistory(history));
+    lines.on("SIGINT", () => onInterrupt(lines, cancellation));
     const { past } = session.history;
-    show(await overviewReply(session));
+    show(await showOverview(session));
     show({
       json: null,
       lines: [`Loaded entries ${past.first + 1} to ${past.last}. Type "help" for a list of commands.`],
     });
   }
-  const ask = (): void => {
-    if (!isTyped) return;
+  const prompt = (): void => {
+    if (!isInteractive) return;
     lines.setPrompt(`(${session.at}) `);
     lines.prompt();
   };
   let last = "";
-  ask();
-  for await (const typed of lines) {
-    const line = typed.trim() === "" ? last : typed.trim();
-    if (ENDS.has(line)) break;
-    patience.isCanceled = false;
-    const isDone = line === "" || line.startsWith("#") || (await said(session, line, show));
-    if (!isDone && !isTyped) {
+  prompt();
+  for await (const input of lines) {
+    const line = input.trim() === "" ? last : input.trim();
+    if (QUIT_COMMANDS.has(line)) break;
+    cancellation.isCanceled = false;
+    const succeeded = line === "" || line.startsWith("#") || (await tryCommand(session, line, show));
+    if (!succeeded && !isInteractive) {
       process.exitCode = EXIT.failed;
       break;
     }
-    last = isDone && isRepeated(line) ? line : "";
-    ask();
+    last = succeeded && isRepeatable(line) ? line : "";
+    prompt();
   }
   lines.close();
 }
 
 /** Runs a command and prints its result or its error. Returns whether it succeeded. */
-async function said(session: Session, line: string, show: (reply: Reply) => void): Promise<boolean> {
+async function tryCommand(
+  session: DebugSession,
+  line: string,
+  show: (reply: Reply) => void,
+): Promise<boolean> {
   try {
-    show(await carryOut(session, line));
+    show(await runDebugCommand(session, line));
     return true;
   } catch (error) {
-    tell(messageOf(error));
+    printNotice(messageOf(error));
     return false;
   }
 }
 
-function isRepeated(line: string): boolean {
+function isRepeatable(line: string): boolean {
   const [word = ""] = line.split(/\s+/);
-  return word !== "" && !/^(help|h|\?|#.*)$/.test(word) && orderOf(word).isRepeated === true;
+  return word !== "" && !/^(help|h|\?|#.*)$/.test(word) && findDebugCommand(word).isRepeatable === true;
 }
 
 /** Ctrl-C cancels a running search and clears the input line. */
-function interrupted(lines: Interface, patience: Patience): void {
-  patience.isCanceled = true;
-  emptyLine(lines);
+function onInterrupt(lines: Interface, cancellation: Cancellation): void {
+  cancellation.isCanceled = true;
+  clearInput(lines);
 }
 
-function completerOf(session: Session) {
+function createCompleter(session: DebugSession) {
   return (line: string, done: (error: Error | null, found?: [string[], string]) => void): void => {
-    completionsOf(session, line).then(
+    completeLine(session, line).then(
       ([found, word]) => done(null, [found, word]),
       () => done(null, [[], line]),
     );
@@ -100,11 +104,11 @@ async function readHistory(): Promise<string[]> {
 }
 
 /** @param lines newest first */
-async function writeHistory(kept: readonly string[]): Promise<void> {
+async function writeHistory(lines: readonly string[]): Promise<void> {
   const file = historyFile();
   try {
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-    await writeFile(file, `${kept.join("\n")}\n`, { mode: 0o600 });
+    await writeFile(file, `${lines.join("\n")}\n`, { mode: 0o600 });
   } catch {
     // The history is a convenience, so a failed write does not end the session.
   }

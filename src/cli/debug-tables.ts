@@ -1,13 +1,13 @@
 // The debugger's `show` command: an overview of the cluster, or one of its tables.
-import { FACTS, TABLES, type Value } from "../debugger/index.ts";
-import { nearestOf } from "../kernel/nearest.ts";
-import { timeText } from "./debug-looks.ts";
-import { momentOf, type Reply, type Session } from "./debug-session.ts";
+import { CLUSTER_VARIABLES, TABLES, type Value } from "../debugger/index.ts";
+import { closestMatch } from "../kernel/nearest.ts";
+import { formatTime } from "./debug-looks.ts";
+import { type DebugSession, queryPosition, type Reply } from "./debug-session.ts";
 import { table } from "./table.ts";
 import type { Line } from "./terminal.ts";
 
 /** Applies to text output only. JSON output has all rows. */
-const ROWS_SHOWN_MAX = 100;
+const ROWS_PRINTED_MAX = 100;
 
 interface Overview {
   readonly index: number;
@@ -24,25 +24,28 @@ interface Overview {
 
 type Amounts = Readonly<Record<"cpus" | "mem" | "gpus", number>>;
 
-export async function overviewReply(session: Session): Promise<Reply> {
-  const { status, value } = await session.history.ask({ path: "overview", query: { at: momentOf(session) } });
+export async function showOverview(session: DebugSession): Promise<Reply> {
+  const { status, value } = await session.history.ask({
+    path: "overview",
+    query: { at: queryPosition(session) },
+  });
   if (status !== 200) throw new Error(String(value));
   const { index, time, leader, agents, frameworks, tasks, total, used, offered, waiting } = value as Overview;
   const rows = [
     ["leader", leader === null ? "none" : `${leader.id}, term ${leader.term}`],
-    ["agents", countsText(agents)],
+    ["agents", formatCounts(agents)],
     ["frameworks", `${frameworks}`],
-    ["tasks", countsText(tasks)],
+    ["tasks", formatCounts(tasks)],
     ...(["cpus", "mem", "gpus"] as const)
       .filter((name) => total[name] > 0)
       .map((name) => [name, `${used[name]} used, ${offered[name]} offered, ${total[name]} total`]),
     ["waiting", waiting.map(({ name }) => name).join(", ") || "none"],
   ];
   const lines = rows.map(([name = "", text = ""]) => `  ${name.padEnd(10)} ${text}`);
-  return { json: value, lines: [`After entry ${index}, ${timeText(time)}`, ...lines] };
+  return { json: value, lines: [`After entry ${index}, ${formatTime(time)}`, ...lines] };
 }
 
-function countsText(counts: Readonly<Record<string, number>>): string {
+function formatCounts(counts: Readonly<Record<string, number>>): string {
   const parts = Object.entries(counts).filter(([, count]) => count > 0);
   return (
     parts.map(([name, count]) => `${count} ${name.replace(/^TASK_/, "").toLowerCase()}`).join(", ") || "none"
@@ -50,50 +53,50 @@ function countsText(counts: Readonly<Record<string, number>>): string {
 }
 
 /** @param args the table name, followed by terms that each row must contain */
-export async function tableReply({ history, at }: Session, words: readonly string[]): Promise<Reply> {
-  const [name = "", ...wanted] = words;
-  const found = Object.entries(TABLES).find(([plural, { one }]) => plural === name || one === name);
+export async function showTable({ history, at }: DebugSession, args: readonly string[]): Promise<Reply> {
+  const [name = "", ...terms] = args;
+  const found = Object.entries(TABLES).find(([plural, { singular: one }]) => plural === name || one === name);
   if (found === undefined) {
-    const near = nearestOf(name, Object.keys(TABLES));
+    const near = closestMatch(name, Object.keys(TABLES));
     throw new Error(
       `unknown table "${name}"; ${near === null ? `valid tables: ${Object.keys(TABLES).join(", ")}` : `did you mean ${near}?`}`,
     );
   }
   const [, { columns, rows }] = found;
-  const cells = await history.past.look(at, (state) =>
+  const cells = await history.past.readState(at, (state) =>
     [...rows(state)]
       .map((row) => columns.map((column) => row.cell(column)))
-      .filter((all) => wanted.every((word) => all.some((cell) => has(cell, word)))),
+      .filter((all) => terms.every((word) => all.some((cell) => cellContains(cell, word)))),
   );
   const json = cells.map((row) => Object.fromEntries(columns.map((column, i) => [column, row[i]])));
-  return { json, lines: cells.length === 0 ? ["None."] : shownTable(columns, cells) };
+  return { json, lines: cells.length === 0 ? ["None."] : formatTable(columns, cells) };
 }
 
 /** Omits columns that are empty in every row. */
-function shownTable(columns: readonly string[], cells: readonly (readonly Value[])[]): readonly Line[] {
-  const told = columns
+function formatTable(columns: readonly string[], cells: readonly (readonly Value[])[]): readonly Line[] {
+  const nonEmpty = columns
     .map((_, i) => i)
     .filter((i) => cells.some((row) => Boolean(row[i]) && row[i] !== "no"));
-  const heads = told.map((i) => (columns[i] ?? "").toUpperCase().replace("_", " "));
-  const rows = cells.slice(0, ROWS_SHOWN_MAX).map((row) => told.map((i) => cellText(row[i] ?? null)));
+  const headers = nonEmpty.map((i) => (columns[i] ?? "").toUpperCase().replace("_", " "));
+  const rows = cells.slice(0, ROWS_PRINTED_MAX).map((row) => nonEmpty.map((i) => formatCell(row[i] ?? null)));
   const more = cells.length - rows.length;
-  return [...table(heads, rows), ...(more > 0 ? [`and ${more} more`] : [])];
+  return [...table(headers, rows), ...(more > 0 ? [`and ${more} more`] : [])];
 }
 
-function has(cell: Value, word: string): boolean {
+function cellContains(cell: Value, word: string): boolean {
   return String(cell ?? "")
     .toLowerCase()
     .includes(word.toLowerCase());
 }
 
-function cellText(value: Value): string {
+function formatCell(value: Value): string {
   if (typeof value === "boolean") return value ? "yes" : "no";
   return value === null ? "" : String(value);
 }
 
 /** The identifiers that can start an expression. */
-export const NAMES: readonly string[] = [
+export const EXPRESSION_NAMES: readonly string[] = [
   ...Object.keys(TABLES),
-  ...Object.keys(FACTS),
-  ...Object.values(TABLES).map(({ one }) => one),
+  ...Object.keys(CLUSTER_VARIABLES),
+  ...Object.values(TABLES).map(({ singular: one }) => one),
 ];

@@ -2,13 +2,13 @@
 import { setImmediate as turn } from "node:timers/promises";
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
-import { openRecorded } from "../host/recorded-history.ts";
-import { ORDER_HELP } from "./debug-orders.ts";
-import { converse } from "./debug-prompt.ts";
-import { beginSession, type Patience, type Reply } from "./debug-session.ts";
-import { carryOut } from "./debug-words.ts";
+import { openOfflineHistory } from "../host/recorded-history.ts";
+import { DEBUG_COMMANDS_HELP } from "./debug-orders.ts";
+import { runPrompt } from "./debug-prompt.ts";
+import { type Cancellation, type Reply, startDebugSession } from "./debug-session.ts";
+import { runDebugCommand } from "./debug-words.ts";
 import { type Setting, withSettings } from "./settings.ts";
-import { print, printJson, printOver } from "./terminal.ts";
+import { overwriteLine, print, printJson } from "./terminal.ts";
 
 const settings: readonly Setting[] = [
   {
@@ -37,29 +37,29 @@ export function debugCommand(): Command {
       "[command...]",
       "debugger command to run; without one, commands are read from standard input, one per line",
     )
-    .addHelpText("after", `\nDebugger commands:\n${ORDER_HELP}`);
+    .addHelpText("after", `\nDebugger commands:\n${DEBUG_COMMANDS_HELP}`);
   return withSettings(command, settings).action(debug);
 }
 
-async function debug(source: string, words: readonly string[], flags: DebugFlags): Promise<void> {
-  const patience: Patience = { isCanceled: false };
-  const history = await openRecorded(source, {
+async function debug(source: string, args: readonly string[], flags: DebugFlags): Promise<void> {
+  const cancellation: Cancellation = { isCanceled: false };
+  const history = await openOfflineHistory(source, {
     onProgress: (index) => {
-      if (process.stderr.isTTY) printOver(process.stderr, `reading the log: entry ${index}`);
+      if (process.stderr.isTTY) overwriteLine(process.stderr, `reading the log: entry ${index}`);
     },
     async pause() {
       await turn();
-      if (patience.isCanceled) throw new Error("interrupted");
+      if (cancellation.isCanceled) throw new Error("interrupted");
     },
   });
-  if (process.stderr.isTTY) printOver(process.stderr, "");
+  if (process.stderr.isTTY) overwriteLine(process.stderr, "");
   const show = (reply: Reply): void => (flags.json === true ? printJson(reply.json) : print(reply.lines));
   try {
-    const session = await beginSession(source, history, flags.at);
-    if (words.length === 0) return await converse(session, patience, show);
-    const reply = await carryOut(session, words.join(" "));
+    const session = await startDebugSession(source, history, flags.at);
+    if (args.length === 0) return await runPrompt(session, cancellation, show);
+    const reply = await runDebugCommand(session, args.join(" "));
     show(reply);
-    if (reply.isNothing === true) process.exitCode = EXIT.failed;
+    if (reply.isNotFound === true) process.exitCode = EXIT.failed;
   } finally {
     await history.close();
   }

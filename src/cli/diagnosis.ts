@@ -1,8 +1,8 @@
 // Fetches diagnoses from the masters and the stderr of a crashed task from its agent, both as the user who runs the command.
 import { causeLine, type DiagnosisReport, reportLines } from "../frameworks/diagnosis/text.ts";
 import { queryLeader } from "./client/masters.ts";
-import { clusterTasks } from "./cluster-tasks.ts";
-import { bytesFrom, sizeOf } from "./sandbox-file.ts";
+import { fetchTasks } from "./cluster-tasks.ts";
+import { fetchFileSize, readRange } from "./sandbox-file.ts";
 
 const STDERR_BYTES_MAX = 2_048;
 const STDERR_LINES_MAX = 5;
@@ -21,7 +21,7 @@ export async function fetchDiagnoses(
 }
 
 /** The causes on one line, for progress messages; undefined if there is none. */
-export async function causesLine(
+export async function fetchCausesLine(
   masters: readonly string[],
   kind: DiagnosisReport["kind"],
   name: string,
@@ -36,7 +36,7 @@ export async function linesWithStderr(
 ): Promise<readonly string[]> {
   const crash = diagnosis.causes.find(({ kind }) => kind === "crash-loop");
   if (crash?.kind !== "crash-loop") return reportLines(diagnosis);
-  const stderr = await stderrOf(crash.task.id, masters).then(
+  const stderr = await fetchStderrTail(crash.task.id, masters).then(
     (lines) =>
       lines.length === 0 ? ["  stderr is empty"] : ["  stderr:", ...lines.map((line) => `    ${line}`)],
     (error: Error) => [`  stderr is unavailable: ${error.message}`],
@@ -44,14 +44,14 @@ export async function linesWithStderr(
   return [...reportLines(diagnosis), ...stderr];
 }
 
-async function stderrOf(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
-  const tasks = await clusterTasks({ masters, deadlineMs: performance.now() });
+async function fetchStderrTail(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
+  const tasks = await fetchTasks({ masters, deadlineMs: performance.now() });
   const task = tasks.find(({ id }) => id === taskId);
   if (task === undefined || task.agent.address === null)
     throw new Error("the task or its agent no longer exists");
   const sandbox = { agent: task.agent.address, path: task.sandbox };
-  const size = await sizeOf(sandbox, "stderr");
+  const size = await fetchFileSize(sandbox, "stderr");
   if (size === 0) return [];
-  const bytes = await bytesFrom(sandbox, "stderr", Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
+  const bytes = await readRange(sandbox, "stderr", Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
   return Buffer.from(bytes).toString("utf8").trimEnd().split(/\r?\n/).slice(-STDERR_LINES_MAX);
 }

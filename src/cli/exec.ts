@@ -1,11 +1,11 @@
 // `tepui exec`: runs a command in a task's container, like `docker exec`.
 import { Command, InvalidArgumentError } from "commander";
 import type { CommandInfo } from "../contract/types.ts";
-import { EXIT, shellCodeOfStatus } from "../host/exit-codes.ts";
+import { EXIT, toShellExitCode } from "../host/exit-codes.ts";
 import { clusterTarget } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
-import { clusterTasks, taskCalled } from "./cluster-tasks.ts";
-import { assertTerminal, inOwnTerminal, windowOf } from "./own-terminal.ts";
+import { fetchTasks, findTask } from "./cluster-tasks.ts";
+import { assertTerminal, windowSize, withLocalTerminal } from "./own-terminal.ts";
 import { startSession } from "./session.ts";
 import { type Setting, withSettings } from "./settings.ts";
 
@@ -34,7 +34,7 @@ export function execCommand(): Command {
     {
       flags: "-e, --env <name=value>",
       description: "set an additional environment variable; repeatable",
-      parse: variable,
+      parse: parseVariable,
     },
     { flags: "-u, --user <name>", description: "user to run as in the container" },
     { flags: "-w, --workdir <path>", description: "working directory; requires sh in the container" },
@@ -42,13 +42,13 @@ export function execCommand(): Command {
   ]).action(exec);
 }
 
-function variable(text: string, before: unknown): readonly string[] {
+function parseVariable(text: string, before: unknown): readonly string[] {
   if (!/^[^=]+=/.test(text)) throw new InvalidArgumentError("It must be NAME=value.");
   return [...(Array.isArray(before) ? before : []), text];
 }
 
-async function exec(which: string, words: readonly string[], flags: ExecFlags): Promise<void> {
-  const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
+async function exec(taskName: string, args: readonly string[], flags: ExecFlags): Promise<void> {
+  const task = findTask(taskName, await fetchTasks(clusterTarget(flags)));
   if (task.isOver) throw new Error(`task ${task.id} is no longer running (${task.state})`);
   if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is not registered`);
   if (task.containers.length === 0) throw new Error(`task ${task.id} has no container yet (${task.state})`);
@@ -56,21 +56,21 @@ async function exec(which: string, words: readonly string[], flags: ExecFlags): 
     const end = pair.indexOf("=");
     return { name: pair.slice(0, end), value: pair.slice(end + 1) };
   });
-  const asked = words[0] === "--" ? words.slice(1) : words;
+  const argv = args[0] === "--" ? args.slice(1) : args;
   const command = {
-    ...sessionCommand(flags.workdir === undefined ? asked : inFolder(flags.workdir, asked)),
+    ...sessionCommand(flags.workdir === undefined ? argv : withWorkingDir(flags.workdir, argv)),
     environment: { variables },
     ...(flags.user === undefined ? {} : { user: flags.user }),
   };
   process.exitCode = await runInTerminal(task.agent.address, task.containers, command, flags);
 }
 
-function inFolder(path: string, words: readonly string[]): readonly string[] {
-  return ["sh", "-c", 'cd -- "$0" && exec "$@"', path, ...words];
+function withWorkingDir(path: string, args: readonly string[]): readonly string[] {
+  return ["sh", "-c", 'cd -- "$0" && exec "$@"', path, ...args];
 }
 
-export function sessionCommand(words: readonly string[]): CommandInfo {
-  return { shell: false, value: words[0] ?? "", arguments: words };
+export function sessionCommand(args: readonly string[]): CommandInfo {
+  return { shell: false, value: args[0] ?? "", arguments: args };
 }
 
 /** Runs a command in the container, connected to this process's standard streams. @returns the shell-style exit code */
@@ -86,12 +86,12 @@ export async function runInTerminal(
     agent,
     container,
     command,
-    terminal: tty ? windowOf(stdout) : null,
+    terminal: tty ? windowSize(stdout) : null,
     stdin: interactive ? stdin : null,
     stdout,
     stderr,
   });
   const resize = tty ? session.resize : () => undefined;
-  const status = await inOwnTerminal({ isRaw: tty && interactive, resize }, () => session.ended);
-  return status === null ? EXIT.failed : shellCodeOfStatus(status);
+  const status = await withLocalTerminal({ isRaw: tty && interactive, resize }, () => session.exited);
+  return status === null ? EXIT.failed : toShellExitCode(status);
 }

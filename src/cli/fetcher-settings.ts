@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { join, resolve } from "node:path";
 import { InvalidArgumentError } from "commander";
-import { readBytes } from "../host/docker-options.ts";
+import { parseBytes } from "../host/docker-options.ts";
 import type { Setting } from "./settings.ts";
 
 export const fetcherSettings: readonly Setting[] = [
@@ -10,7 +10,7 @@ export const fetcherSettings: readonly Setting[] = [
     flags: "--fetcher-cache-size <size>",
     description: 'maximum size of the cache for URIs that set "cache", such as 500MB',
     default: "2GB",
-    parse: sizeText,
+    parse: parseSize,
   },
   {
     flags: "--fetcher-cache-dir <path>",
@@ -26,19 +26,19 @@ export interface FetcherFlags {
 }
 
 export interface FetcherCache {
-  readonly folder: string;
+  readonly dir: string;
   readonly bytesMax: number;
 }
 
 /** Agents on one host may share `--fetcher-cache-dir`, so each gets its own subdirectory. */
-export function fetcherCacheOf({ workDir, fetcherCacheSize, fetcherCacheDir }: FetcherFlags): FetcherCache {
-  const own = createHash("sha256").update(resolve(workDir)).digest("hex").slice(0, 12);
-  const folder =
-    fetcherCacheDir === undefined ? join(workDir, "fetched") : join(fetcherCacheDir, `tepui-${own}`);
-  return { folder: resolve(folder), bytesMax: readBytes(fetcherCacheSize) ?? 0 };
+export function toFetcherCache({ workDir, fetcherCacheSize, fetcherCacheDir }: FetcherFlags): FetcherCache {
+  const agentHash = createHash("sha256").update(resolve(workDir)).digest("hex").slice(0, 12);
+  const dir =
+    fetcherCacheDir === undefined ? join(workDir, "fetched") : join(fetcherCacheDir, `tepui-${agentHash}`);
+  return { dir: resolve(dir), bytesMax: parseBytes(fetcherCacheSize) ?? 0 };
 }
 
-function sizeText(text: string): string {
-  if (readBytes(text) === undefined) throw new InvalidArgumentError('It must be a size, such as "2GB".');
+function parseSize(text: string): string {
+  if (parseBytes(text) === undefined) throw new InvalidArgumentError('It must be a size, such as "2GB".');
   return text.trim();
 }

@@ -2,18 +2,18 @@
 // ID.
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
-import { isAgreed } from "./agreement.ts";
+import { confirm } from "./agreement.ts";
 import { RejectedError } from "./client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
-const LOOK = "tepui frameworks list";
+const LIST_COMMAND = "tepui frameworks list";
 /** The most tasks to list in the confirmation prompt. */
-const TASKS_SHOWN_MAX = 10;
+const TASKS_LISTED_MAX = 10;
 
 /** The fields of a framework in the `/state` response that this command reads. */
 export interface FrameworkRow {
@@ -43,7 +43,7 @@ export function frameworksCommand(): Command {
     command
       .command("list")
       .description("list frameworks with their connection state and number of tasks")
-      .action(watched(list)),
+      .action(withWatch(list)),
     [watchSetting, ...operatorSettings],
   );
   withSettings(
@@ -58,7 +58,7 @@ export function frameworksCommand(): Command {
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const { frameworks } = await frameworksState(flags);
+  const { frameworks } = await fetchFrameworksState(flags);
   if (flags.json === true) printJson(frameworks);
   else print(frameworks.length === 0 ? "No frameworks are subscribed." : frameworksTable(frameworks));
 }
@@ -75,54 +75,56 @@ export function frameworksTable(frameworks: readonly FrameworkRow[]): readonly L
   return table(["ID", "NAME", "ROLES", "STATE", "SINCE", "TASKS"], rows);
 }
 
-async function teardown(which: string, flags: TeardownFlags): Promise<void> {
-  const framework = frameworkCalled(which, await frameworksState(flags));
-  if (flags.json !== true) print(whatEnds(framework));
-  if (flags.yes !== true && !(await isAgreed("teardown"))) {
+async function teardown(idOrName: string, flags: TeardownFlags): Promise<void> {
+  const framework = findFramework(idOrName, await fetchFrameworksState(flags));
+  if (flags.json !== true) print(describeTeardown(framework));
+  if (flags.yes !== true && !(await confirm("teardown"))) {
     print("Nothing was changed.");
     process.exitCode = EXIT.failed;
     return;
   }
-  await end(framework, flags);
+  await sendTeardown(framework, flags);
   if (flags.json === true) await list(flags);
   else print("The framework was removed. Its tasks are being killed.");
 }
 
 /** Finds a framework by ID, then by name. @throws Error if no framework matches, or several do */
-export function frameworkCalled(
-  which: string,
+export function findFramework(
+  idOrName: string,
   { frameworks, completed_frameworks }: FrameworksState,
 ): FrameworkRow {
-  const found = frameworks.filter(({ id }) => id === which);
-  const named = found.length > 0 ? found : frameworks.filter(({ name }) => name === which);
+  const found = frameworks.filter(({ id }) => id === idOrName);
+  const named = found.length > 0 ? found : frameworks.filter(({ name }) => name === idOrName);
   const [first, second] = named;
   if (first !== undefined && second === undefined) return first;
   if (first !== undefined) {
-    const choice = named.map(
+    const candidates = named.map(
       ({ id, connected, ...rest }) =>
-        `${id} (${connected ? "connected" : "disconnected"}, ${tasksText(tasksOf(rest).length)})`,
+        `${id} (${connected ? "connected" : "disconnected"}, ${formatTaskCount(tasksOf(rest).length)})`,
     );
-    throw new Error(`"${which}" matches ${named.length} frameworks; use an ID: ${choice.join(", ")}`);
+    throw new Error(`"${idOrName}" matches ${named.length} frameworks; use an ID: ${candidates.join(", ")}`);
   }
-  const isOver = completed_frameworks.some(({ id, name }) => id === which || name === which);
+  const isCompleted = completed_frameworks.some(({ id, name }) => id === idOrName || name === idOrName);
   throw new Error(
-    isOver ? `framework "${which}" has already been removed` : `framework "${which}" not found; see ${LOOK}`,
+    isCompleted
+      ? `framework "${idOrName}" has already been removed`
+      : `framework "${idOrName}" not found; see ${LIST_COMMAND}`,
   );
 }
 
-function whatEnds(framework: FrameworkRow): string {
+function describeTeardown(framework: FrameworkRow): string {
   const { id, name, connected } = framework;
   const tasks = tasksOf(framework);
-  const names = tasks.slice(0, TASKS_SHOWN_MAX).map((task) => task.id);
+  const names = tasks.slice(0, TASKS_LISTED_MAX).map((task) => task.id);
   const more = tasks.length - names.length;
   const listed = tasks.length === 0 ? "" : `: ${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
   const scheduler = connected
     ? "Its scheduler is connected and will be disconnected."
     : "Its scheduler is not connected.";
-  return `This removes framework "${name}" (${id}) and kills its ${tasksText(tasks.length)}${listed}. ${scheduler}`;
+  return `This removes framework "${name}" (${id}) and kills its ${formatTaskCount(tasks.length)}${listed}. ${scheduler}`;
 }
 
-function tasksText(count: number): string {
+function formatTaskCount(count: number): string {
   return count === 1 ? "1 task" : `${count} tasks`;
 }
 
@@ -131,15 +133,15 @@ function tasksOf({ tasks, unreachable_tasks }: Pick<FrameworkRow, "tasks" | "unr
 }
 
 /** A retry after a leader change may find the framework already removed, which counts as success. */
-async function end({ id }: FrameworkRow, flags: OperatorFlags): Promise<void> {
+async function sendTeardown({ id }: FrameworkRow, flags: OperatorFlags): Promise<void> {
   const call = { type: "TEARDOWN", teardown: { framework_id: { value: id } } };
   try {
-    await operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: LOOK });
+    await operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: LIST_COMMAND });
   } catch (error) {
     if (!(error instanceof RejectedError && error.code === "framework-not-found")) throw error;
   }
 }
 
-async function frameworksState(flags: OperatorFlags): Promise<FrameworksState> {
+async function fetchFrameworksState(flags: OperatorFlags): Promise<FrameworksState> {
   return (await queryLeader("/state", clusterTarget(flags))) as FrameworksState;
 }

@@ -6,7 +6,7 @@ import { EVERY_AGENT_LABEL } from "../frameworks/services/core/spec.ts";
 import { launcherCommand } from "../host/launcher.ts";
 import { request } from "./client/http.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "./client/masters.ts";
-import { type ServicesClient, servicesClient } from "./client/services.ts";
+import { createServicesClient, type ServicesClient } from "./client/services.ts";
 import type { OperatorFlags, ServiceFlags } from "./client/settings.ts";
 import { applyItems } from "./service-apply.ts";
 import { messageOf } from "./setting-values.ts";
@@ -25,14 +25,15 @@ interface EverywhereFlags extends ServiceFlags {
 
 export async function deployIngress(flags: EverywhereFlags): Promise<void> {
   const { listen, master, services } = flags;
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const operator = { master, timeout: LEADER_TIMEOUT_SECONDS };
   const tokenId = (await isSecured(flags)) ? await storeNewToken(client, operator) : undefined;
   const ca = trustFromEnvironment()?.ca;
-  const where = services === undefined ? ["--master", master.join(",")] : ["--services", services.join(",")];
+  const addressArgs =
+    services === undefined ? ["--master", master.join(",")] : ["--services", services.join(",")];
   const body = {
     id: ID,
-    args: [...launcherCommand(), "ingress", "--listen", listen, ...where],
+    args: [...launcherCommand(), "ingress", "--listen", listen, ...addressArgs],
     ...{ cpus: 0.1, mem: 128 },
     labels: { [EVERY_AGENT_LABEL]: "true", ...(tokenId === undefined ? {} : { [TOKEN_LABEL]: tokenId }) },
     env: {

@@ -3,12 +3,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { Ingress } from "../frameworks/services/ingress/ingress.ts";
-import { INGRESS_LOOK_MS } from "../frameworks/services/ingress/limits.ts";
+import { INGRESS_POLL_MS } from "../frameworks/services/ingress/limits.ts";
 import { INGRESS_PATH, type IngressApp, targetsOf } from "../frameworks/services/ingress/targets.ts";
 import type { LogLevel } from "../host/log-levels.ts";
-import { createTracer } from "../host/pino-tracer.ts";
+import { createLogger } from "../host/pino-tracer.ts";
 import { AccessDeniedError } from "./client/http.ts";
-import { servicesClient } from "./client/services.ts";
+import { createServicesClient } from "./client/services.ts";
 import { type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { logSettings, parseHost } from "./common-settings.ts";
 import { deployIngress } from "./ingress-everywhere.ts";
@@ -48,29 +48,29 @@ export function ingressCommand(): Command {
 
 async function run(flags: IngressFlags): Promise<void> {
   if (flags.everywhere === true) return await deployIngress(flags);
-  const tracer = await createTracer({
+  const logger = await createLogger({
     level: flags.logLevel,
     name: "ingress",
     pretty: flags.logFormat === "text",
   });
-  const ingress = new Ingress(flags.listen, tracer);
+  const ingress = new Ingress(flags.listen, logger);
   void untilStopped().then(() => process.exit());
   let hasRoutes = false;
   for (;;) {
     try {
-      const client = await servicesClient(flags);
+      const client = await createServicesClient(flags);
       for (;;) {
         const { apps } = await client.get<{ readonly apps: readonly IngressApp[] }>(INGRESS_PATH);
-        ingress.lead(targetsOf(apps));
+        ingress.setTargets(targetsOf(apps));
         hasRoutes = true;
-        await sleep(INGRESS_LOOK_MS);
+        await sleep(INGRESS_POLL_MS);
       }
     } catch (error) {
       // Without a valid credential, the ingress would appear to run but never open a port.
       if (error instanceof AccessDeniedError && !hasRoutes) throw error;
       // The open ports keep their last known backends.
-      tracer.warn("ingress.no-services", { error: messageOf(error) });
-      await sleep(INGRESS_LOOK_MS);
+      logger.warn("ingress.no-services", { error: messageOf(error) });
+      await sleep(INGRESS_POLL_MS);
     }
   }
 }

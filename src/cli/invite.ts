@@ -1,7 +1,7 @@
 // `tepui agents invite`: creates the invitation with which a new agent joins the cluster.
 
-import { invitationText } from "../host/tls/invitation.ts";
-import { digestOf } from "../host/tls/join.ts";
+import { formatInvitation } from "../host/tls/invitation.ts";
+import { certificateDigest } from "../host/tls/join.ts";
 import { expectOk, request, requestJson } from "./client/http.ts";
 import { clusterTarget, fetchAnyStatus, findLeader } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
@@ -27,14 +27,14 @@ export const inviteSettings: readonly Setting[] = [
 
 export async function invite(flags: InviteFlags): Promise<void> {
   const leader = await findLeader(clusterTarget(flags));
-  const authority = digestOf(expectOk(await request(`http://${leader}/tepui/v1/authority`)));
-  const wanted = { principal: "invited-agents", role: "agent", seconds: flags.hours * HOUR_SECONDS };
-  const { token } = (await requestJson(`http://${leader}/tepui/v1/tokens`, { body: wanted })) as {
+  const authority = certificateDigest(expectOk(await request(`http://${leader}/tepui/v1/authority`)));
+  const tokenRequest = { principal: "invited-agents", role: "agent", seconds: flags.hours * HOUR_SECONDS };
+  const { token } = (await requestJson(`http://${leader}/tepui/v1/tokens`, { body: tokenRequest })) as {
     readonly token: string;
   };
   const { members } = await fetchAnyStatus([leader]);
   const masters = members.flatMap(({ apiAddress }) => apiAddress || []);
-  const invitation = invitationText({ masters, authority, token });
+  const invitation = formatInvitation({ masters, authority, token });
   if (flags.json === true) printJson({ invitation, hours: flags.hours });
   else print(`tepui agent --listen 0.0.0.0 --join ${invitation}`);
 }

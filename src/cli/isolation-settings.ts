@@ -1,7 +1,7 @@
 // Agent settings for seccomp and device access. The flags have the same names as in Mesos, where Mesos has them.
 import { resolve } from "node:path";
-import { DEFAULT_CDI_FOLDERS, type Isolation, parseAllowedDevices } from "../host/container-isolation.ts";
-import { checked, type Setting } from "./settings.ts";
+import { DEFAULT_CDI_DIRS, type Isolation, parseAllowedDevices } from "../host/container-isolation.ts";
+import { type Setting, validated } from "./settings.ts";
 
 export const isolationSettings: readonly Setting[] = [
   {
@@ -18,13 +18,13 @@ export const isolationSettings: readonly Setting[] = [
     description: "devices that every container may access, in the format of Mesos' --allowed_devices",
     defaultText: "the standard devices",
     file: "json",
-    parse: (text) => checked(text, parseAllowedDevices),
+    parse: (text) => validated(text, parseAllowedDevices),
   },
   {
     flags: "--cdi-spec-dirs <paths>",
     description:
       "directories of Container Device Interface specs; if set, their GPUs are offered as the gpus resource",
-    defaultText: `${DEFAULT_CDI_FOLDERS.join(",")}, with no GPUs offered`,
+    defaultText: `${DEFAULT_CDI_DIRS.join(",")}, with no GPUs offered`,
     separator: ",",
   },
 ];
@@ -36,12 +36,12 @@ export interface IsolationFlags {
   readonly cdiSpecDirs?: readonly string[];
 }
 
-export function isolationOf(flags: IsolationFlags): Isolation {
+export function toIsolation(flags: IsolationFlags): Isolation {
   const { seccompConfigDir, seccompProfileName, allowedDevices, cdiSpecDirs } = flags;
   return {
-    ...(seccompConfigDir === undefined ? {} : { seccompFolder: resolve(seccompConfigDir) }),
+    ...(seccompConfigDir === undefined ? {} : { seccompDir: resolve(seccompConfigDir) }),
     ...(seccompProfileName === undefined ? {} : { seccompProfile: seccompProfileName }),
     ...(allowedDevices === undefined ? {} : { allowedDevices: parseAllowedDevices(allowedDevices) }),
-    ...(cdiSpecDirs === undefined ? {} : { cdiFolders: cdiSpecDirs.map((path) => resolve(path)) }),
+    ...(cdiSpecDirs === undefined ? {} : { cdiDirs: cdiSpecDirs.map((path) => resolve(path)) }),
   };
 }

@@ -1,8 +1,8 @@
 // `tepui job logs`: prints the output of the tasks of an active or finished run.
 import type { Command } from "commander";
-import { nameOfTask } from "../frameworks/jobs/core/turn.ts";
-import { FRAMEWORK, jobCalled } from "./client/jobs.ts";
-import { servicesClient } from "./client/services.ts";
+import { parseTaskId } from "../frameworks/jobs/core/turn.ts";
+import { fetchJob, JOBS_FRAMEWORK } from "./client/jobs.ts";
+import { createServicesClient } from "./client/services.ts";
 import { serviceSettings } from "./client/settings.ts";
 import type { ClusterTask } from "./cluster-tasks.ts";
 import { copyLogs, type LogsFlags, tailSetting } from "./service-logs.ts";
@@ -30,9 +30,9 @@ export function addLogs(parent: Command): void {
 
 async function logs(name: string, flags: RunLogsFlags): Promise<void> {
   const { run } = flags;
-  await jobCalled(await servicesClient(flags), name);
-  const nobody = `no tasks found for ${run ?? name}; see tepui job runs ${name}`;
-  await copyLogs((tasks) => tasksOfRun(name, run, tasks), nobody, flags);
+  await fetchJob(await createServicesClient(flags), name);
+  const notFoundMessage = `no tasks found for ${run ?? name}; see tepui job runs ${name}`;
+  await copyLogs((tasks) => tasksOfRun(name, run, tasks), notFoundMessage, flags);
 }
 
 /** All attempts of a run's tasks, sorted by index. Defaults to the latest run. */
@@ -41,15 +41,16 @@ export function tasksOfRun(
   run: string | undefined,
   tasks: readonly ClusterTask[],
 ): readonly ClusterTask[] {
-  const own = tasks.flatMap((task) => {
-    const name = task.framework.name === FRAMEWORK && task.name === job ? nameOfTask(task.id) : undefined;
+  const jobTasks = tasks.flatMap((task) => {
+    const name =
+      task.framework.name === JOBS_FRAMEWORK && task.name === job ? parseTaskId(task.id) : undefined;
     return name === undefined ? [] : [{ task, name }];
   });
-  const [newest] = own
+  const [newest] = jobTasks
     .map(({ name }) => name.runId)
     .sort()
     .slice(-1);
-  return own
+  return jobTasks
     .filter(({ name }) => name.runId === (run ?? newest))
     .sort(({ name: a }, { name: b }) => a.index - b.index || a.attempt - b.attempt)
     .map(({ task }) => task);

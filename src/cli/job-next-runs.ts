@@ -1,6 +1,6 @@
 // The next runs of a job's schedules, so that the user can check that an expression means what was intended.
 import { createCalendar } from "../frameworks/jobs/calendar.ts";
-import { readSchedule } from "../frameworks/jobs/definitions/read.ts";
+import { parseSchedule } from "../frameworks/jobs/definitions/read.ts";
 import type { Schedule } from "../frameworks/jobs/definitions/types.ts";
 import { TimeZone } from "../frameworks/jobs/time-zone.ts";
 
@@ -13,14 +13,14 @@ export function nextRunLines(schedules: readonly Schedule[], nowMs: number): rea
     .map((schedule) => {
       const label = schedules.length === 1 ? "next runs" : `next runs of ${schedule.id}`;
       const zone = new TimeZone(schedule.timezone);
-      const times = nextRuns(schedule, nowMs).map((at) => localTime(zone.shownAt(at)));
+      const times = nextRuns(schedule, nowMs).map((at) => localTime(zone.toLocal(at)));
       return `${label}: ${times.length === 0 ? "none" : `${times.join(", ")} (${schedule.timezone})`}`;
     });
 }
 
 /** Like `nextRunLines`, for schedules from an API response. */
 export function nextRunLinesOfResponse(schedules: readonly unknown[], nowMs: number): readonly string[] {
-  const read = schedules.map((schedule) => readSchedule(schedule));
+  const read = schedules.map((schedule) => parseSchedule(schedule));
   return nextRunLines(
     read.flatMap((each) => (each.ok ? [each.value] : [])),
     nowMs,
@@ -29,7 +29,7 @@ export function nextRunLinesOfResponse(schedules: readonly unknown[], nowMs: num
 
 function nextRuns(schedule: Schedule, nowMs: number): readonly number[] {
   const calendar = createCalendar();
-  const started = calendar.begin(schedule, nowMs);
+  const started = calendar.resolveStart(schedule, nowMs);
   const times: number[] = [];
   let at = calendar.next(started, nowMs - 1);
   while (at !== undefined && times.push(at) < NEXT_RUNS) at = calendar.next(started, at);

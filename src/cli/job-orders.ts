@@ -1,7 +1,7 @@
 // `tepui job stop` and `rm`.
 import type { Command } from "commander";
-import { type JobShown, jobCalled, jobPath, parentsFirst, untilEnded } from "./client/jobs.ts";
-import { NotFoundError, servicesClient } from "./client/services.ts";
+import { fetchJob, type JobView, jobPath, sortByDependencies, waitForRun } from "./client/jobs.ts";
+import { createServicesClient, NotFoundError } from "./client/services.ts";
 import { type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { print } from "./terminal.ts";
@@ -14,7 +14,7 @@ interface RemoveFlags extends ServiceFlags {
   readonly force?: boolean;
 }
 
-export function addOrders(parent: Command): void {
+export function addStopAndRemove(parent: Command): void {
   withSettings(
     parent
       .command("stop")
@@ -34,16 +34,16 @@ export function addOrders(parent: Command): void {
 }
 
 async function stop(name: string, flags: StopFlags): Promise<void> {
-  const client = await servicesClient(flags);
-  const ids = runsMeant(await jobCalled(client, name), flags.run);
+  const client = await createServicesClient(flags);
+  const ids = selectRuns(await fetchJob(client, name), flags.run);
   for (const id of ids) await client.send("POST", jobPath(name, `/runs/${id}/actions/stop`));
   for (const id of ids) {
-    await untilEnded(client, name, id);
+    await waitForRun(client, name, id);
     print(id);
   }
 }
 
-function runsMeant({ id: name, activeRuns = [] }: JobShown, only: string | undefined): readonly string[] {
+function selectRuns({ id: name, activeRuns = [] }: JobView, only: string | undefined): readonly string[] {
   const ids = activeRuns.map(({ id }) => id);
   if (only !== undefined && !ids.includes(only))
     throw new NotFoundError(`job ${name} has no active run ${only}; see tepui job runs ${name}`);
@@ -52,14 +52,14 @@ function runsMeant({ id: name, activeRuns = [] }: JobShown, only: string | undef
 }
 
 async function removeAll(names: readonly string[], flags: RemoveFlags): Promise<void> {
-  const client = await servicesClient(flags);
-  const jobs = await Promise.all(names.map((name) => jobCalled(client, name)));
+  const client = await createServicesClient(flags);
+  const jobs = await Promise.all(names.map((name) => fetchJob(client, name)));
   for (const { id, activeRuns = [] } of jobs) {
     if (activeRuns.length > 0 && flags.force !== true)
       throw new Error(`job ${id} has an active run; use --force to stop it`);
   }
   // Delete dependents first: a job cannot be deleted while another depends on it.
-  for (const name of parentsFirst(jobs).reverse()) {
+  for (const name of sortByDependencies(jobs).reverse()) {
     await client.send("DELETE", jobPath(name, `?stopCurrentJobRuns=${flags.force === true}`));
     print(`${name} deleted`);
   }

@@ -2,42 +2,42 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Command, InvalidArgumentError } from "commander";
 import { fromCrontab } from "../frameworks/jobs/cron.ts";
-import type { Work } from "../frameworks/jobs/definitions/types.ts";
+import type { RunSpec } from "../frameworks/jobs/definitions/types.ts";
 import { EXIT } from "../host/exit-codes.ts";
-import { type JobShown, jobPath, type RunShown, untilEnded } from "./client/jobs.ts";
-import { type ServicesClient, servicesClient } from "./client/services.ts";
+import { type JobView, jobPath, type RunView, waitForRun } from "./client/jobs.ts";
+import { createServicesClient, type ServicesClient } from "./client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
-import { containerSettings, slipIn } from "./container-flags.ts";
-import { causesLine } from "./diagnosis.ts";
+import { containerSettings, validateContainerFlags } from "./container-flags.ts";
+import { fetchCausesLine } from "./diagnosis.ts";
 import { defineJob } from "./job-apply.ts";
 import { tasksOfRun } from "./job-logs.ts";
-import { stateWords } from "./job-looks.ts";
+import { formatRunState } from "./job-looks.ts";
 import { nextRunLinesOfResponse } from "./job-next-runs.ts";
 import { parseSeconds } from "./run-health.ts";
 import type { Fields } from "./service-files.ts";
 import { copyLogs } from "./service-logs.ts";
-import { orNothing } from "./service-progress.ts";
-import { optionOf } from "./setting-values.ts";
+import { undefinedIfNotFound } from "./service-progress.ts";
+import { toOption } from "./setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { print, printJson, tell } from "./terminal.ts";
-import { dockerOf, mountsOf, networkOf, type WorkFlags, workParts } from "./work-flags.ts";
+import { print, printJson, printNotice } from "./terminal.ts";
+import { toDockerSpec, toMounts, toNetwork, toWorkloadFields, type WorkloadFlags } from "./work-flags.ts";
 
-const MANY = 1_000_000;
+const COUNT_MAX = 1_000_000;
 /** Interval between queries for why a run is waiting. Each costs the leader as much as one allocation cycle. */
-const REASON_MS = 2_000;
+const REASON_POLL_MS = 2_000;
 
 const definitionSettings: readonly Setting[] = [
   {
     flags: "-n, --instances <n>",
     description: "number of tasks; each gets its own TEPUI_INDEX, starting at 0",
     default: 1,
-    parse: wholeNumber(1, MANY),
+    parse: wholeNumber(1, COUNT_MAX),
   },
   {
     flags: "--parallel <n>",
     description: "maximum number of tasks that run at once",
     defaultText: "all",
-    parse: wholeNumber(1, MANY),
+    parse: wholeNumber(1, COUNT_MAX),
   },
   { flags: "--image <image>", description: "container image" },
   { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
@@ -46,7 +46,7 @@ const definitionSettings: readonly Setting[] = [
     flags: "--retries <n>",
     description: "how many times to retry a task that fails or is lost with its agent",
     defaultText: "no retries",
-    parse: wholeNumber(0, MANY),
+    parse: wholeNumber(0, COUNT_MAX),
   },
   {
     flags: "--time-limit <time>",
@@ -57,7 +57,7 @@ const definitionSettings: readonly Setting[] = [
     flags: "--priority <n>",
     description: "waiting jobs with a higher priority start first",
     default: 0,
-    parse: wholeNumber(-MANY, MANY),
+    parse: wholeNumber(-COUNT_MAX, COUNT_MAX),
   },
   { flags: "--role <role>", description: "role to use resources from", defaultText: "*" },
   {
@@ -93,7 +93,7 @@ const settings: readonly Setting[] = [
   jsonSetting,
 ];
 
-interface RunFlags extends ServiceFlags, WorkFlags {
+interface RunFlags extends ServiceFlags, WorkloadFlags {
   readonly name?: string;
   readonly instances: number;
   readonly parallel?: number;
@@ -117,34 +117,36 @@ export function addRun(parent: Command): void {
   withSettings(command, settings).action(run);
 }
 
-async function run(words: readonly string[], flags: RunFlags, command: Command): Promise<void> {
+async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
   const { name, image, cron, after } = flags;
   if (name === undefined) return command.error("error: --name is required");
   if (cron !== undefined && after !== undefined)
     return command.error("error: --cron and --after cannot be used together");
   if (cron === undefined && command.getOptionValueSource("timezone") === "cli")
     return command.error("error: --timezone requires --cron");
-  const slip = slipIn(flags);
-  if (slip !== null) return command.error(`error: ${slip}`);
-  const client = await servicesClient(flags);
-  const before = await orNothing(client.get<JobShown>(jobPath(name)));
-  const isThere = before !== undefined;
-  const isDefined = words.length > 0 || image !== undefined;
-  if (!isDefined && !isThere)
+  const flagError = validateContainerFlags(flags);
+  if (flagError !== null) return command.error(`error: ${flagError}`);
+  const client = await createServicesClient(flags);
+  const existing = await undefinedIfNotFound(client.get<JobView>(jobPath(name)));
+  const exists = existing !== undefined;
+  const isDefined = args.length > 0 || image !== undefined;
+  if (!isDefined && !exists)
     return command.error(`error: job ${name} does not exist; pass a command or --image to create it`);
-  const unused = isDefined ? undefined : definitionFlagIn(command);
+  const unused = isDefined ? undefined : findDefinitionFlag(command);
   if (unused !== undefined)
     return command.error(`error: ${unused} redefines the job, so its command or --image is also required`);
-  const job = isDefined ? await defineJob(client, jobOf(name, words, flags, before), isThere) : undefined;
+  const job = isDefined
+    ? await defineJob(client, toJobDefinition(name, args, flags, existing), exists)
+    : undefined;
   if (job === undefined || (cron ?? after) === undefined) return await startAndFollow(client, name, flags);
   if (flags.json === true) return printJson(job);
-  print([`${name} ${isThere ? "updated" : "created"}`, ...nextRunLinesOfResponse(job.schedules, Date.now())]);
+  print([`${name} ${exists ? "updated" : "created"}`, ...nextRunLinesOfResponse(job.schedules, Date.now())]);
 }
 
 /** The first flag on the command line that describes a job. Such flags need a command or an image. */
-function definitionFlagIn(command: Command): string | undefined {
+function findDefinitionFlag(command: Command): string | undefined {
   return definitionSettings
-    .map(optionOf)
+    .map(toOption)
     .find((option) => command.getOptionValueSource(option.attributeName()) === "cli")?.long;
 }
 
@@ -155,96 +157,96 @@ function cronFields(text: string): { readonly cron: string } {
 }
 
 async function startAndFollow(client: ServicesClient, name: string, flags: RunFlags): Promise<void> {
-  const started = await client.send<RunShown>("POST", jobPath(name, "/runs"));
+  const started = await client.send<RunView>("POST", jobPath(name, "/runs"));
   if (flags.detach === true) {
     if (flags.json === true) printJson(started);
     else print(started.id);
     return;
   }
-  const leave = (): void => {
-    tell(`run ${started.id} continues in the background; stop it with tepui job stop ${name}`);
+  const onInterrupt = (): void => {
+    printNotice(`run ${started.id} continues in the background; stop it with tepui job stop ${name}`);
     process.exit(EXIT.interrupted);
   };
-  process.once("SIGINT", leave);
-  let [said, isOver] = ["", false];
+  process.once("SIGINT", onInterrupt);
+  let [lastPrinted, isFinished] = ["", false];
   const output = copyLogs((tasks) => tasksOfRun(name, started.id, tasks), "", {
     master: flags.master,
-    follow: () => !isOver,
+    follow: () => !isFinished,
   }).catch((error: Error) => error);
   let status = started.status;
-  void sayWhyItWaits(name, flags.master, () => status === "INITIAL" && !isOver);
-  const ended = await untilEnded(client, name, started.id, (run) => {
-    const words = stateWords(run);
-    if (words !== said) tell(`${name}: ${words}`);
-    said = words;
+  void reportWaitingReason(name, flags.master, () => status === "INITIAL" && !isFinished);
+  const finished = await waitForRun(client, name, started.id, (run) => {
+    const state = formatRunState(run);
+    if (state !== lastPrinted) printNotice(`${name}: ${state}`);
+    lastPrinted = state;
     status = run.status;
   });
-  isOver = true;
-  const trouble = await output;
-  process.removeListener("SIGINT", leave);
-  if (trouble instanceof Error && ended.tasks.length > 0)
-    tell(`cannot read the run's output: ${trouble.message}`);
-  if (flags.json === true) printJson(ended);
-  if (ended.status === "SUCCESS") return;
-  throw new Error(ended.message ?? "the run failed");
+  isFinished = true;
+  const outputError = await output;
+  process.removeListener("SIGINT", onInterrupt);
+  if (outputError instanceof Error && finished.tasks.length > 0)
+    printNotice(`cannot read the run's output: ${outputError.message}`);
+  if (flags.json === true) printJson(finished);
+  if (finished.status === "SUCCESS") return;
+  throw new Error(finished.message ?? "the run failed");
 }
 
 /** Prints why the run is waiting after a short delay, and again whenever the reason changes. */
-async function sayWhyItWaits(
+async function reportWaitingReason(
   name: string,
   masters: readonly string[],
   isWaiting: () => boolean,
 ): Promise<void> {
-  for (let said = ""; ; ) {
-    await sleep(REASON_MS, undefined, { ref: false });
+  for (let lastPrinted = ""; ; ) {
+    await sleep(REASON_POLL_MS, undefined, { ref: false });
     if (!isWaiting()) return;
-    const reason = await causesLine(masters, "job", name);
-    if (reason === undefined || reason === said || !isWaiting()) continue;
-    tell(`waiting: ${reason}`);
-    said = reason;
+    const reason = await fetchCausesLine(masters, "job", name);
+    if (reason === undefined || reason === lastPrinted || !isWaiting()) continue;
+    printNotice(`waiting: ${reason}`);
+    lastPrinted = reason;
   }
 }
 
 /** @param existing the current job with this name, if any */
-export function jobOf(
+export function toJobDefinition(
   name: string,
-  words: readonly string[],
+  args: readonly string[],
   flags: RunFlags,
-  before?: Pick<JobShown, "schedules" | "dependencies">,
+  existing?: Pick<JobView, "schedules" | "dependencies">,
 ): Fields {
   const { cron, timezone, after = [] } = flags;
   const schedules = cron === undefined ? [] : [{ id: "default", ...cronFields(cron), timezone }];
   return {
     id: name,
-    ...timesOf(before, flags),
-    run: workOf(words, flags),
+    ...inheritedTriggers(existing, flags),
+    run: toRunSpec(args, flags),
     ...(schedules.length === 0 ? {} : { schedules }),
     ...(after.length === 0 ? {} : { dependencies: after.map((id) => ({ id })) }),
   };
 }
 
 /** Preserves the existing schedules and dependencies unless `--cron` or `--after` is set. */
-function timesOf(
-  before: Pick<JobShown, "schedules" | "dependencies"> | undefined,
+function inheritedTriggers(
+  existing: Pick<JobView, "schedules" | "dependencies"> | undefined,
   { cron, after }: RunFlags,
 ): object {
-  if (before === undefined || (cron ?? after) !== undefined) return {};
-  const { schedules, dependencies = [] } = before;
+  if (existing === undefined || (cron ?? after) !== undefined) return {};
+  const { schedules, dependencies = [] } = existing;
   return { schedules, dependencies };
 }
 
-function workOf(words: readonly string[], flags: RunFlags): Partial<Work> {
+function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
   const { image, instances, network, parallel, priority, retries, role, timeLimit } = flags;
-  const volumes = mountsOf(flags);
+  const volumes = toMounts(flags);
   return {
-    ...workParts(words, flags),
+    ...toWorkloadFields(args, flags),
     ...{ instances, priority },
     ...(parallel === undefined ? {} : { parallel }),
     ...(role === undefined ? {} : { role }),
-    ...(network === undefined ? {} : { networks: [networkOf(network)] }),
+    ...(network === undefined ? {} : { networks: [toNetwork(network)] }),
     ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
-    ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as Work["restart"] }),
+    ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as RunSpec["restart"] }),
     ...(volumes.length === 0 ? {} : { volumes }),
-    ...(image === undefined ? {} : { docker: dockerOf(image, flags) }),
+    ...(image === undefined ? {} : { docker: toDockerSpec(image, flags) }),
   };
 }

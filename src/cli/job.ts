@@ -2,16 +2,16 @@
 import { Command } from "commander";
 import { addApply } from "./job-apply.ts";
 import { addLogs } from "./job-logs.ts";
-import { addLooks } from "./job-looks.ts";
-import { addOrders } from "./job-orders.ts";
+import { addListAndShow } from "./job-looks.ts";
+import { addStopAndRemove } from "./job-orders.ts";
 import { addRun } from "./job-run.ts";
 
 export function jobCommand(): Command {
   const command = new Command("job").description("run batch jobs once, on a schedule or after other jobs");
   addRun(command);
   addApply(command);
-  addLooks(command);
+  addListAndShow(command);
   addLogs(command);
-  addOrders(command);
+  addStopAndRemove(command);
   return command;
 }

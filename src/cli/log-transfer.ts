@@ -1,9 +1,9 @@
 // `tepui log export` and `tepui log import`: a master's log as one file.
 import { Command } from "commander";
 import { Interrupted } from "../host/exit-codes.ts";
-import { FolderInUse } from "../host/folder-in-use.ts";
-import { lockFolder } from "../host/folder-lock.ts";
-import { exportLog, importLog, type LogFileSummary } from "../host/log-file.ts";
+import { DirInUse } from "../host/folder-in-use.ts";
+import { lockDir } from "../host/folder-lock.ts";
+import { exportLog, importLog, type LogExportSummary } from "../host/log-file.ts";
 import { print } from "./terminal.ts";
 
 export function exportCommand(): Command {
@@ -14,7 +14,9 @@ export function exportCommand(): Command {
     .argument("<data-dir>", "data directory of a master")
     .argument("<file>", 'file to create, or "-" for standard output')
     .action((dataDirectory: string, file: string) =>
-      stoppable(async (signal) => told("exported", await exportAsItIs(dataDirectory, file, signal))),
+      withAbortOnSignal(async (signal) =>
+        printSummary("exported", await exportWithOptionalLock(dataDirectory, file, signal)),
+      ),
     );
 }
 
@@ -26,17 +28,19 @@ export function importCommand(): Command {
     .argument("<file>", "file from tepui log export")
     .argument("<data-dir>", "empty or nonexistent directory")
     .action((file: string, dataDirectory: string) =>
-      locked(dataDirectory, async (signal) => told("imported", await importLog(file, dataDirectory, signal))),
+      withDataDirLock(dataDirectory, async (signal) =>
+        printSummary("imported", await importLog(file, dataDirectory, signal)),
+      ),
     );
 }
 
-async function exportAsItIs(
+async function exportWithOptionalLock(
   dataDirectory: string,
   file: string,
   signal: AbortSignal,
-): Promise<LogFileSummary> {
-  const lock = await lockFolder(dataDirectory).catch((error: unknown) => {
-    if (error instanceof FolderInUse) return null;
+): Promise<LogExportSummary> {
+  const lock = await lockDir(dataDirectory).catch((error: unknown) => {
+    if (error instanceof DirInUse) return null;
     throw error;
   });
   try {
@@ -46,31 +50,31 @@ async function exportAsItIs(
   }
 }
 
-export async function locked(
+export async function withDataDirLock(
   dataDirectory: string,
   action: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
-  const lock = await lockFolder(dataDirectory);
+  const lock = await lockDir(dataDirectory);
   try {
-    await stoppable(action);
+    await withAbortOnSignal(action);
   } finally {
     await lock.release();
   }
 }
 
 /** Aborts the action on Ctrl-C or SIGTERM, so that it can remove its partial output. */
-async function stoppable(action: (signal: AbortSignal) => Promise<void>): Promise<void> {
-  const given = new AbortController();
-  const giveUp = (): void => given.abort(new Interrupted());
-  process.once("SIGINT", giveUp).once("SIGTERM", giveUp);
+async function withAbortOnSignal(action: (signal: AbortSignal) => Promise<void>): Promise<void> {
+  const controller = new AbortController();
+  const abort = (): void => controller.abort(new Interrupted());
+  process.once("SIGINT", abort).once("SIGTERM", abort);
   try {
-    await action(given.signal);
+    await action(controller.signal);
   } finally {
-    process.off("SIGINT", giveUp).off("SIGTERM", giveUp);
+    process.off("SIGINT", abort).off("SIGTERM", abort);
   }
 }
 
 /** Prints to stderr, because the exported log may go to stdout. */
-function told(what: string, { files, bytes }: LogFileSummary): void {
-  print(`${what} ${files} files, ${bytes} bytes`, process.stderr);
+function printSummary(verb: string, { files, bytes }: LogExportSummary): void {
+  print(`${verb} ${files} files, ${bytes} bytes`, process.stderr);
 }

@@ -15,15 +15,15 @@ export function verifyCommand(): Command {
 
 async function verify(dataDirectory: string, { json }: { readonly json?: boolean }): Promise<void> {
   const bar = createProgressBar(process.stderr);
-  const found = await verifyLog(dataDirectory, (index, last) => bar.update(index, last, "entries replayed"));
+  const result = await verifyLog(dataDirectory, (index, last) => bar.update(index, last, "entries replayed"));
   bar.end();
-  if (found.problems.length > 0) process.exitCode = EXIT.logDamaged;
-  if (json === true) return printJson(found);
-  for (const { place, why } of found.problems) print(`${place}: ${why}`);
-  const { segments, entries, firstIndex, lastIndex, lastTerm, snapshots } = found;
+  if (result.problems.length > 0) process.exitCode = EXIT.logDamaged;
+  if (json === true) return printJson(result);
+  for (const { place, why } of result.problems) print(`${place}: ${why}`);
+  const { segments, entries, firstIndex, lastIndex, lastTerm, snapshots } = result;
   print(
     `${segments} segments, ${entries} entries (${firstIndex} to ${lastIndex}, term ${lastTerm}), ` +
-      `${snapshots} snapshots; compared ${found.statesCompared} states and ${found.digestsCompared} digests: ` +
-      `${found.problems.length === 0 ? "no problems found" : `${found.problems.length} problems`}`,
+      `${snapshots} snapshots; compared ${result.statesCompared} states and ${result.digestsCompared} digests: ` +
+      `${result.problems.length === 0 ? "no problems found" : `${result.problems.length} problems`}`,
   );
 }

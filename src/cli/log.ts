@@ -1,9 +1,9 @@
 // `tepui log`: inspects the event log of a running or stopped master.
 
 import { Command } from "commander";
-import { describeEvent, inspect, shownEvent } from "../debugger/index.ts";
+import { describeEvent, inspect, toWallClockEvent } from "../debugger/index.ts";
 import { EXIT } from "../host/exit-codes.ts";
-import { contentOf, effectiveEntries, logRecords, stateBefore } from "../host/log-folder.ts";
+import { decodeLogEntry, effectiveEntries, logRecords, stateBefore } from "../host/log-folder.ts";
 import { plainJson } from "../host/plain-json.ts";
 import { readableEvent } from "../host/readable-statuses.ts";
 import type { LogRecord } from "../log/index.ts";
@@ -12,9 +12,9 @@ import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
 import { exportCommand, importCommand } from "./log-transfer.ts";
 import { verifyCommand } from "./log-verify.ts";
-import { MOMENT_FORMS, type Moment, parseMoment, stretchOf } from "./moments.ts";
+import { type LogPosition, POSITION_FORMATS, parseLogPosition, resolveRange } from "./moments.ts";
 import { table } from "./table.ts";
-import { print, printJson, tell } from "./terminal.ts";
+import { print, printJson, printNotice } from "./terminal.ts";
 
 export function logCommand(): Command {
   const command = new Command("log").description(
@@ -30,8 +30,8 @@ export function logCommand(): Command {
     .command("cat")
     .description("print the events, one per line")
     .argument("<data-dir>", "data directory of a master")
-    .option("--from <position>", `first entry: ${MOMENT_FORMS}`, parseMoment)
-    .option("--to <position>", "last entry, in the same forms as --from", parseMoment)
+    .option("--from <position>", `first entry: ${POSITION_FORMATS}`, parseLogPosition)
+    .option("--to <position>", "last entry, in the same forms as --from", parseLogPosition)
     .option("--json", "print each event as JSON, with its index, term and time")
     .option("--patches", "also print each event's changes to the state as JSON patches")
     .action(cat);
@@ -54,19 +54,19 @@ async function list(dataDirectory: string, { json }: { readonly json?: boolean }
   const files: ListedFile[] = [];
   for await (const record of logRecords(dataDirectory)) {
     const { kind } = record;
-    if (kind === "damage") damaged(record);
+    if (kind === "damage") reportCorruption(record);
     else if (kind === "snapshot") {
       const { file, point } = record;
-      files.push({ kind: archivedOr(record, kind), file, first: null, last: point.index, entries: null });
+      files.push({ kind: formatKind(record, kind), file, first: null, last: point.index, entries: null });
     } else if (kind === "segment")
-      files.push({ kind: archivedOr(record, kind), file: record.file, first: null, last: null, entries: 0 });
-    else if (kind === "entry") count(files.at(-1), record.entry.index);
+      files.push({ kind: formatKind(record, kind), file: record.file, first: null, last: null, entries: 0 });
+    else if (kind === "entry") countEntry(files.at(-1), record.entry.index);
   }
   if (json === true) printJson(files);
   else print(table(["KIND", "FILE", "ENTRIES", "COUNT"], files.map(fileRow)));
 }
 
-function count(segment: ListedFile | undefined, index: number): void {
+function countEntry(segment: ListedFile | undefined, index: number): void {
   if (segment === undefined) return;
   segment.first ??= index;
   segment.last = index;
@@ -78,25 +78,25 @@ function fileRow({ kind, file, first, last, entries }: ListedFile): readonly str
   return [kind, file, entries === 0 ? "" : `${first}–${last}`, String(entries)];
 }
 
-function archivedOr({ isArchived }: { readonly isArchived: boolean }, kind: string): string {
+function formatKind({ isArchived }: { readonly isArchived: boolean }, kind: string): string {
   return isArchived ? `archived ${kind}` : kind;
 }
 
 interface CatFlags {
-  readonly from?: Moment;
-  readonly to?: Moment;
+  readonly from?: LogPosition;
+  readonly to?: LogPosition;
   readonly json?: boolean;
   readonly patches?: boolean;
 }
 
 async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
-  const { first, last } = await stretchOf(dataDirectory, flags.from, flags.to);
+  const { first, last } = await resolveRange(dataDirectory, flags.from, flags.to);
   let changes: Inspector | null = null;
-  let shown = 0;
+  let printed = 0;
   let newest = 0;
   for await (const record of effectiveEntries(dataDirectory)) {
     if (record.kind === "damage") {
-      damaged(record);
+      reportCorruption(record);
       changes = null;
       continue;
     }
@@ -104,18 +104,18 @@ async function cat(dataDirectory: string, flags: CatFlags): Promise<void> {
     newest = index;
     if (index < first) continue;
     if (index > last) break;
-    const content = contentOf(record.entry);
+    const content = decodeLogEntry(record.entry);
     if (content === null) continue;
-    if (flags.patches === true) changes ??= inspector(await stateBefore(dataDirectory, index));
+    if (flags.patches === true) changes ??= createInspector(await stateBefore(dataDirectory, index));
     const patches = changes?.(content) ?? [];
-    shown += content.events.length;
+    printed += content.events.length;
     content.events.forEach((event, i) => {
-      const shown = { event: shownEvent(event, content), patches: patches[i] };
-      printEvent({ index, term, time: content.wall, ...shown }, flags.json === true);
+      const printed = { event: toWallClockEvent(event, content), patches: patches[i] };
+      printEvent({ index, term, time: content.wall, ...printed }, flags.json === true);
     });
   }
-  if (shown === 0)
-    tell(`no events in this range${newest < first ? `; the log ends at entry ${newest}` : ""}`);
+  if (printed === 0)
+    printNotice(`no events in this range${newest < first ? `; the log ends at entry ${newest}` : ""}`);
 }
 
 interface EventLine {
@@ -139,7 +139,7 @@ function printEvent({ index, term, time, event, patches }: EventLine, json: bool
 /** Called with consecutive entries. Returns the patches of each of the entry's events. */
 type Inspector = (entry: Entry) => (readonly unknown[])[];
 
-function inspector(start: ClusterState): Inspector {
+function createInspector(start: ClusterState): Inspector {
   let state = start;
   return (entry) => {
     const changes = [...inspect(state, [entry])];
@@ -148,7 +148,7 @@ function inspector(start: ClusterState): Inspector {
   };
 }
 
-function damaged(record: Extract<LogRecord, { kind: "damage" }>): void {
-  tell(`${record.file} is corrupt at byte ${record.offset}: ${record.why}`);
+function reportCorruption(record: Extract<LogRecord, { kind: "damage" }>): void {
+  printNotice(`${record.file} is corrupt at byte ${record.offset}: ${record.why}`);
   process.exitCode = EXIT.logDamaged;
 }

@@ -5,19 +5,19 @@ import { trustFromEnvironment } from "../contract/cluster-request.ts";
 import { request, requestJson } from "./client/http.ts";
 import { fetchAnyStatus, findLeader, leaderApi } from "./client/masters.ts";
 import { mastersSetting } from "./common-settings.ts";
-import { keepLogin, loginAt, loginsFile } from "./logins.ts";
-import { secretFor } from "./secret-input.ts";
+import { findLogin, loginsFile, saveLogin } from "./logins.ts";
+import { readSecret } from "./secret-input.ts";
 import { withSettings } from "./settings.ts";
 import { print } from "./terminal.ts";
 
-const PATIENCE_MS = 10_000;
+const LEADER_TIMEOUT_MS = 10_000;
 
 interface LoginFlags {
   readonly master: readonly string[];
   readonly sso?: boolean;
 }
 
-interface Known {
+interface Identity {
   readonly name: string | null;
   readonly role: string | null;
 }
@@ -39,18 +39,19 @@ export function logoutCommand(): Command {
 async function login(principal: string | undefined, flags: LoginFlags): Promise<void> {
   const { master } = flags;
   if (principal !== undefined && flags.sso === true) throw new Error("--sso cannot be used with a principal");
-  const shown = flags.sso === true ? { token: await signedIn(master) } : await typed(principal);
-  showAs(shown);
-  const leader = await findLeader({ masters: master, deadlineMs: performance.now() + PATIENCE_MS });
+  const credential =
+    flags.sso === true ? { token: await signInWithProvider(master) } : await promptForCredential(principal);
+  useCredential(credential);
+  const leader = await findLeader({ masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS });
   const status = await fetchAnyStatus([leader]);
-  const isKept = flags.sso !== true && shown.token !== undefined;
-  const token = isKept ? shown.token : await newToken(leader);
-  showAs({ token });
-  const { name, role } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Known;
+  const reusesToken = flags.sso !== true && credential.token !== undefined;
+  const token = reusesToken ? credential.token : await createLoginToken(leader);
+  useCredential({ token });
+  const { name, role } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Identity;
   if (name === null) throw new Error("login failed: the cluster did not recognize the password or token");
   const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
   const ca = trustFromEnvironment()?.ca;
-  await keepLogin(status.clusterId ?? leader, {
+  await saveLogin(status.clusterId ?? leader, {
     masters,
     principal: name,
     token,
@@ -59,18 +60,18 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   print(`Logged in as ${name}${role === null ? "" : ` (${role})`}. The token is saved in ${loginsFile()}`);
 }
 
-async function typed(principal: string | undefined): Promise<Shown> {
-  const secret = await secretFor(principal === undefined ? "Token: " : `Password for ${principal}: `);
+async function promptForCredential(principal: string | undefined): Promise<Credential> {
+  const secret = await readSecret(principal === undefined ? "Token: " : `Password for ${principal}: `);
   // A token identifies its principal, so a principal that is passed with a token is ignored.
-  const isGiven = principal === undefined || isToken(secret.trim());
-  return isGiven ? { token: secret.trim() } : { principal, secret };
+  const isTokenInput = principal === undefined || isToken(secret.trim());
+  return isTokenInput ? { token: secret.trim() } : { principal, secret };
 }
 
 /** Returns an ID token from the OpenID Connect provider. */
-async function signedIn(masters: readonly string[]): Promise<string> {
+async function signInWithProvider(masters: readonly string[]): Promise<string> {
   // Every master serves the provider's settings without authentication.
-  const answers = masters.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
-  const { issuer, client_id } = (await Promise.any(answers).catch(firstOf)) as {
+  const responses = masters.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
+  const { issuer, client_id } = (await Promise.any(responses).catch(throwFirstError)) as {
     readonly issuer: string;
     readonly client_id: string;
   };
@@ -78,37 +79,37 @@ async function signedIn(masters: readonly string[]): Promise<string> {
   return await signIn({ issuer, clientId: client_id });
 }
 
-function firstOf(error: unknown): never {
+function throwFirstError(error: unknown): never {
   throw error instanceof AggregateError ? error.errors[0] : error;
 }
 
 async function logout({ master }: LoginFlags): Promise<void> {
-  const found = await loginAt(master);
+  const found = await findLogin(master);
   if (found === undefined) throw new Error("not logged in to this cluster");
-  await keepLogin(found.cluster, null);
+  await saveLogin(found.cluster, null);
   const status = await fetchAnyStatus(master).catch(() => null);
   const leader = status === null ? null : leaderApi(status);
-  const isWithdrawn =
+  const isRevoked =
     leader !== null &&
     (await request(`http://${leader}/tepui/v1/login`, { method: "DELETE" })).status === 200;
   print(
-    `Logged out ${found.login.principal}${isWithdrawn ? "" : "; the token could not be revoked and stays valid until it expires"}`,
+    `Logged out ${found.login.principal}${isRevoked ? "" : "; the token could not be revoked and stays valid until it expires"}`,
   );
 }
 
-interface Shown {
+interface Credential {
   readonly token?: string;
   readonly principal?: string;
   readonly secret?: string;
 }
 
 /** Sets the credential for this process's requests. */
-function showAs(who: Shown): void {
-  const { token = "", principal = "", secret = "" } = who;
+function useCredential(credential: Credential): void {
+  const { token = "", principal = "", secret = "" } = credential;
   Object.assign(process.env, { TEPUI_TOKEN: token, TEPUI_PRINCIPAL: principal, TEPUI_SECRET: secret });
 }
 
-async function newToken(leader: string): Promise<string> {
+async function createLoginToken(leader: string): Promise<string> {
   return ((await requestJson(`http://${leader}/tepui/v1/login`, { body: {} })) as { readonly token: string })
     .token;
 }

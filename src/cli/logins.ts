@@ -20,22 +20,22 @@ export async function useLogin(masters: readonly string[]): Promise<void> {
   // Later requests of this command, such as those for agent tickets, read the masters from here.
   process.env.TEPUI_MASTER = masters.join(",");
   const { TEPUI_TOKEN, TEPUI_PRINCIPAL, TEPUI_CERT, TEPUI_CA } = process.env;
-  const isKnown = Boolean(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT);
-  if (isKnown && TEPUI_CA) return;
-  const login = (await loginAt(masters))?.login;
+  const hasCredential = Boolean(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT);
+  if (hasCredential && TEPUI_CA) return;
+  const login = (await findLogin(masters))?.login;
   if (login === undefined) return;
-  if (!isKnown) process.env.TEPUI_TOKEN = login.token;
+  if (!hasCredential) process.env.TEPUI_TOKEN = login.token;
   if (!TEPUI_CA && login.ca !== undefined) process.env.TEPUI_CA = login.ca;
 }
 
-function isAtOneOf(login: Login | null, masters: readonly string[]): boolean {
+function matchesAnyMaster(login: Login | null, masters: readonly string[]): boolean {
   return login?.masters.some((master) => masters.includes(master)) === true;
 }
 
-export async function loginAt(
+export async function findLogin(
   masters: readonly string[],
 ): Promise<{ readonly cluster: string; readonly login: Login } | undefined> {
-  const found = Object.entries(await readLogins()).find(([, login]) => isAtOneOf(login, masters));
+  const found = Object.entries(await readLogins()).find(([, login]) => matchesAnyMaster(login, masters));
   return found === undefined ? undefined : { cluster: found[0], login: found[1] };
 }
 
@@ -43,10 +43,10 @@ export async function loginAt(
  * Also removes the logins of other clusters that used one of the same master addresses. @param login null to remove the
  * login
  */
-export async function keepLogin(cluster: string, login: Login | null): Promise<void> {
+export async function saveLogin(cluster: string, login: Login | null): Promise<void> {
   const { [cluster]: _before, ...rest } = await readLogins();
   const others = Object.fromEntries(
-    Object.entries(rest).filter(([, each]) => !isAtOneOf(login, each.masters)),
+    Object.entries(rest).filter(([, each]) => !matchesAnyMaster(login, each.masters)),
   );
   const file = loginsFile();
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
@@ -57,8 +57,8 @@ export async function keepLogin(cluster: string, login: Login | null): Promise<v
 }
 
 export function loginsFile(): string {
-  const folder = process.env.XDG_CONFIG_HOME || join(homedir(), ".config");
-  return join(folder, "tepui", "logins.json");
+  const dir = process.env.XDG_CONFIG_HOME || join(homedir(), ".config");
+  return join(dir, "tepui", "logins.json");
 }
 
 /** @throws Error if the file is not valid JSON */

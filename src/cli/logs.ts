@@ -6,14 +6,14 @@ import { isTerminal } from "../kernel/task-states.ts";
 import { queryAgent } from "./client/agents.ts";
 import { clusterTarget } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
-import { clusterTasks, taskCalled } from "./cluster-tasks.ts";
-import { CopiedFile } from "./copied-file.ts";
+import { fetchTasks, findTask } from "./cluster-tasks.ts";
+import { FileFollower } from "./copied-file.ts";
 import { wholeNumber, withSettings } from "./settings.ts";
-import { tell } from "./terminal.ts";
+import { printNotice } from "./terminal.ts";
 
 const POLL_MS = 200;
 /** Interval between checks of whether the task is still running. */
-const LOOK_MS = 1_000;
+const STATE_POLL_MS = 1_000;
 
 interface LogsFlags extends OperatorFlags {
   readonly follow?: boolean;
@@ -40,15 +40,15 @@ export function logsCommand(): Command {
   ]).action(logs);
 }
 
-async function logs(which: string, flags: LogsFlags): Promise<void> {
-  const task = taskCalled(which, await clusterTasks(clusterTarget(flags)));
+async function logs(taskName: string, flags: LogsFlags): Promise<void> {
+  const task = findTask(taskName, await fetchTasks(clusterTarget(flags)));
   const { address } = task.agent;
   if (address === null)
     throw new Error(`the output of task ${task.id} is unavailable because its agent has left the cluster`);
   const isRaw = flags.raw === true;
   const files = [
-    ...(flags.stderr === true ? [] : [new CopiedFile("stdout", process.stdout, isRaw)]),
-    new CopiedFile("stderr", process.stderr, isRaw),
+    ...(flags.stderr === true ? [] : [new FileFollower("stdout", process.stdout, isRaw)]),
+    new FileFollower("stderr", process.stderr, isRaw),
   ];
   const sandbox = { agent: address, path: task.sandbox };
   if (flags.tail !== undefined) for (const file of files) await file.skipTo(sandbox, flags.tail);
@@ -62,32 +62,36 @@ async function logs(which: string, flags: LogsFlags): Promise<void> {
 }
 
 /** Retries indefinitely while the agent is unreachable. */
-async function follow(sandbox: SandboxAddress, files: readonly CopiedFile[], taskId: string): Promise<void> {
-  let isAway = false;
-  let lookAtMs = 0;
+async function follow(
+  sandbox: SandboxAddress,
+  files: readonly FileFollower[],
+  taskId: string,
+): Promise<void> {
+  let isDisconnected = false;
+  let nextCheckMs = 0;
   for (;;) {
     try {
-      const isDue = performance.now() >= lookAtMs;
-      const runs = !isDue || (await isThere(sandbox, taskId));
-      if (isDue) lookAtMs = performance.now() + LOOK_MS;
+      const isDue = performance.now() >= nextCheckMs;
+      const isRunning = !isDue || (await isTaskActive(sandbox, taskId));
+      if (isDue) nextCheckMs = performance.now() + STATE_POLL_MS;
       for (const file of files) await file.copy(sandbox);
-      if (isAway) tell("reconnected to the agent");
-      isAway = false;
-      if (!runs) return;
+      if (isDisconnected) printNotice("reconnected to the agent");
+      isDisconnected = false;
+      if (!isRunning) return;
     } catch (error) {
-      if (!isAway)
-        tell(
+      if (!isDisconnected)
+        printNotice(
           `lost the connection to the agent (${error instanceof Error ? error.message : error}), reconnecting`,
         );
-      isAway = true;
-      lookAtMs = 0;
+      isDisconnected = true;
+      nextCheckMs = 0;
     }
     await sleep(POLL_MS);
   }
 }
 
 /** Whether the agent has the task in a non-terminal state, or is still recovering. */
-async function isThere({ agent, path }: SandboxAddress, taskId: string): Promise<boolean> {
+async function isTaskActive({ agent, path }: SandboxAddress, taskId: string): Promise<boolean> {
   const { tasks, recovering } = (await queryAgent(agent, "/tepui/v1/agent/state")) as {
     readonly recovering: boolean;
     readonly tasks: readonly {
@@ -97,6 +101,6 @@ async function isThere({ agent, path }: SandboxAddress, taskId: string): Promise
     }[];
   };
   const framework = path.split("/")[2];
-  const own = tasks.find((task) => task.taskId === taskId && task.frameworkId === framework);
-  return recovering || (own !== undefined && !isTerminal(own.state));
+  const agentTask = tasks.find((task) => task.taskId === taskId && task.frameworkId === framework);
+  return recovering || (agentTask !== undefined && !isTerminal(agentTask.state));
 }

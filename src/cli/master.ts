@@ -1,16 +1,16 @@
 // `tepui master`: runs a master.
 import { Command } from "commander";
-import { readAllowedHosts } from "../contract/page-guard.ts";
-import { readDomain } from "../host/domain.ts";
+import { parseAllowedHosts } from "../contract/page-guard.ts";
+import { parseDomain } from "../host/domain.ts";
 import { parseInitialWeights } from "../host/initial-weights.ts";
 import type { LogLevel } from "../host/log-levels.ts";
 import { nodeClock } from "../host/node-clock.ts";
-import { createTracer, type LoggingOptions } from "../host/pino-tracer.ts";
+import { createLogger, type LoggingOptions } from "../host/pino-tracer.ts";
 import { runMaster } from "../host/run-master.ts";
 import type { TlsPaths } from "../host/tls/files.ts";
-import { verbosityOf } from "../host/verbosity.ts";
+import { createVerbosity } from "../host/verbosity.ts";
 import { asId, type MemberId } from "../kernel/ids.ts";
-import { type MasterAccessFlags, masterAccessOf, masterAccessSettings } from "./access-settings.ts";
+import { type MasterAccessFlags, masterAccessSettings, toMasterAccessConfig } from "./access-settings.ts";
 import {
   allowedHostsSetting,
   domainSetting,
@@ -19,12 +19,12 @@ import {
   parseHost,
 } from "./common-settings.ts";
 import { parseMembers } from "./member-contacts.ts";
-import { type NamesFlags, namesOf, namesSettings } from "./names-settings.ts";
-import { type OfferFlags, offerSettings, policyOfFlags } from "./offer-settings.ts";
+import { type DnsFlags, dnsSettings, toDnsConfig } from "./names-settings.ts";
+import { type OfferFlags, offerSettings, policyFromFlags } from "./offer-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { shownOfMaster } from "./shown-flags.ts";
+import { reportedMasterFlags } from "./shown-flags.ts";
 import { watchShutdown } from "./shutdown.ts";
-import { apiTlsOf, signerSetting, type TlsSettings, tlsSettings } from "./tls-settings.ts";
+import { caKeySetting, type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
 const SECONDS_MAX = 10_000_000;
 
@@ -72,7 +72,7 @@ const settings: readonly Setting[] = [
       "allow Raft without TLS on a non-loopback address; any host that can reach the port can then impersonate a member",
   },
   ...tlsSettings,
-  signerSetting,
+  caKeySetting,
   {
     flags: "--store-key <file>",
     description:
@@ -139,7 +139,7 @@ const settings: readonly Setting[] = [
       "also write every committed event to the Redis stream tepui:<cluster>:events at this redis:// URL",
   },
   ...masterAccessSettings,
-  ...namesSettings,
+  ...dnsSettings,
   allowedHostsSetting,
   {
     flags: "--allow-jsonp",
@@ -150,7 +150,7 @@ const settings: readonly Setting[] = [
   logFileSetting,
 ];
 
-interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, NamesFlags {
+interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, DnsFlags {
   readonly tlsCaKey?: string;
   readonly storeKey?: string;
   readonly id: string;
@@ -191,8 +191,8 @@ async function run(flags: MasterFlags): Promise<void> {
     name: `master ${flags.id}`,
     pretty: flags.logFormat === "text",
   };
-  const tracer = await createTracer(logging);
-  tracer.info("v8 settings", { flags: process.execArgv.join(" ") });
+  const logger = await createLogger(logging);
+  logger.info("v8 settings", { flags: process.execArgv.join(" ") });
   const master = await runMaster({
     self: asId<MemberId>(flags.id.trim()),
     members: parseMembers(flags.member),
@@ -202,29 +202,29 @@ async function run(flags: MasterFlags): Promise<void> {
     listenHost: flags.listen,
     raftTls: tlsPaths(flags),
     insecureRaft: flags.insecureRaft === true,
-    apiTls: apiTlsOf(flags),
+    apiTls: toApiTls(flags),
     signingKey: flags.tlsCaKey ?? null,
     storeKey: flags.storeKey ?? null,
     settings: {
       agentReconnectMs: flags.agentReconnectTimeout * 1000,
       frameworkReconnectMs: flags.frameworkReconnectTimeout * 1000,
       initialWeights: parseInitialWeights(flags.weights ?? []),
-      ...(flags.domain === undefined ? {} : { domain: readDomain(flags.domain) }),
+      ...(flags.domain === undefined ? {} : { domain: parseDomain(flags.domain) }),
       requireAgentDomain: flags.requireAgentDomain === true,
     },
-    policy: policyOfFlags(flags),
+    policy: policyFromFlags(flags),
     whitelistPath: flags.whitelist ?? null,
     snapshotIntervalEntries: flags.snapshotInterval,
     archive: { bytesMax: flags.logArchiveBytes, ageMsMax: flags.logArchiveAge * 1000 },
     exportRedis: flags.exportRedis ?? null,
-    names: namesOf(flags),
-    allowedHosts: readAllowedHosts(flags.allowedHosts ?? []),
+    names: toDnsConfig(flags),
+    allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
     allowJsonp: flags.allowJsonp === true,
-    access: masterAccessOf(flags),
-    flags: shownOfMaster(flags),
-    tracer,
+    access: toMasterAccessConfig(flags),
+    flags: reportedMasterFlags(flags),
+    logger,
     logFile: flags.externalLogFile ?? null,
-    verbosity: verbosityOf(tracer.setLevel, flags.logLevel, nodeClock),
+    verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
     logging,
   });
   await shutdown.requested();

@@ -1,5 +1,5 @@
 // Parses members and normalizes their addresses to the form in which they are stored and compared.
-import { addressText, DEFAULT_PORTS, readAddress } from "../kernel/address.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress } from "../kernel/address.ts";
 import { asId, type MemberId } from "../kernel/ids.ts";
 
 /** @throws Error if a member is malformed or an id is repeated */
@@ -11,23 +11,23 @@ export function parseMembers(
     if (name === undefined || raft === undefined || api === undefined) {
       throw new Error(`--member "${part}" is not of the form name=host:raft-port,host:api-port`);
     }
-    return { id: asId<MemberId>(name.trim()), ...contactOf(raft, api) };
+    return { id: asId<MemberId>(name.trim()), ...parseMemberAddresses(raft, api) };
   });
-  const twice = members.find(({ id }, i) => members.findIndex((other) => other.id === id) < i);
-  if (twice !== undefined) throw new Error(`--member ${twice.id} is given more than once`);
+  const duplicate = members.find(({ id }, i) => members.findIndex((other) => other.id === id) < i);
+  if (duplicate !== undefined) throw new Error(`--member ${duplicate.id} is given more than once`);
   return members;
 }
 
 /** Normalizes a member's addresses. @throws Error if one is invalid */
-export function contactOf(
+export function parseMemberAddresses(
   raft: string,
   api: string,
 ): { readonly raftAddress: string; readonly apiAddress: string } {
   const [raftAddress, apiAddress] = [
-    readAddress(raft, DEFAULT_PORTS.raft),
-    readAddress(api, DEFAULT_PORTS.api),
+    parseAddress(raft, DEFAULT_PORTS.raft),
+    parseAddress(api, DEFAULT_PORTS.api),
   ];
   if (!raftAddress.ok) throw new Error(`Raft address ${raftAddress.error}`);
   if (!apiAddress.ok) throw new Error(`API address ${apiAddress.error}`);
-  return { raftAddress: addressText(raftAddress.value), apiAddress: addressText(apiAddress.value) };
+  return { raftAddress: formatAddress(raftAddress.value), apiAddress: formatAddress(apiAddress.value) };
 }

@@ -11,12 +11,12 @@ import {
   type MembersView,
 } from "./client/members.ts";
 import { mastersSetting } from "./common-settings.ts";
-import { contactOf } from "./member-contacts.ts";
+import { parseMemberAddresses } from "./member-contacts.ts";
 import { createProgressBar } from "./progress-bar.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
 const TIMEOUT_SECONDS = 600;
 /** Listing the members uses a shorter timeout than changing them. */
@@ -51,7 +51,7 @@ export function membersCommand(): Command {
     command
       .command("list")
       .description("list the masters with their Raft role and replication progress")
-      .action(watched(list)),
+      .action(withWatch(list)),
     [watchSetting, ...settings],
   );
   withSettings(
@@ -99,69 +99,76 @@ export function membersCommand(): Command {
 
 async function list(flags: Flags): Promise<void> {
   const timeout = Math.min(flags.timeout, LIST_TIMEOUT_SECONDS);
-  await show(await fetchMembers(patienceOf({ ...flags, timeout })), flags);
+  await printMembers(await fetchMembers(toTarget({ ...flags, timeout })), flags);
 }
 
 async function add(id: string, raft: string, api: string, flags: AddFlags): Promise<void> {
-  const { raftAddress, apiAddress } = contactOf(raft, api);
-  await carryOut({ kind: "add-learner", id, raftAddress, apiAddress }, flags);
-  say(flags, `Added ${id} as a learner. If it is not running yet, start it with an empty data directory:`);
-  say(flags, `  tepui master --join --id ${id} --member ${id}=${raftAddress},${apiAddress} …`);
+  const { raftAddress, apiAddress } = parseMemberAddresses(raft, api);
+  await applyChange({ kind: "add-learner", id, raftAddress, apiAddress }, flags);
+  printUnlessJson(
+    flags,
+    `Added ${id} as a learner. If it is not running yet, start it with an empty data directory:`,
+  );
+  printUnlessJson(flags, `  tepui master --join --id ${id} --member ${id}=${raftAddress},${apiAddress} …`);
   if (flags.promote === true) await promote(id, flags);
   else {
-    say(flags, `Then promote it to a voter: tepui members promote ${id}`, "");
+    printUnlessJson(flags, `Then promote it to a voter: tepui members promote ${id}`, "");
     await list(flags);
   }
 }
 
 async function promote(id: string, flags: Flags): Promise<void> {
-  const patience = patienceOf(flags);
+  const target = toTarget(flags);
   const bar = createProgressBar(process.stderr);
   try {
     for (;;) {
-      const outcome = await changeMembers({ kind: "promote", id }, patience);
+      const outcome = await changeMembers({ kind: "promote", id }, target);
       if (outcome.kind === "done") break;
       if (outcome.reason !== "not-caught-up")
-        throw new Error(explained({ kind: "promote", id }, outcome.reason));
-      const view = await fetchMembers(patience);
+        throw new Error(rejectionMessage({ kind: "promote", id }, outcome.reason));
+      const view = await fetchMembers(target);
       const member = view.members.find((each) => each.id === id);
-      if (performance.now() > patience.deadlineMs) throw new Error(notCaughtUp(id, member));
+      if (performance.now() > target.deadlineMs) throw new Error(catchUpTimeoutMessage(id, member));
       bar.update(member?.progress?.match ?? 0, Math.max(1, view.lastIndex), `entries replicated to ${id}`);
       await sleep(POLL_MS);
     }
   } finally {
     bar.end();
   }
-  say(flags, `Promoted ${id} to a voter.`, "");
+  printUnlessJson(flags, `Promoted ${id} to a voter.`, "");
   await list(flags);
 }
 
 async function remove(id: string, flags: Flags): Promise<void> {
-  await carryOut({ kind: "remove", id }, flags);
-  say(flags, `Removed ${id} from the cluster. Stop its process; its data directory is no longer needed.`, "");
+  await applyChange({ kind: "remove", id }, flags);
+  printUnlessJson(
+    flags,
+    `Removed ${id} from the cluster. Stop its process; its data directory is no longer needed.`,
+    "",
+  );
   await list(flags);
 }
 
 async function transfer(id: string | undefined, flags: Flags): Promise<void> {
-  await carryOut({ kind: "transfer", ...(id === undefined ? {} : { id }) }, flags);
+  await applyChange({ kind: "transfer", ...(id === undefined ? {} : { id }) }, flags);
   await list(flags);
 }
 
 /** @throws Error with the reason for a rejection and how to resolve it */
-async function carryOut(wanted: MembershipChange, flags: Flags): Promise<void> {
-  const outcome = await changeMembers(wanted, patienceOf(flags));
-  if (outcome.kind === "refused") throw new Error(explained(wanted, outcome.reason));
+async function applyChange(change: MembershipChange, flags: Flags): Promise<void> {
+  const outcome = await changeMembers(change, toTarget(flags));
+  if (outcome.kind === "refused") throw new Error(rejectionMessage(change, outcome.reason));
 }
 
-function patienceOf(flags: Flags): { readonly masters: readonly string[]; readonly deadlineMs: number } {
+function toTarget(flags: Flags): { readonly masters: readonly string[]; readonly deadlineMs: number } {
   return { masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1000 };
 }
 
-function explained(wanted: MembershipChange, reason: string): string {
-  const { id = "the other voter" } = wanted;
+function rejectionMessage(change: MembershipChange, reason: string): string {
+  const { id = "the other voter" } = change;
   switch (reason) {
     case "already-member":
-      return wanted.kind === "promote"
+      return change.kind === "promote"
         ? `${id} is already a voter`
         : `${id} is already a member; a replacement master needs a new id`;
     case "unknown-member":
@@ -169,7 +176,7 @@ function explained(wanted: MembershipChange, reason: string): string {
     case "not-voter":
       return `${id} is a learner; promote it first: tepui members promote ${id}`;
     case "last-voter":
-      return wanted.kind === "transfer"
+      return change.kind === "transfer"
         ? "there is no other voter"
         : `${id} is the only voter; add and promote another first`;
     case "too-many":
@@ -181,48 +188,48 @@ function explained(wanted: MembershipChange, reason: string): string {
   }
 }
 
-function notCaughtUp(id: string, member: Member | undefined): string {
+function catchUpTimeoutMessage(id: string, member: Member | undefined): string {
   const match = member?.progress?.match ?? 0;
   return match === 0
     ? `timed out before any log entries reached ${id}; check that it is running (tepui master --join --id ${id} …) and that the other members can reach ${member?.raftAddress ?? "its Raft address"}`
     : `timed out waiting for ${id} to catch up; run the command again to keep waiting`;
 }
 
-async function show(view: MembersView, flags: Flags): Promise<void> {
-  const answering = await Promise.all(view.members.map(answers));
+async function printMembers(view: MembersView, flags: Flags): Promise<void> {
+  const responding = await Promise.all(view.members.map(isResponding));
   if (flags.json === true) {
     const { leader, lastIndex, groupId } = view;
-    const members = view.members.map((member, i) => ({ ...member, answers: answering[i] === true }));
+    const members = view.members.map((member, i) => ({ ...member, answers: responding[i] === true }));
     printJson({ leader, lastIndex, groupId, members });
     return;
   }
   const rows = view.members.map((member, i) => [
     member.id,
     member.raftAddress,
-    shownApi(member.apiAddress),
+    formatApiAddress(member.apiAddress),
     member.id === view.leader ? "leader" : member.kind,
     String(member.id === view.leader ? view.lastIndex : (member.progress?.match ?? "")),
-    stateOf(member, answering[i] === true),
+    formatState(member, responding[i] === true),
   ]);
   print(table(["ID", "RAFT", "API", "ROLE", "ENTRIES", "STATE"], rows));
 }
 
 /** Adds the scheme if the cluster uses HTTPS, so that the address works in a browser. */
-function shownApi(address: string): string {
+function formatApiAddress(address: string): string {
   return trustFromEnvironment() === null ? address : `https://${address}`;
 }
 
 /** Checks the id too, because another master may have taken over the address. */
-async function answers({ id, apiAddress }: Member): Promise<boolean> {
+async function isResponding({ id, apiAddress }: Member): Promise<boolean> {
   return (await fetchMemberStatus(apiAddress))?.self === id;
 }
 
 /** The leader's last known progress does not show whether the member is still running. */
-function stateOf({ progress }: Member, isAnswering: boolean): string {
-  if (!isAnswering) return "not responding";
+function formatState({ progress }: Member, responds: boolean): string {
+  if (!responds) return "not responding";
   return progress?.healing === true ? "healing" : (progress?.state ?? "");
 }
 
-function say(flags: Flags, ...lines: readonly string[]): void {
+function printUnlessJson(flags: Flags, ...lines: readonly string[]): void {
   if (flags.json !== true) print(lines);
 }

@@ -1,35 +1,35 @@
 // DNS settings of `tepui master`.
 import { InvalidArgumentError } from "commander";
-import type { NamesConfig } from "../host/names.ts";
-import { type Address, addressText, ipVersionOf, readAddress } from "../kernel/address.ts";
+import type { DnsConfig } from "../host/names.ts";
+import { type Address, formatAddress, ipVersionOf, parseAddress } from "../kernel/address.ts";
 import { IP_SOURCES, type IpSource } from "../names/ip-sources.ts";
 import { type Setting, wholeNumber } from "./settings.ts";
 
 const DNS_PORT = 53;
 const TTL_SECONDS_MAX = 86_400;
-const NOBODY = "none";
+const NO_FORWARDERS = "none";
 /** Port 0 is not allowed, because the port is announced to agents. */
-const parseKnownPort = wholeNumber(1, 65_535);
+const parseFixedPort = wholeNumber(1, 65_535);
 
-export const namesSettings: readonly Setting[] = [
+export const dnsSettings: readonly Setting[] = [
   {
     flags: "--dns-port <port>",
     description:
       "serve DNS for task names, such as web.marathon.mesos, on this port; most resolvers only use port 53",
     defaultText: "disabled",
-    parse: parseKnownPort,
+    parse: parseFixedPort,
   },
   {
     flags: "--dns-http-port <port>",
     description: "serve the Mesos-DNS HTTP API on this port; Mesos-DNS uses 8123",
     defaultText: "none",
-    parse: parseKnownPort,
+    parse: parseFixedPort,
   },
   {
     flags: "--dns-domain <name>",
     description: "DNS domain of task names",
     default: "mesos",
-    parse: domainOf,
+    parse: parseDnsDomain,
   },
   {
     flags: "--dns-ttl <seconds>",
@@ -42,7 +42,7 @@ export const namesSettings: readonly Setting[] = [
     description: 'comma-separated upstream DNS servers for all other names; "none" refuses those queries',
     defaultText: "this machine's name servers",
     separator: ",",
-    parse: forwarderOf,
+    parse: parseForwarder,
   },
   {
     flags: "--dns-ip-sources <sources>",
@@ -52,11 +52,11 @@ export const namesSettings: readonly Setting[] = [
     default: ["netinfo", "host"],
     defaultText: "netinfo,host",
     separator: ",",
-    parse: sourceOf,
+    parse: parseIpSource,
   },
 ];
 
-export interface NamesFlags {
+export interface DnsFlags {
   readonly dnsPort?: number;
   readonly dnsHttpPort?: number;
   readonly dnsDomain: string;
@@ -66,7 +66,7 @@ export interface NamesFlags {
 }
 
 /** Returns null if DNS is disabled. @throws Error */
-export function namesOf(flags: NamesFlags): NamesConfig | null {
+export function toDnsConfig(flags: DnsFlags): DnsConfig | null {
   const { dnsPort: port, dnsForwarders: forwarders } = flags;
   if (port === undefined && flags.dnsHttpPort !== undefined)
     throw new Error("--dns-http-port requires --dns-port");
@@ -77,16 +77,16 @@ export function namesOf(flags: NamesFlags): NamesConfig | null {
     domain: flags.dnsDomain,
     ttl: flags.dnsTtl,
     ipSources: flags.dnsIpSources,
-    forwarders: forwarders === undefined ? null : forwarders.flatMap(addressesIn),
+    forwarders: forwarders === undefined ? null : forwarders.flatMap(forwarderAddresses),
   };
 }
 
-function addressesIn(forwarder: string): readonly Address[] {
-  const address = readAddress(forwarder, DNS_PORT);
-  return forwarder !== NOBODY && address.ok ? [address.value] : [];
+function forwarderAddresses(forwarder: string): readonly Address[] {
+  const address = parseAddress(forwarder, DNS_PORT);
+  return forwarder !== NO_FORWARDERS && address.ok ? [address.value] : [];
 }
 
-function domainOf(text: string): string {
+function parseDnsDomain(text: string): string {
   const domain = text
     .trim()
     .toLowerCase()
@@ -95,14 +95,14 @@ function domainOf(text: string): string {
   throw new InvalidArgumentError("It must be a domain such as mesos or cluster.example.com.");
 }
 
-function forwarderOf(text: string): string {
-  if (text.toLowerCase() === NOBODY) return NOBODY;
-  const address = readAddress(text, DNS_PORT);
-  if (address.ok && ipVersionOf(address.value.host) !== null) return addressText(address.value);
+function parseForwarder(text: string): string {
+  if (text.toLowerCase() === NO_FORWARDERS) return NO_FORWARDERS;
+  const address = parseAddress(text, DNS_PORT);
+  if (address.ok && ipVersionOf(address.value.host) !== null) return formatAddress(address.value);
   throw new InvalidArgumentError(`"${text}" is not an IP address, such as 10.0.0.2 or 10.0.0.2:53.`);
 }
 
-function sourceOf(text: string): IpSource {
+function parseIpSource(text: string): IpSource {
   const source = IP_SOURCES.find((each) => each === text.toLowerCase());
   if (source !== undefined) return source;
   throw new InvalidArgumentError(`"${text}" is not one of ${IP_SOURCES.join(", ")}.`);

@@ -10,7 +10,7 @@ import {
   type Subnet,
 } from "../host/container-networks.ts";
 import { messageOf } from "./setting-values.ts";
-import { checked, type Setting } from "./settings.ts";
+import { type Setting, validated } from "./settings.ts";
 
 export const networkSettings: readonly Setting[] = [
   {
@@ -27,7 +27,7 @@ export const networkSettings: readonly Setting[] = [
     flags: "--bridge-subnet <subnet>",
     description: "IPv4 subnet of the bridge for containers with published ports, such as 10.209.0.0/16",
     defaultText: "a subnet that this machine has no route to",
-    parse: subnetOf,
+    parse: parseSubnetFlag,
   },
   {
     flags: "--default-container-dns <json>",
@@ -35,11 +35,11 @@ export const networkSettings: readonly Setting[] = [
       "DNS settings for containers with their own network, in the format of Mesos' --default_container_dns",
     defaultText: "this machine's DNS settings",
     file: "json",
-    parse: (text) => checked(text, parseDefaultDns),
+    parse: (text) => validated(text, parseDefaultDns),
   },
 ];
 
-function subnetOf(text: string): Subnet {
+function parseSubnetFlag(text: string): Subnet {
   try {
     return parseSubnet(text);
   } catch (error) {
@@ -54,15 +54,15 @@ export interface NetworkFlags {
   readonly defaultContainerDns?: string;
 }
 
-export function networksOf(flags: NetworkFlags): NetworkSettings {
+export function toNetworkSettings(flags: NetworkFlags): NetworkSettings {
   return {
     configurations: flags.networkCniConfigDir,
-    plugins: flags.networkCniPluginsDir.split(":").filter((folder) => folder !== ""),
+    plugins: flags.networkCniPluginsDir.split(":").filter((dir) => dir !== ""),
     bridgeSubnet: flags.bridgeSubnet ?? null,
-    defaultDns: dnsOf(flags.defaultContainerDns),
+    defaultDns: toDefaultDns(flags.defaultContainerDns),
   };
 }
 
-function dnsOf(text: string | undefined): DefaultDns {
+function toDefaultDns(text: string | undefined): DefaultDns {
   return text === undefined ? [] : parseDefaultDns(text);
 }

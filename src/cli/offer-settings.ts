@@ -1,9 +1,9 @@
 // Allocation and offer settings of `tepui master`. Names and formats follow Mesos' flags.
 import { InvalidArgumentError } from "commander";
-import { type Minimum, parse, type RegexLimits, type Sorter } from "../allocator/index.ts";
+import { type MinAllocatable, parseResources, type RegexLimits, type Sorter } from "../allocator/index.ts";
 import { parseListedRoles } from "../host/listed-roles.ts";
 import { DEFAULT_POLICY, type Policy, policyOf } from "../state/policy.ts";
-import { checked, positiveNumber, type Setting, wholeNumber } from "./settings.ts";
+import { positiveNumber, type Setting, validated, wholeNumber } from "./settings.ts";
 
 const SECONDS_MAX = 10_000_000;
 const ALLOCATION_INTERVAL_SECONDS_MIN = 0.05;
@@ -35,28 +35,28 @@ export const offerSettings: readonly Setting[] = [
     description:
       "interval between periodic allocation rounds, and the minimum time for which a declined offer is filtered",
     default: 1,
-    parse: (text) => checkedInterval(positiveNumber(text)),
+    parse: (text) => validateInterval(positiveNumber(text)),
   },
   {
     flags: "--optimistic-offers-after <seconds>",
     description:
       "offer resources that other frameworks hold unused to a framework that has had no offer for this long, and also offer to others any offer held this long; the first ACCEPT wins; 0 means immediately",
     defaultText: "never",
-    parse: checkedPatience,
+    parse: parseDelay,
   },
   {
     flags: "--min-allocatable-resources <text>",
     description: 'minimum resources in an offer; separate alternatives with "|", or use "" for no minimum',
     default: "cpus:0.01|mem:32",
-    joint: "|",
+    joiner: "|",
     file: "lines",
-    parse: (text) => checked(text, parseMinimum),
+    parse: (text) => validated(text, parseMinimum),
   },
   {
     flags: "--fair-sharing-excluded-resource-names <names>",
     description: "comma-separated resources to exclude from dominant share calculations",
     defaultText: "none",
-    joint: ",",
+    joiner: ",",
     file: "lines",
   },
   {
@@ -69,9 +69,9 @@ export const offerSettings: readonly Setting[] = [
     flags: "--roles <names>",
     description: 'comma-separated roles that frameworks may use, in addition to "*"',
     defaultText: "all roles",
-    joint: ",",
+    joiner: ",",
     file: "lines",
-    parse: (text) => checked(text, parseRoles),
+    parse: (text) => validated(text, parseRoles),
   },
   {
     flags: "--role-sorter <name>",
@@ -95,7 +95,7 @@ export const offerSettings: readonly Setting[] = [
     flags: "--offer-constraints-re2-max-mem <size>",
     description: "memory limit for each regular expression in offer constraints",
     default: "4KB",
-    parse: (text) => checked(text, parseBytes),
+    parse: (text) => validated(text, parseBytes),
   },
   {
     flags: "--offer-constraints-re2-max-program-size <number>",
@@ -106,30 +106,33 @@ export const offerSettings: readonly Setting[] = [
 ];
 
 /** Builds the policy from a master's flags. The whitelist is loaded separately from its file. */
-export function policyOfFlags(flags: OfferFlags): Policy {
-  return policyOf(settingsGiven(flags));
+export function policyFromFlags(flags: OfferFlags): Policy {
+  return policyOf(policyOverrides(flags));
 }
 
 /** Returns the policy fields for the flags that are set, except the whitelist. */
-export function settingsGiven(flags: Partial<OfferFlags>): Partial<Policy> {
+export function policyOverrides(flags: Partial<OfferFlags>): Partial<Policy> {
   const settings: { [Name in keyof Policy]: Policy[Name] | undefined } = {
-    minimum: ifGiven(flags.minAllocatableResources, parseMinimum),
-    fairShareExcluded: ifGiven(flags.fairSharingExcludedResourceNames, parseNames),
+    minimum: parseIfSet(flags.minAllocatableResources, parseMinimum),
+    fairShareExcluded: parseIfSet(flags.fairSharingExcludedResourceNames, parseNames),
     roleSorter: flags.roleSorter,
     frameworkSorter: flags.frameworkSorter,
     whitelist: undefined,
-    offerTimeoutMs: ifGiven(flags.offerTimeout, (seconds) => (seconds === 0 ? null : seconds * 1_000)),
-    allocationIntervalMs: ifGiven(flags.allocationInterval, (seconds) => Math.round(seconds * 1_000)),
-    optimisticAfterMs: ifGiven(flags.optimisticOffersAfter, (seconds) => Math.round(seconds * 1_000)),
-    listedRoles: ifGiven(flags.roles, parseRoles),
-    filterGpuResources: ifGiven(flags.filterGpuResources, (text) => text === "true"),
+    offerTimeoutMs: parseIfSet(flags.offerTimeout, (seconds) => (seconds === 0 ? null : seconds * 1_000)),
+    allocationIntervalMs: parseIfSet(flags.allocationInterval, (seconds) => Math.round(seconds * 1_000)),
+    optimisticAfterMs: parseIfSet(flags.optimisticOffersAfter, (seconds) => Math.round(seconds * 1_000)),
+    listedRoles: parseIfSet(flags.roles, parseRoles),
+    filterGpuResources: parseIfSet(flags.filterGpuResources, (text) => text === "true"),
     regexLimits: regexLimits(flags),
   };
   return Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
 }
 
-function ifGiven<Given, Value>(given: Given | undefined, read: (given: Given) => Value): Value | undefined {
-  return given === undefined ? undefined : read(given);
+function parseIfSet<Input, Value>(
+  input: Input | undefined,
+  read: (input: Input) => Value,
+): Value | undefined {
+  return input === undefined ? undefined : read(input);
 }
 
 function parseNames(text: string): ReadonlySet<string> {
@@ -137,12 +140,12 @@ function parseNames(text: string): ReadonlySet<string> {
   return new Set(names.filter((name) => name !== ""));
 }
 
-function checkedInterval(seconds: number): number {
+function validateInterval(seconds: number): number {
   if (seconds >= ALLOCATION_INTERVAL_SECONDS_MIN && seconds <= SECONDS_MAX) return seconds;
   throw new InvalidArgumentError(`It must be from ${ALLOCATION_INTERVAL_SECONDS_MIN} to ${SECONDS_MAX}.`);
 }
 
-function checkedPatience(text: string): number {
+function parseDelay(text: string): number {
   const seconds = text.trim() === "" ? Number.NaN : Number(text);
   if (seconds >= 0 && seconds <= SECONDS_MAX) return seconds;
   throw new InvalidArgumentError(`It must be from 0 to ${SECONDS_MAX}.`);
@@ -174,12 +177,12 @@ function regexLimits(flags: Partial<OfferFlags>): RegexLimits | undefined {
 }
 
 /** @throws InvalidArgumentError */
-export function parseMinimum(text: string): Minimum {
+export function parseMinimum(text: string): MinAllocatable {
   return text
     .split("|")
     .filter((part) => part.trim() !== "")
     .map((part) => {
-      const resources = parse(part);
+      const resources = parseResources(part);
       if (!resources.ok) throw new InvalidArgumentError(`${resources.error}.`);
       const amounts = resources.value.map(({ name, value }) => {
         if (value.kind !== "scalar") throw new InvalidArgumentError(`${name} must be a number.`);

@@ -1,32 +1,32 @@
 // Manages the local terminal while it is connected to a remote process.
 import type { TerminalWindow } from "./session.ts";
 
-export interface OwnTerminal {
+export interface LocalTerminal {
   /** Raw mode forwards each key immediately, including Ctrl-C. */
   readonly isRaw: boolean;
   /** Called when the window size changes. */
   resize(window: TerminalWindow): void;
 }
 
-export async function inOwnTerminal<Value>(
-  { isRaw, resize }: OwnTerminal,
+export async function withLocalTerminal<Value>(
+  { isRaw, resize }: LocalTerminal,
   work: () => Promise<Value>,
 ): Promise<Value> {
   const { stdin, stdout } = process;
-  const tell = (): void => resize(windowOf(stdout));
+  const onResize = (): void => resize(windowSize(stdout));
   if (isRaw) stdin.setRawMode(true);
-  stdout.on("resize", tell);
+  stdout.on("resize", onResize);
   try {
     return await work();
   } finally {
     if (isRaw) stdin.setRawMode(false);
-    stdout.off("resize", tell);
+    stdout.off("resize", onResize);
     stdin.unref?.();
   }
 }
 
 /** Defaults to 80x24 if the stream is not a terminal. */
-export function windowOf({ rows = 24, columns = 80 }: NodeJS.WriteStream): TerminalWindow {
+export function windowSize({ rows = 24, columns = 80 }: NodeJS.WriteStream): TerminalWindow {
   return { rows, columns };
 }
 

@@ -10,7 +10,7 @@ export const BLOCKED_PORTS: readonly number[] = [
 ];
 
 /** Prefers a follower, because the example job kills the leader. @param masters `host:port` of each */
-export function pagesOf(masters: readonly string[], leader: string): string {
-  const open = masters.filter((api) => !BLOCKED_PORTS.some((port) => api.endsWith(`:${port}`)));
-  return `http://${open.find((api) => api !== leader) ?? open[0] ?? leader}/ui/`;
+export function webUiUrl(masters: readonly string[], leader: string): string {
+  const allowed = masters.filter((api) => !BLOCKED_PORTS.some((port) => api.endsWith(`:${port}`)));
+  return `http://${allowed.find((api) => api !== leader) ?? allowed[0] ?? leader}/ui/`;
 }

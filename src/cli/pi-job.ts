@@ -4,7 +4,7 @@ import { computePi, type PiResult } from "../frameworks/examples/pi.ts";
 import { Framework } from "../frameworks/sdk/index.ts";
 import type { LocalCluster, LocalProcess } from "../host/local-cluster.ts";
 import { fetchAnyStatus, leaderApi } from "./client/masters.ts";
-import { pagesOf } from "./pages-address.ts";
+import { webUiUrl } from "./pages-address.ts";
 import { createProgressBar } from "./progress-bar.ts";
 import { print } from "./terminal.ts";
 import { createTimeline, type Timeline } from "./timeline.ts";
@@ -15,7 +15,7 @@ const POINTS_PER_TASK = { process: 2_000_000, image: 250_000 };
 const TASK_CPUS = 0.5;
 const TASK_MEM = 32;
 const POLL_MS = 10;
-const ELECTION_PATIENCE_MS = 60_000;
+const ELECTION_TIMEOUT_MS = 60_000;
 
 export interface PiJobOptions {
   readonly cluster: LocalCluster;
@@ -34,15 +34,15 @@ export async function runPiJob(options: PiJobOptions): Promise<void> {
   timeline.note("elected", `${leader.id} elected in term ${leader.term}`);
   print([
     `Leader: ${leader.id}, http://${leader.api}`,
-    `Web UI: ${pagesOf(masters, leader.api)}`,
+    `Web UI: ${webUiUrl(masters, leader.api)}`,
     "",
     `Computing π in ${TASKS} tasks of ${pointsPerTask(options).toLocaleString("en")} points …`,
   ]);
-  const framework = watchedFramework(masters, timeline);
+  const framework = createFramework(masters, timeline);
   await framework.start();
-  const killing = killer(cluster, timeline);
-  const result = await computeWithProgress(framework, options, timeline, killing);
-  await killing.done();
+  const leaderKiller = createLeaderKiller(cluster, timeline);
+  const result = await computeWithProgress(framework, options, timeline, leaderKiller);
+  await leaderKiller.done();
   timeline.note("finished", `all ${TASKS} tasks finished`);
   await framework.stop({ teardown: true });
   await report(result, timeline, masters);
@@ -52,7 +52,7 @@ function pointsPerTask({ image }: PiJobOptions): number {
   return image === null ? POINTS_PER_TASK.process : POINTS_PER_TASK.image;
 }
 
-function watchedFramework(masters: readonly string[], timeline: Timeline): Framework {
+function createFramework(masters: readonly string[], timeline: Timeline): Framework {
   let subscriptions = 0;
   const framework = new Framework({ masters, name: "pi", failoverTimeoutSeconds: 60 });
   framework.on("subscribed", ({ framework_id }) => {
@@ -86,7 +86,7 @@ async function computeWithProgress(
   framework: Framework,
   options: PiJobOptions,
   timeline: Timeline,
-  killing: Killer,
+  leaderKiller: LeaderKiller,
 ): Promise<PiResult> {
   const bar = createProgressBar(process.stdout);
   let note = "";
@@ -106,7 +106,7 @@ async function computeWithProgress(
         timeline.note("launched", `first launch: ${taskId} on ${agent}`);
       },
       onProgress: (done, total) => {
-        if (done === total >> 1) note = killing.kill();
+        if (done === total >> 1) note = leaderKiller.kill();
         bar.update(done, total, note);
       },
     });
@@ -115,7 +115,7 @@ async function computeWithProgress(
   }
 }
 
-interface Killer {
+interface LeaderKiller {
   /**
    * Kills the leading master and returns a note for the progress bar. Does nothing if the cluster would lose its
    * quorum.
@@ -125,7 +125,7 @@ interface Killer {
   done(): Promise<void>;
 }
 
-function killer(cluster: LocalCluster, timeline: Timeline): Killer {
+function createLeaderKiller(cluster: LocalCluster, timeline: Timeline): LeaderKiller {
   let work: Promise<void> = Promise.resolve();
   return {
     kill() {
@@ -144,13 +144,13 @@ async function killLeader(cluster: LocalCluster, timeline: Timeline): Promise<vo
   const victim = cluster.masters.find(({ name }) => name === old.id);
   if (victim === undefined) return;
   timeline.note("killed", `leading master ${victim.name} (pid ${victim.pid()}) killed with SIGKILL`);
-  await victim.end("SIGKILL");
-  const next = await waitForLeader(othersOf(cluster, victim), old.id);
+  await victim.stop("SIGKILL");
+  const next = await waitForLeader(otherMasters(cluster, victim), old.id);
   timeline.note("reelected", `new leader ${next.id} elected in term ${next.term}`);
   victim.start();
 }
 
-function othersOf(cluster: LocalCluster, victim: LocalProcess): string[] {
+function otherMasters(cluster: LocalCluster, victim: LocalProcess): string[] {
   return cluster.masters.filter((master) => master !== victim).map(({ api }) => api);
 }
 
@@ -161,18 +161,18 @@ export interface Leader {
 }
 
 /** @throws Error if no leader is elected within ELECTION_TIMEOUT_MS */
-export async function waitForLeader(masters: readonly string[], not?: string): Promise<Leader> {
-  const deadline = performance.now() + ELECTION_PATIENCE_MS;
+export async function waitForLeader(masters: readonly string[], excludedId?: string): Promise<Leader> {
+  const deadline = performance.now() + ELECTION_TIMEOUT_MS;
   for (;;) {
-    const leader = await leaderNow(masters);
-    if (leader !== null && leader.id !== not) return leader;
+    const leader = await currentLeader(masters);
+    if (leader !== null && leader.id !== excludedId) return leader;
     if (performance.now() > deadline)
       throw new Error("timed out waiting for the masters to elect a leader; see their logs");
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
-async function leaderNow(masters: readonly string[]): Promise<Leader | null> {
+async function currentLeader(masters: readonly string[]): Promise<Leader | null> {
   for (const master of masters) {
     try {
       const status = await fetchAnyStatus([master]);

@@ -1,25 +1,25 @@
 // The master's offer flags as options of `tepui whatif`, where they override the recorded settings.
 import { readHosts } from "../host/whitelist.ts";
 import type { Policy } from "../state/policy.ts";
-import { type OfferFlags, offerSettings, settingsGiven } from "./offer-settings.ts";
+import { type OfferFlags, offerSettings, policyOverrides } from "./offer-settings.ts";
 import type { Setting } from "./settings.ts";
 
 export type PolicyFlags = Partial<OfferFlags>;
 
 /** These flags apply only at subscription, and the frameworks in a log have already been admitted. */
-const LEFT_OUT = /^--(offer-constraints-|roles )/;
+const EXCLUDED_FLAGS = /^--(offer-constraints-|roles )/;
 
 export const policySettings: readonly Setting[] = offerSettings
-  .filter(({ flags }) => !LEFT_OUT.test(flags))
+  .filter(({ flags }) => !EXCLUDED_FLAGS.test(flags))
   .map(({ default: _standard, defaultText: _text, ...rest }) => ({
     ...rest,
     description: `${rest.description}${rest.flags.startsWith("--whitelist") ? '; "" for all agents' : ""} (default: as recorded)`,
   }));
 
 /** @throws Error if the whitelist file cannot be read */
-export async function settingsOf(flags: PolicyFlags): Promise<Partial<Policy>> {
+export async function loadPolicyOverrides(flags: PolicyFlags): Promise<Partial<Policy>> {
   const { whitelist } = flags;
-  const settings = settingsGiven(flags);
+  const settings = policyOverrides(flags);
   if (whitelist === undefined) return settings;
   return { ...settings, whitelist: whitelist === "" ? null : await readHosts(whitelist) };
 }

@@ -1,6 +1,6 @@
 // An error with several messages. Each is printed on a line of its own, while a line break inside a message stays escaped.
 
-export class Problems extends Error {
+export class MultiError extends Error {
   readonly lines: readonly string[];
 
   constructor(lines: readonly string[]) {
@@ -9,7 +9,7 @@ export class Problems extends Error {
   }
 }
 
-export function linesOf(error: unknown): readonly string[] {
-  if (error instanceof Problems) return error.lines;
+export function errorLines(error: unknown): readonly string[] {
+  if (error instanceof MultiError) return error.lines;
   return [error instanceof Error ? error.message : String(error)];
 }

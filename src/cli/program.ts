@@ -4,9 +4,9 @@ import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
 import { packageVersion } from "../host/version.ts";
 import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands.ts";
 import { examplesFor, formatExamples } from "./help/examples.ts";
-import { linesOf } from "./problems.ts";
-import { redacted } from "./redacted.ts";
-import { print, tell } from "./terminal.ts";
+import { errorLines } from "./problems.ts";
+import { redact } from "./redacted.ts";
+import { print, printNotice } from "./terminal.ts";
 
 const DESCRIPTION =
   "Tepui is a cluster manager. It pools the resources of many machines and offers them to frameworks through the v1 HTTP " +
@@ -45,7 +45,7 @@ export async function runProgram(args: readonly string[]): Promise<void> {
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
     else {
-      for (const line of linesOf(error)) tell(redacted(line));
+      for (const line of errorLines(error)) printNotice(redact(line));
       // Exit explicitly: the IPC channel to the parent process would keep this process alive.
       process.exit(exitCodeOf(error));
     }
@@ -62,7 +62,7 @@ function commandIndex(args: readonly string[]): number {
 function configure(command: Command, path: string): void {
   command.exitOverride();
   command.configureOutput({
-    writeErr: (text) => print(redacted(text).trimEnd().split("\n"), process.stderr),
+    writeErr: (text) => print(redact(text).trimEnd().split("\n"), process.stderr),
   });
   command.showHelpAfterError(`(see "${path} --help")`);
   if (command.parent !== null)

@@ -1,5 +1,5 @@
 // A single-line progress bar. If the output is not a terminal, prints one line per 10%.
-import { print, printOver } from "./terminal.ts";
+import { overwriteLine, print } from "./terminal.ts";
 
 const WIDTH = 40;
 
@@ -17,7 +17,7 @@ export function createProgressBar(out: NodeJS.WriteStream): ProgressBar {
       const filled = Math.round((WIDTH * done) / total);
       const line = `[${"█".repeat(filled)}${"·".repeat(WIDTH - filled)}] ${done}/${total} ${note}`;
       if (out.isTTY) {
-        printOver(out, line);
+        overwriteLine(out, line);
         open = true;
       } else if (Math.floor((10 * done) / total) > tenth) {
         tenth = Math.floor((10 * done) / total);

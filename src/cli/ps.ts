@@ -2,11 +2,11 @@
 import { Command } from "commander";
 import { clusterTarget } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
-import { agentText, type ClusterTask, clusterTasks, isMeantBy } from "./cluster-tasks.ts";
+import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "./cluster-tasks.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
 interface PsFlags extends OperatorFlags {
   readonly all?: boolean;
@@ -25,12 +25,12 @@ export function psCommand(): Command {
     { flags: "-q, --quiet", description: "print only task ids, as in tepui stop $(tepui ps -q web)" },
     watchSetting,
     ...operatorSettings,
-  ]).action(watched(ps));
+  ]).action(withWatch(ps));
 }
 
-async function ps(words: readonly string[], flags: PsFlags): Promise<void> {
-  const tasks = (await clusterTasks(clusterTarget(flags))).filter(
-    (task) => (flags.all === true || !task.isOver) && isMeantBy(words, task),
+async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
+  const tasks = (await fetchTasks(clusterTarget(flags))).filter(
+    (task) => (flags.all === true || !task.isOver) && matchesAll(terms, task),
   );
   if (flags.json === true) printJson(tasks);
   else if (flags.quiet === true) print(tasks.map(({ id }) => id));
@@ -42,7 +42,7 @@ export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
     task.id,
     task.name,
     task.framework.name,
-    agentText(task),
+    formatAgentAddress(task),
     task.state.replace(/^TASK_/, "").toLowerCase(),
     task.since ?? "",
     task.ports.join(", "),

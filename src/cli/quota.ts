@@ -1,15 +1,15 @@
 // `tepui quota`: manages the resource guarantees and limits of roles.
 import { Command } from "commander";
-import { type Amounts, amountsText, parseAmounts } from "./amounts.ts";
+import { type Amounts, formatAmounts, parseAmounts } from "./amounts.ts";
 import { RejectedError } from "./client/http.ts";
 import { clusterTarget, operatorQuery, operatorUpdate, queryLeader } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
-const LOOK = "tepui quota list";
+const LIST_COMMAND = "tepui quota list";
 
 const setSettings: readonly Setting[] = [
   {
@@ -50,7 +50,7 @@ export interface QuotaView {
 export function quotaCommand(): Command {
   const command = new Command("quota").description("manage the resource guarantees and limits of roles");
   withSettings(
-    command.command("list").description("list quotas and their consumption").action(watched(list)),
+    command.command("list").description("list quotas and their consumption").action(withWatch(list)),
     [watchSetting, ...operatorSettings],
   );
   withSettings(
@@ -73,7 +73,7 @@ export function quotaCommand(): Command {
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const quotas = await quotaViews(flags);
+  const quotas = await fetchQuotas(flags);
   if (flags.json === true) {
     printJson(quotas);
     return;
@@ -89,54 +89,54 @@ async function set(role: string, flags: SetFlags): Promise<void> {
   }
   const config = {
     role,
-    ...(guarantee === undefined ? {} : { guarantees: scalarsOf(guarantee) }),
-    ...(limit === undefined ? {} : { limits: scalarsOf(limit) }),
+    ...(guarantee === undefined ? {} : { guarantees: toScalars(guarantee) }),
+    ...(limit === undefined ? {} : { limits: toScalars(limit) }),
   };
   const call = { type: "UPDATE_QUOTA", update_quota: { force, quota_configs: [config] } };
-  await ordered(call, flags, true);
+  await sendUpdate(call, flags, true);
   await list(flags);
 }
 
 async function remove(role: string, flags: OperatorFlags): Promise<void> {
-  await ordered({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, false);
+  await sendUpdate({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, false);
   if (flags.json !== true) print(`Removed the quota of role ${role}.`);
   else await list(flags);
 }
 
-async function ordered(call: object, flags: OperatorFlags, idempotent: boolean): Promise<void> {
+async function sendUpdate(call: object, flags: OperatorFlags, idempotent: boolean): Promise<void> {
   try {
-    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LOOK });
+    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
   } catch (error) {
-    if (error instanceof RejectedError) throw new Error(refusalText(error.message), { cause: error });
+    if (error instanceof RejectedError) throw new Error(formatQuotaError(error.message), { cause: error });
     throw error;
   }
 }
 
 /** Rewrites the master's error message in terms of this command's flags. */
-export function refusalText(text: string): string {
-  const own = text
+export function formatQuotaError(text: string): string {
+  const message = text
     .replace(/^Invalid QuotaConfig: |^Failed to validate remove quota request: /, "")
     .replace("use 'force' flag to bypass this check", "use --force to set it anyway");
-  return /has no quota set/.test(own) ? `${own}; see ${LOOK}` : own;
+  return /has no quota set/.test(message) ? `${message}; see ${LIST_COMMAND}` : message;
 }
 
 /** @throws Error if a request fails */
-export async function quotaViews(flags: OperatorFlags): Promise<readonly QuotaView[]> {
-  const patience = clusterTarget(flags);
-  const answer = (await operatorQuery({ type: "GET_QUOTA" }, patience)) as QuotaAnswer;
-  const { roles } = (await queryLeader("/roles", patience)) as RolesAnswer;
+export async function fetchQuotas(flags: OperatorFlags): Promise<readonly QuotaView[]> {
+  const target = clusterTarget(flags);
+  const response = (await operatorQuery({ type: "GET_QUOTA" }, target)) as QuotaResponse;
+  const { roles } = (await queryLeader("/roles", target)) as RolesResponse;
   const consumed = new Map(roles.map(({ name, quota }) => [name, quota.consumed]));
-  return (answer.get_quota?.status?.configs ?? []).map(({ role, guarantees = {}, limits = {} }) => ({
+  return (response.get_quota?.status?.configs ?? []).map(({ role, guarantees = {}, limits = {} }) => ({
     role,
-    guarantees: amountsOf(guarantees),
-    limits: amountsOf(limits),
+    guarantees: toAmounts(guarantees),
+    limits: toAmounts(limits),
     consumed: consumed.get(role) ?? {},
   }));
 }
 
 type Scalars = Readonly<Record<string, { readonly value: number }>>;
 
-interface QuotaAnswer {
+interface QuotaResponse {
   readonly get_quota?: {
     readonly status?: {
       readonly configs?: readonly {
@@ -148,24 +148,24 @@ interface QuotaAnswer {
   };
 }
 
-interface RolesAnswer {
+interface RolesResponse {
   readonly roles: readonly { readonly name: string; readonly quota: { readonly consumed: Amounts } }[];
 }
 
 export function quotaTable(quotas: readonly QuotaView[]): readonly Line[] {
   const rows = quotas.map(({ role, guarantees, limits, consumed }) => [
     role,
-    amountsText(guarantees),
-    amountsText(limits),
-    amountsText(consumed),
+    formatAmounts(guarantees),
+    formatAmounts(limits),
+    formatAmounts(consumed),
   ]);
   return table(["ROLE", "GUARANTEED", "LIMIT", "CONSUMED"], rows);
 }
 
-function scalarsOf(amounts: Amounts): Scalars {
+function toScalars(amounts: Amounts): Scalars {
   return Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, { value }]));
 }
 
-function amountsOf(scalars: Scalars): Amounts {
+function toAmounts(scalars: Scalars): Amounts {
   return Object.fromEntries(Object.entries(scalars).map(([name, { value }]) => [name, value]));
 }

@@ -2,10 +2,10 @@
 import { Command } from "commander";
 import { type Candidate, lossOfRecovering } from "../host/compare-survivors.ts";
 import { EXIT } from "../host/exit-codes.ts";
-import { lockFolder } from "../host/folder-lock.ts";
+import { lockDir } from "../host/folder-lock.ts";
 import { nodeRandom } from "../host/node-random.ts";
-import { type Recovered, recoverAlone, type Survivor, surveySurvivor } from "../host/recover-log.ts";
-import { isAgreed } from "./agreement.ts";
+import { inspectSurvivor, type Recovered, recoverAsSoleVoter, type Survivor } from "../host/recover-log.ts";
+import { confirm } from "./agreement.ts";
 import { parseMembers } from "./member-contacts.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { print } from "./terminal.ts";
@@ -53,20 +53,25 @@ async function recover(flags: RecoverFlags, command: Command): Promise<void> {
     command.error(
       "error: specify exactly one member, the surviving master, with --member name=host:port,host:port",
     );
-  const lock = await lockFolder(flags.dataDir);
+  const lock = await lockDir(flags.dataDir);
   try {
-    const survivor = await surveySurvivor(flags.dataDir);
-    print(described(survivor, self));
+    const survivor = await inspectSurvivor(flags.dataDir);
+    print(describeRecovery(survivor, self));
     checkMember(survivor, self);
     await compare({ dataDirectory: flags.dataDir, log: survivor }, flags.compare ?? []);
-    if (flags.yes !== true && !(await isAgreed("recover"))) {
+    if (flags.yes !== true && !(await confirm("recover"))) {
       print("Nothing was changed.");
       process.exitCode = EXIT.failed;
       return;
     }
     const { raftAddress, apiAddress } = self;
-    const recovered = await recoverAlone(flags.dataDir, self.id, { raftAddress, apiAddress }, nodeRandom());
-    print(done(self, recovered));
+    const recovered = await recoverAsSoleVoter(
+      flags.dataDir,
+      self.id,
+      { raftAddress, apiAddress },
+      nodeRandom(),
+    );
+    print(nextSteps(self, recovered));
   } finally {
     await lock.release();
   }
@@ -83,13 +88,13 @@ async function compare(chosen: Candidate, directories: readonly string[]): Promi
   }
   const others: Candidate[] = [];
   for (const dataDirectory of directories)
-    others.push({ dataDirectory, log: await surveySurvivor(dataDirectory) });
+    others.push({ dataDirectory, log: await inspectSurvivor(dataDirectory) });
   const loss = lossOfRecovering(chosen, others);
   if (loss !== null) throw new Error(loss);
   print(`This log contains every acknowledged write in ${directories.join(" and ")}.`);
 }
 
-function described(survivor: Survivor, self: Self): readonly string[] {
+function describeRecovery(survivor: Survivor, self: Self): readonly string[] {
   const { lastIndex, lastTerm, committedIndex, frameworks, agents, tasks, damage } = survivor;
   const dropped = droppedMembers(survivor, self);
   return [
@@ -103,7 +108,7 @@ function described(survivor: Survivor, self: Self): readonly string[] {
     dropped === null
       ? "The log records no membership. This master will be the only member."
       : `Members to be removed: ${dropped.length === 0 ? "none" : dropped.join(", ")}. They must never be started again.`,
-    ...damage.map((place) => `The log is corrupt and will be truncated at: ${place}.`),
+    ...damage.map((location) => `The log is corrupt and will be truncated at: ${location}.`),
   ];
 }
 
@@ -121,7 +126,7 @@ function checkMember({ membership }: Survivor, { id }: Self): void {
     throw new Error(`${id} is not a member according to this log; the members are ${known.join(", ")}`);
 }
 
-function done({ id, raftAddress, apiAddress }: Self, { index, term, groupId, backup }: Recovered) {
+function nextSteps({ id, raftAddress, apiAddress }: Self, { index, term, groupId, backup }: Recovered) {
   return [
     `${id} is now the only member, as of entry ${index} of term ${term}. The original log is backed up in ${backup}.`,
     `The new cluster has the id ${groupId}. It and the members of the old cluster reject each other's connections.`,

@@ -15,15 +15,15 @@ const PATTERNS: readonly RegExp[] = [
   /(<invitation>' (?:argument|value) ').*?(?=' (?:is invalid|from env))/g,
 ];
 
-export function redacted(text: string, environment: NodeJS.ProcessEnv = process.env): string {
+export function redact(text: string, environment: NodeJS.ProcessEnv = process.env): string {
   const { TEPUI_KEY: key = "" } = environment;
   const secrets = [
     ...SECRET_VARIABLES.map((name) => environment[name] ?? ""),
     key.length > KEY_PATH_MAX ? key : "",
   ];
-  let shown = text;
+  let masked = text;
   // Only where it is quoted: masking a password that is also an ordinary word of the message would give it away.
   for (const secret of secrets.map((each) => each.trim()).filter((each) => each !== ""))
-    shown = shown.replaceAll(`"${secret}"`, `"${MASK}"`).replaceAll(`'${secret}'`, `'${MASK}'`);
-  return PATTERNS.reduce((current, pattern) => current.replace(pattern, `$1${MASK}`), shown);
+    masked = masked.replaceAll(`"${secret}"`, `"${MASK}"`).replaceAll(`'${secret}'`, `'${MASK}'`);
+  return PATTERNS.reduce((current, pattern) => current.replace(pattern, `$1${MASK}`), masked);
 }

@@ -1,7 +1,7 @@
 // `tepui restore`: creates a new cluster of any size from a backup.
 import { Command } from "commander";
 import { restoreLog } from "../host/restore-log.ts";
-import { locked } from "./log-transfer.ts";
+import { withDataDirLock } from "./log-transfer.ts";
 import { parseMembers } from "./member-contacts.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { print } from "./terminal.ts";
@@ -36,13 +36,15 @@ async function restore(file: string, flags: RestoreFlags, command: Command): Pro
   const members = parseMembers(flags.member ?? []);
   if (members.length === 0)
     command.error("error: specify every master of the new cluster with --member name=host:port,host:port");
-  await locked(flags.dataDir, async (signal) => {
+  await withDataDirLock(flags.dataDir, async (signal) => {
     const { index, term, groupId } = await restoreLog(file, flags.dataDir, members, signal);
     const names = members.map(({ id }) => id).join(", ");
-    const words = members.map((each) => `--member ${each.id}=${each.raftAddress},${each.apiAddress}`);
+    const memberFlags = members.map(
+      (member) => `--member ${member.id}=${member.raftAddress},${member.apiAddress}`,
+    );
     print([
       `The new cluster starts at entry ${index} of term ${term}. Its masters are ${names} and its id is ${groupId}.`,
-      `Start this master with: tepui master --id … ${words.join(" ")} --data-dir ${flags.dataDir}`,
+      `Start this master with: tepui master --id … ${memberFlags.join(" ")} --data-dir ${flags.dataDir}`,
       "Start the agents with the addresses of the new masters. They reregister with their existing ids and tasks.",
     ]);
   });

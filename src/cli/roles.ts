@@ -1,12 +1,12 @@
 // `tepui roles`: lists roles with their weights, resources and quotas.
 import { Command } from "commander";
-import { type Amounts, amountsText } from "./amounts.ts";
+import { type Amounts, formatAmounts } from "./amounts.ts";
 import { clusterTarget, queryLeader } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
 /** A role as `/roles` returns it. Amounts are keyed by resource name; for ranges and sets, they count the elements. */
 export interface RoleView {
@@ -23,7 +23,7 @@ export function rolesCommand(): Command {
   const command = new Command("roles").description(
     "list the roles that are in use or configured, with their allocated, offered and reserved resources",
   );
-  return withSettings(command, [watchSetting, ...operatorSettings]).action(watched(show));
+  return withSettings(command, [watchSetting, ...operatorSettings]).action(withWatch(show));
 }
 
 async function show(flags: OperatorFlags): Promise<void> {
@@ -43,12 +43,14 @@ export function rolesTable(roles: readonly RoleView[]): readonly Line[] {
     ["GUARANTEED", ({ quota }) => quota.guarantee],
     ["LIMIT", ({ quota }) => quota.limit],
   ];
-  const shown = amounts.filter(([, of]) => roles.some((role) => Object.keys(of(role)).length > 0));
+  const columns = amounts.filter(([, amountsOf]) =>
+    roles.some((role) => Object.keys(amountsOf(role)).length > 0),
+  );
   const rows = roles.map((role) => [
     role.name,
     String(role.weight),
     String(role.frameworks.length),
-    ...shown.map(([, of]) => amountsText(of(role))),
+    ...columns.map(([, amountsOf]) => formatAmounts(amountsOf(role))),
   ]);
-  return table(["ROLE", "WEIGHT", "FRAMEWORKS", ...shown.map(([header]) => header)], rows);
+  return table(["ROLE", "WEIGHT", "FRAMEWORKS", ...columns.map(([header]) => header)], rows);
 }

@@ -2,8 +2,8 @@
 // Mesos does.
 import { type Command, InvalidArgumentError } from "commander";
 import type { TaskRequest, TaskStatus } from "../frameworks/sdk/index.ts";
-import { spanOf } from "../kernel/spans.ts";
-import { optionOf, type Setting, wholeNumber } from "./setting-values.ts";
+import { parseDurationMs } from "../kernel/spans.ts";
+import { type Setting, toOption, wholeNumber } from "./setting-values.ts";
 
 const MS_PER_SECOND = 1_000;
 const RETRIES_MAX = 1_000_000;
@@ -56,25 +56,25 @@ export interface HealthFlags {
 
 /** Parses a duration into seconds. A number without a unit means seconds. */
 export function parseSeconds(text: string): number {
-  const word = text.trim();
-  const ms = spanOf(/^\d+(\.\d+)?$/.test(word) ? `${word}s` : word);
+  const trimmed = text.trim();
+  const ms = parseDurationMs(/^\d+(\.\d+)?$/.test(trimmed) ? `${trimmed}s` : trimmed);
   if (ms !== null) return ms / MS_PER_SECOND;
   throw new InvalidArgumentError('It must be a duration, such as "30s", "1m30s" or "500ms".');
 }
 
 /** Rejects `--health-…` flags without `--health-cmd`, before anything is launched. */
-export function refuseLoneHealthFlags(_: Command, command: Command): void {
+export function validateHealthFlags(_: Command, command: Command): void {
   const { healthCmd = "" } = command.opts<HealthFlags>();
-  const names = healthSettings.map((setting) => optionOf(setting).attributeName());
-  const lone = names.findIndex(
+  const names = healthSettings.map((setting) => toOption(setting).attributeName());
+  const firstSet = names.findIndex(
     (name) => !["default", undefined].includes(command.getOptionValueSource(name)),
   );
-  if (lone < 0 || healthCmd.trim() !== "") return;
-  command.error(`error: ${healthSettings[lone]?.flags} requires --health-cmd with a command`);
+  if (firstSet < 0 || healthCmd.trim() !== "") return;
+  command.error(`error: ${healthSettings[firstSet]?.flags} requires --health-cmd with a command`);
 }
 
 /** As in Docker, zero selects the default. */
-export function healthOf(flags: HealthFlags): Pick<TaskRequest, "healthCheck"> {
+export function toHealthCheck(flags: HealthFlags): Pick<TaskRequest, "healthCheck"> {
   const command = (flags.healthCmd ?? "").trim();
   if (command === "") return {};
   const intervalSeconds = flags.healthInterval || INTERVAL_SECONDS;
@@ -91,7 +91,7 @@ export function healthOf(flags: HealthFlags): Pick<TaskRequest, "healthCheck"> {
 }
 
 /** Formats the health reported by a status update, or returns "" if it reports none. */
-export function healthWords({ reason, healthy }: TaskStatus): string {
+export function formatHealth({ reason, healthy }: TaskStatus): string {
   if (reason !== "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED") return "";
   return healthy === true ? ", healthy" : ", unhealthy";
 }

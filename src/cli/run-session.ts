@@ -2,37 +2,36 @@
 // restarts. Tasks without a terminal have no standard input, so with -i alone the task only keeps the container alive,
 // and the command runs in a nested session. The task is killed when that session exits.
 import type { Offer, TaskStatus } from "../frameworks/sdk/index.ts";
-import { type SandboxAddress, sandboxOf } from "../frameworks/sdk/task-request.ts";
+import { type SandboxAddress, sandboxAddress } from "../frameworks/sdk/task-request.ts";
 import { AttachedTask } from "./attached-task.ts";
 import { runInTerminal, type SessionFlags, sessionCommand } from "./exec.ts";
 
 /** PID 1 of a container ignores SIGTERM unless it installs a handler. */
-const HOLDER = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done";
+const KEEP_ALIVE_COMMAND = "trap 'exit 0' TERM; while :; do sleep 3600 & wait $!; done";
 
 export class RunSession {
-  readonly #words: readonly string[];
+  readonly #args: readonly string[];
   readonly #flags: SessionFlags;
   #sandbox: SandboxAddress = { agent: "", path: "" };
   #session: Promise<number | null> | null = null;
 
   /** @param words if empty, the image's default command, or a shell if there is no image */
-  constructor(words: readonly string[], flags: SessionFlags & { readonly image?: string }) {
-    this.#words =
-      words.length === 0 && (flags.image === undefined || flags.tty !== true) ? ["/bin/sh"] : words;
+  constructor(args: readonly string[], flags: SessionFlags & { readonly image?: string }) {
+    this.#args = args.length === 0 && (flags.image === undefined || flags.tty !== true) ? ["/bin/sh"] : args;
     this.#flags = flags;
   }
 
   /** The command line of the task itself. */
-  get taskWords(): readonly string[] {
-    return this.#flags.tty === true ? this.#words : [HOLDER];
+  get taskArgs(): readonly string[] {
+    return this.#flags.tty === true ? this.#args : [KEEP_ALIVE_COMMAND];
   }
 
-  get hasBegun(): boolean {
+  get hasStarted(): boolean {
     return this.#session !== null;
   }
 
   launched(taskId: string, offer: Offer): void {
-    this.#sandbox = sandboxOf(offer, taskId) ?? this.#sandbox;
+    this.#sandbox = sandboxAddress(offer, taskId) ?? this.#sandbox;
   }
 
   /** @param end called when the session exits, to kill the task */
@@ -50,14 +49,14 @@ export class RunSession {
 
   async #attach(container: string): Promise<null> {
     const { interactive = false } = this.#flags;
-    const place = { sandbox: this.#sandbox, containers: [container] };
-    await new AttachedTask({ ...place, fromStart: true, hasInput: interactive, leaving: null }).join();
+    const target = { sandbox: this.#sandbox, containers: [container] };
+    await new AttachedTask({ ...target, fromStart: true, hasInput: interactive, detachKeys: null }).attach();
     return null;
   }
 
   #enter(container: string): Promise<number> {
-    const [only = "", ...others] = this.#words;
-    const words = others.length === 0 ? ["/bin/sh", "-c", only] : this.#words;
-    return runInTerminal(this.#sandbox.agent, [container], sessionCommand(words), this.#flags);
+    const [only = "", ...others] = this.#args;
+    const args = others.length === 0 ? ["/bin/sh", "-c", only] : this.#args;
+    return runInTerminal(this.#sandbox.agent, [container], sessionCommand(args), this.#flags);
   }
 }

@@ -9,28 +9,33 @@ import {
   type TaskRequest,
   type TaskStatus,
 } from "../frameworks/sdk/index.ts";
-import { EXIT, shellCodeOf } from "../host/exit-codes.ts";
+import { EXIT, parseShellExitCode } from "../host/exit-codes.ts";
 import { mastersSetting } from "./common-settings.ts";
-import { type ContainerFlags, containerParts, containerSettings, slipIn } from "./container-flags.ts";
-import { type SessionFlags, sessionSettings } from "./exec.ts";
-import { assertTerminal, windowOf } from "./own-terminal.ts";
 import {
+  type ContainerFlags,
+  containerSettings,
+  toContainerFields,
+  validateContainerFlags,
+} from "./container-flags.ts";
+import { type SessionFlags, sessionSettings } from "./exec.ts";
+import { assertTerminal, windowSize } from "./own-terminal.ts";
+import {
+  formatHealth,
   type HealthFlags,
-  healthOf,
   healthSettings,
-  healthWords,
-  refuseLoneHealthFlags,
+  toHealthCheck,
+  validateHealthFlags,
 } from "./run-health.ts";
-import { type PortFlags, PortNotices, portSettings, portsOf, portsWanted } from "./run-ports.ts";
+import { formatHostPorts, type PortFlags, PortNotices, portSettings, toPortFields } from "./run-ports.ts";
 import { RunSession } from "./run-session.ts";
 import type { TerminalWindow } from "./session.ts";
 import { positiveNumber, type Setting, withSettings } from "./settings.ts";
 import { TaskOutput } from "./task-output.ts";
-import { tell } from "./terminal.ts";
-import { WaitingNotices } from "./waiting-notices.ts";
+import { printNotice } from "./terminal.ts";
+import { PendingNotices } from "./waiting-notices.ts";
 
 /** How long to wait for a master before printing a notice. */
-const MASTER_PATIENCE_MS = 3_000;
+const NO_MASTER_NOTICE_MS = 3_000;
 
 const NO_COMMAND = "missing required argument 'command'; it is optional only with --image";
 
@@ -41,7 +46,11 @@ const NO_DETACHING =
  * These states are printed after the task's remaining output. Other terminal states are printed at once, because the
  * agent may be gone.
  */
-const OWN_ENDS: ReadonlySet<TaskStatus["state"]> = new Set(["TASK_FINISHED", "TASK_FAILED", "TASK_KILLED"]);
+const EXIT_STATES: ReadonlySet<TaskStatus["state"]> = new Set([
+  "TASK_FINISHED",
+  "TASK_FAILED",
+  "TASK_KILLED",
+]);
 
 const settings: readonly Setting[] = [
   mastersSetting,
@@ -104,14 +113,16 @@ export function runCommand(): Command {
       "[command...]",
       "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
     );
-  return withSettings(command, settings).hook("preAction", refuseLoneHealthFlags).action(run);
+  return withSettings(command, settings).hook("preAction", validateHealthFlags).action(run);
 }
 
-async function run(words: readonly string[], flags: RunFlags, command: Command): Promise<void> {
+async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
   if (flags.detach === true) command.error(`error: ${NO_DETACHING}`);
-  const slip =
-    words.length === 0 && flags.image === undefined && flags.tty !== true ? NO_COMMAND : slipIn(flags);
-  if (slip !== null) command.error(`error: ${slip}`);
+  const flagError =
+    args.length === 0 && flags.image === undefined && flags.tty !== true
+      ? NO_COMMAND
+      : validateContainerFlags(flags);
+  if (flagError !== null) command.error(`error: ${flagError}`);
   if (flags.tty === true && flags.interactive === true) assertTerminal();
   const framework = new Framework({
     masters: flags.master,
@@ -121,42 +132,45 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
     minimumOffers: { [flags.role]: [{ cpus: flags.cpus, mem: flags.mem }] },
     failoverTimeoutSeconds: 0,
   });
-  let isLeaving = false;
+  let isStopping = false;
   framework.on("disconnected", ({ reason }) => {
-    if (!isLeaving) tell(`disconnected from the master (${reason}); looking for the leader`);
+    if (!isStopping) printNotice(`disconnected from the master (${reason}); looking for the leader`);
   });
   await subscribe(framework, flags.master);
   const taskId = `${flags.name}-${randomUUID()}`;
   const output = new TaskOutput(taskId, flags.tty === true);
-  const leave = async (): Promise<void> => {
-    isLeaving = true;
+  const teardown = async (): Promise<void> => {
+    isStopping = true;
     await framework.stop({ teardown: true }).catch((error: unknown) => {
       if (!(error instanceof FrameworkError)) throw error;
     });
   };
-  const interruption = interrupter(framework, taskId, leave);
-  const waiting = new WaitingNotices(framework, `cpus:${flags.cpus};mem:${flags.mem}${portsWanted(flags)}`);
+  const interruption = handleInterrupts(framework, taskId, teardown);
+  const waiting = new PendingNotices(
+    framework,
+    `cpus:${flags.cpus};mem:${flags.mem}${formatHostPorts(flags)}`,
+  );
   const ports = new PortNotices();
   const isSession = flags.interactive === true || flags.tty === true;
-  const session = isSession ? new RunSession(words, flags) : null;
-  const asked = request(taskId, session?.taskWords ?? words, flags);
+  const session = isSession ? new RunSession(args, flags) : null;
+  const task = toTaskRequest(taskId, session?.taskArgs ?? args, flags);
   try {
     const [outcome] = await runTasks(
       framework,
-      [{ ...asked, ...containerParts(flags, windowWanted(flags)) }],
+      [{ ...task, ...toContainerFields(flags, terminalWindow(flags)) }],
       {
         attemptsMax: 1,
         onLaunch: (_id, offer) => {
           interruption.launched();
           ports.launched(offer);
           waiting.end();
-          output.begin(framework.id() ?? "", offer);
+          output.start(framework.id() ?? "", offer);
           // The output also shows the progress of fetching and image pulls before the task starts.
           output.follow();
           session?.launched(taskId, offer);
         },
         onUpdate: (_id, update) => {
-          if (session?.hasBegun !== true && !OWN_ENDS.has(update.state)) onUpdate(update, output);
+          if (session?.hasStarted !== true && !EXIT_STATES.has(update.state)) onUpdate(update, output);
           ports.update(update);
           session?.update(update, () => void framework.kill(taskId).catch(() => undefined));
         },
@@ -165,7 +179,7 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
       },
     );
     await output.finish();
-    if (outcome !== undefined && session?.hasBegun !== true && OWN_ENDS.has(outcome.status.state))
+    if (outcome !== undefined && session?.hasStarted !== true && EXIT_STATES.has(outcome.status.state))
       onUpdate(outcome.status, output);
     const code = (await session?.code()) ?? null;
     process.exitCode = code ?? (outcome === undefined ? EXIT.failed : exitCode(outcome.status));
@@ -174,13 +188,13 @@ async function run(words: readonly string[], flags: RunFlags, command: Command):
     process.exitCode = EXIT.interrupted;
   } finally {
     waiting.end();
-    await leave();
+    await teardown();
   }
 }
 
 /** Returns null if the task has no terminal. */
-function windowWanted({ tty }: RunFlags): TerminalWindow | null {
-  return tty === true ? windowOf(process.stdout) : null;
+function terminalWindow({ tty }: RunFlags): TerminalWindow | null {
+  return tty === true ? windowSize(process.stdout) : null;
 }
 
 async function subscribe(framework: Framework, masters: readonly string[]): Promise<void> {
@@ -190,8 +204,8 @@ async function subscribe(framework: Framework, masters: readonly string[]): Prom
     const tried = [...reasons].map(([master, reason]) =>
       reason.includes(master) ? reason : `${master}: ${reason}`,
     );
-    tell(`no master has responded yet (${tried.join("; ")}); retrying`);
-  }, MASTER_PATIENCE_MS);
+    printNotice(`no master has responded yet (${tried.join("; ")}); retrying`);
+  }, NO_MASTER_NOTICE_MS);
   try {
     await framework.start();
   } finally {
@@ -203,16 +217,20 @@ async function subscribe(framework: Framework, masters: readonly string[]): Prom
  * The first Ctrl-C or SIGTERM kills the task, or tears down the framework if no task was launched. A second one exits
  * immediately.
  */
-function interrupter(framework: Framework, taskId: string, leave: () => Promise<void>): { launched(): void } {
+function handleInterrupts(
+  framework: Framework,
+  taskId: string,
+  teardown: () => Promise<void>,
+): { launched(): void } {
   let isLaunched = false;
   const kill = (): void => void framework.kill(taskId).catch(() => undefined);
   const interrupt = (): void => {
     process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
     if (!isLaunched) {
-      void leave();
+      void teardown();
       return;
     }
-    tell("killing the task");
+    printNotice("killing the task");
     kill();
     // The KILL call may be lost in a master failover.
     framework.on("subscribed", kill);
@@ -226,8 +244,8 @@ function interrupter(framework: Framework, taskId: string, leave: () => Promise<
 }
 
 function onUpdate(update: TaskStatus, output: TaskOutput): void {
-  const why = update.message === undefined ? "" : `: ${update.message}`;
-  tell(`${update.state}${healthWords(update)}${why}`);
+  const detail = update.message === undefined ? "" : `: ${update.message}`;
+  printNotice(`${update.state}${formatHealth(update)}${detail}`);
   if (!hasEnded(update)) output.follow();
 }
 
@@ -235,26 +253,26 @@ function onUpdate(update: TaskStatus, output: TaskOutput): void {
  * Follows the shell convention: the exit code, or 128 + the signal number. The agent reports both in the status
  * message.
  */
-function exitCode(end: TaskStatus): number {
-  if (end.state === "TASK_FINISHED") return EXIT.done;
+function exitCode(status: TaskStatus): number {
+  if (status.state === "TASK_FINISHED") return EXIT.done;
   // A task killed by its health check counts as failed, not interrupted.
-  if (end.state === "TASK_KILLED" && end.healthy !== false) return EXIT.interrupted;
+  if (status.state === "TASK_KILLED" && status.healthy !== false) return EXIT.interrupted;
   // A task can fail with exit code 0, for example after exceeding its time limit.
-  return shellCodeOf(end.message ?? "") || EXIT.failed;
+  return parseShellExitCode(status.message ?? "") || EXIT.failed;
 }
 
-function request(id: string, words: readonly string[], flags: RunFlags): TaskRequest {
-  const [only] = words;
+function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): TaskRequest {
+  const [only] = args;
   return {
     id,
     name: flags.name,
     cpus: flags.cpus,
     mem: flags.mem,
-    command: words.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : words,
+    command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
     ...(flags.image === undefined ? {} : { image: flags.image }),
-    ...portsOf(flags),
+    ...toPortFields(flags),
     ...(flags.user === undefined ? {} : { user: flags.user }),
     ...(flags.uri === undefined ? {} : { uris: flags.uri }),
-    ...healthOf(flags),
+    ...toHealthCheck(flags),
   };
 }

@@ -7,15 +7,15 @@ import { Interrupted } from "../host/exit-codes.ts";
 import { print, prompt } from "./terminal.ts";
 
 /** @throws Interrupted on Ctrl-C, Error if the input is empty */
-export async function secretFor(question: string): Promise<string> {
+export async function readSecret(question: string): Promise<string> {
   const secret = process.stdin.isTTY
-    ? await typedUnseen(question)
+    ? await promptWithoutEcho(question)
     : (await text(process.stdin)).replace(/\r?\n$/, "");
   if (secret === "") throw new Error("no value given: type it at the prompt or pipe it to standard input");
   return secret;
 }
 
-async function typedUnseen(question: string): Promise<string> {
+async function promptWithoutEcho(question: string): Promise<string> {
   prompt(question);
   const output = new Writable({ write: (_bytes, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output, terminal: true });

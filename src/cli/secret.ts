@@ -2,9 +2,9 @@
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
-import { servicesClient } from "./client/services.ts";
+import { createServicesClient } from "./client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
-import { secretFor } from "./secret-input.ts";
+import { readSecret } from "./secret-input.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
@@ -48,16 +48,18 @@ async function set(
     command.error(
       "error: other users can see arguments: type the value at the prompt, pipe it in, or use --from-file",
     );
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const value =
-    flags.fromFile === undefined ? await secretFor(`Value of ${name}: `) : await textIn(flags.fromFile);
-  const secret = await client.send<SecretView>("PUT", pathOf(name), { value });
+    flags.fromFile === undefined
+      ? await readSecret(`Value of ${name}: `)
+      : await readTextFile(flags.fromFile);
+  const secret = await client.send<SecretView>("PUT", secretPath(name), { value });
   if (flags.json === true) printJson(secret);
   else print(`Secret ${secret.name} is set. Running tasks keep their value until they are restarted.`);
 }
 
 async function list(flags: ServiceFlags): Promise<void> {
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const { secrets } = await client.get<{ readonly secrets: readonly SecretView[] }>(PATH);
   if (flags.json === true) printJson(secrets);
   else if (secrets.length === 0) print("No secrets. Create one with: tepui secret set NAME");
@@ -71,13 +73,13 @@ async function list(flags: ServiceFlags): Promise<void> {
 }
 
 async function remove(name: string, flags: ServiceFlags): Promise<void> {
-  const client = await servicesClient(flags);
-  const secret = await client.send<SecretView>("DELETE", pathOf(name));
+  const client = await createServicesClient(flags);
+  const secret = await client.send<SecretView>("DELETE", secretPath(name));
   if (flags.json === true) printJson(secret);
   else print(`Secret ${secret.name} is removed. New tasks that use it will fail.`);
 }
 
-async function textIn(path: string): Promise<string> {
+async function readTextFile(path: string): Promise<string> {
   const bytes = await readFile(path);
   if (bytes.length === 0) throw new Error(`${path} is empty`);
   if (!isUtf8(bytes))
@@ -86,6 +88,6 @@ async function textIn(path: string): Promise<string> {
 }
 
 /** Encodes the name as one path segment, so that URL parsers do not resolve `..` in it. */
-function pathOf(name: string): string {
+function secretPath(name: string): string {
   return `${PATH}/${encodeURIComponent(`/${name.trim()}`)}`;
 }

@@ -2,16 +2,22 @@
 // before anything is sent.
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
-import type { Wanted } from "../frameworks/services/model.ts";
-import { type ServicesClient, servicesClient } from "./client/services.ts";
+import type { DesiredState } from "../frameworks/services/model.ts";
+import { createServicesClient, type ServicesClient } from "./client/services.ts";
 import { jsonSetting, serviceSettings } from "./client/settings.ts";
-import { readItems, type WantedItem } from "./service-files.ts";
-import { type FollowFlags, follow, followSettings } from "./service-follow.ts";
-import { ignoredText, type Preview, previewLines, previewOf, situationOf } from "./service-preview.ts";
-import type { Deployed, DeploymentShown } from "./service-shapes.ts";
+import { type DefinitionItem, readDefinitions } from "./service-files.ts";
+import { type FollowFlags, followDeployment, followSettings } from "./service-follow.ts";
+import {
+  fetchCurrentDefinitions,
+  formatIgnored,
+  type Preview,
+  previewChanges,
+  previewLines,
+} from "./service-preview.ts";
+import type { DeploymentResult, DeploymentView } from "./service-shapes.ts";
 import { reportRetainedVolumes, requireVolumeRetention } from "./service-volumes.ts";
 import { withSettings } from "./settings.ts";
-import { print, printJson, tell } from "./terminal.ts";
+import { print, printJson, printNotice } from "./terminal.ts";
 
 interface ApplyFlags extends FollowFlags {
   readonly dryRun?: boolean;
@@ -28,31 +34,31 @@ export function addApply(parent: Command): void {
     ...serviceSettings,
     jsonSetting,
   ]).action(async (files: readonly string[], flags: ApplyFlags) => {
-    const items = await Promise.all(files.map(readItems));
+    const items = await Promise.all(files.map(readDefinitions));
     await applyItems(items.flat(), flags);
   });
 }
 
-export async function applyItems(items: readonly WantedItem[], flags: ApplyFlags): Promise<void> {
-  const client = await servicesClient(flags);
-  const situation = await situationOf(client);
-  const whole = items.map((item) => withInstances(item, situation.wanted));
-  const preview = previewOf(whole, situation);
+export async function applyItems(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const situation = await fetchCurrentDefinitions(client);
+  const completed = items.map((item) => withInstances(item, situation.wanted));
+  const preview = previewChanges(completed, situation);
   if (flags.dryRun === true) {
     if (flags.json === true) printJson(preview);
     else print(previewLines(preview));
     return;
   }
-  for (const each of preview.ignored) tell(ignoredText(each).slice(2));
+  for (const each of preview.ignored) printNotice(formatIgnored(each).slice(2));
   const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
   await requireVolumeRetention(client, deleted);
-  const done = preview.changes.length === 0 ? [] : await send(client, whole, flags);
+  const done = preview.changes.length === 0 ? [] : await send(client, completed, flags);
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);
-  for (const deployed of done) await follow(client, deployed, flags);
+  for (const deployed of done) await followDeployment(client, deployed, flags);
   await reportRetainedVolumes(client, deleted);
   if (flags.json === true) printJson({ ...preview, deployments: done });
   else if (flags.detach === true) print(done.map(({ deploymentId }) => deploymentId));
-  else print(doneLines(preview));
+  else print(resultLines(preview));
 }
 
 /** `run` replaces the whole definition. Values are not printed: a variable may hold a password. */
@@ -62,18 +68,18 @@ function reportDropped({ changes }: Preview): void {
     const dropped = fields.filter(({ before, after }) => !isEmpty(before) && isEmpty(after));
     const names = dropped.map(({ field }) => field).filter((field) => field !== "cmd" && field !== "args");
     if (names.length === 0) continue;
-    tell(`${id} loses ${names.join(", ")}; use tepui service update to change only specific fields`);
+    printNotice(`${id} loses ${names.join(", ")}; use tepui service update to change only specific fields`);
   }
 }
 
-function doneLines({ changes }: Preview): readonly string[] {
+function resultLines({ changes }: Preview): readonly string[] {
   if (changes.length === 0) return ["no changes"];
-  const words = { new: "is running", changed: "is updated", deleted: "is deleted" };
-  return changes.map(({ id, kind }) => `${id} ${words[kind]}`);
+  const labels = { new: "is running", changed: "is updated", deleted: "is deleted" };
+  return changes.map(({ id, kind }) => `${id} ${labels[kind]}`);
 }
 
 /** Keeps the current instance count, as set by `tepui service scale`, if the file does not specify one. */
-function withInstances(item: WantedItem, { specs }: Wanted): WantedItem {
+function withInstances(item: DefinitionItem, { specs }: DesiredState): DefinitionItem {
   const { body, kind } = item;
   const spec = typeof body.id === "string" ? specs.get(absolutePath(body.id)) : undefined;
   if (spec?.kind === "app" && kind === "app" && body.instances === undefined) {
@@ -88,17 +94,17 @@ function withInstances(item: WantedItem, { specs }: Wanted): WantedItem {
 /** Sends all apps in a single deployment. */
 async function send(
   client: ServicesClient,
-  items: readonly WantedItem[],
+  items: readonly DefinitionItem[],
   { force = false }: ApplyFlags,
-): Promise<readonly Deployed[]> {
+): Promise<readonly DeploymentResult[]> {
   const apps = items.filter(({ kind }) => kind === "app").map(({ body }) => body);
   const query = `force=${force}`;
-  const done: Deployed[] = [];
+  const done: DeploymentResult[] = [];
   if (apps.length > 0) {
-    done.push(await client.send<Deployed>("PUT", `/v2/apps?partialUpdate=false&${query}`, apps));
+    done.push(await client.send<DeploymentResult>("PUT", `/v2/apps?partialUpdate=false&${query}`, apps));
   }
   for (const { body, kind } of items) {
-    if (kind === "group") done.push(await client.send<Deployed>("PUT", `/v2/groups?${query}`, body));
+    if (kind === "group") done.push(await client.send<DeploymentResult>("PUT", `/v2/groups?${query}`, body));
     if (kind === "pod") done.push(await sendPod(client, body, query));
   }
   return done;
@@ -109,10 +115,10 @@ export async function sendPod(
   client: ServicesClient,
   pod: Readonly<Record<string, unknown>>,
   query: string,
-): Promise<Deployed> {
+): Promise<DeploymentResult> {
   const id = absolutePath(String(pod.id));
   const { version } = await client.send<{ readonly version: string }>("PUT", `/v2/pods${id}?${query}`, pod);
-  const deployments = await client.get<readonly DeploymentShown[]>("/v2/deployments");
-  const own = deployments.find(({ affectedPods }) => affectedPods.includes(id));
-  return { deploymentId: own?.id ?? "", version };
+  const deployments = await client.get<readonly DeploymentView[]>("/v2/deployments");
+  const deployment = deployments.find(({ affectedPods }) => affectedPods.includes(id));
+  return { deploymentId: deployment?.id ?? "", version };
 }

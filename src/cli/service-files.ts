@@ -2,12 +2,12 @@
 import { text as textOf } from "node:stream/consumers";
 import { isMap, isPair, isScalar, parseAllDocuments, visit } from "yaml";
 import { parseLenientJson } from "../host/lenient-json.ts";
-import { pathOf, readText } from "../host/text-files.ts";
+import { readText, toFilePath } from "../host/text-files.ts";
 import { messageOf } from "./setting-values.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-export interface WantedItem {
+export interface DefinitionItem {
   readonly kind: "app" | "pod" | "group";
   readonly body: Fields;
   /** The file name, and the item's position if the file has several. */
@@ -15,19 +15,19 @@ export interface WantedItem {
 }
 
 /** @param path `-` for standard input. @throws Error with the file and the line */
-export async function readItems(path: string): Promise<readonly WantedItem[]> {
-  const name = path === "-" ? "standard input" : pathOf(path);
+export async function readDefinitions(path: string): Promise<readonly DefinitionItem[]> {
+  const name = path === "-" ? "standard input" : toFilePath(path);
   const text = path === "-" ? await textOf(process.stdin) : await readFileText(name);
-  const documents = await parsed(text, name);
-  const bodies = documents.flatMap(partsOf);
+  const documents = await parseDocuments(text, name);
+  const bodies = documents.flatMap(unwrapDefinitions);
   if (bodies.length === 0) throw new Error(`${name} is empty`);
   return bodies.map((body, index) => {
     const place = bodies.length === 1 ? name : `${name}, item ${index + 1}`;
     if (!isFields(body)) throw new Error(`${place}: expected an app, pod or group definition`);
-    const format = foreignFormatOf(body);
+    const format = detectForeignFormat(body);
     if (format !== undefined)
       throw new Error(`${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos`);
-    return { kind: kindOf(body), body: withTexts(body), place };
+    return { kind: kindOf(body), body: stringifyMaps(body), place };
   });
 }
 
@@ -37,7 +37,7 @@ async function readFileText(file: string): Promise<string> {
   });
 }
 
-async function parsed(text: string, name: string): Promise<readonly unknown[]> {
+async function parseDocuments(text: string, name: string): Promise<readonly unknown[]> {
   const isJson = /\.json5?$/i.test(name) || (!/\.ya?ml$/i.test(name) && /^\s*([{[]|\/[/*])/.test(text));
   return isJson ? [await parseLenientJson(text, name)] : parseYaml(text, name);
 }
@@ -55,7 +55,7 @@ function parseYaml(text: string, name: string): readonly unknown[] {
     visit(document, {
       // `VERSION: 1.10` means the string "1.10", not the number 1.1.
       Pair(_, { key, value }) {
-        if (!isScalar(key) || !TEXT_MAPS.has(String(key.value)) || !isMap(value)) return;
+        if (!isScalar(key) || !STRING_MAPS.has(String(key.value)) || !isMap(value)) return;
         for (const item of value.items) {
           if (isPair(item) && isScalar(item.value) && item.value.value !== null) {
             item.value.value = item.value.source ?? item.value.value;
@@ -69,23 +69,23 @@ function parseYaml(text: string, name: string): readonly unknown[] {
 }
 
 /** Fields that are string maps. Numbers and booleans in them are converted to strings. */
-const TEXT_MAPS: ReadonlySet<string> = new Set(["env", "environment", "labels"]);
+const STRING_MAPS: ReadonlySet<string> = new Set(["env", "environment", "labels"]);
 
-function withTexts(value: Fields): Fields {
+function stringifyMaps(value: Fields): Fields {
   return Object.fromEntries(
     Object.entries(value).map(([name, each]) => [
       name,
-      TEXT_MAPS.has(name) && isFields(each) ? allTexts(each) : deepTexts(each),
+      STRING_MAPS.has(name) && isFields(each) ? stringifyValues(each) : stringifyNestedMaps(each),
     ]),
   );
 }
 
-function deepTexts(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(deepTexts);
-  return isFields(value) ? withTexts(value) : value;
+function stringifyNestedMaps(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(stringifyNestedMaps);
+  return isFields(value) ? stringifyMaps(value) : value;
 }
 
-function allTexts(map: Fields): Fields {
+function stringifyValues(map: Fields): Fields {
   return Object.fromEntries(
     Object.entries(map).map(([name, value]) => [
       name,
@@ -95,8 +95,8 @@ function allTexts(map: Fields): Fields {
 }
 
 /** Unwraps arrays and the responses of GET /v2/apps and GET /v2/apps/{id}. */
-function partsOf(value: unknown): readonly unknown[] {
-  if (Array.isArray(value)) return value.flatMap(partsOf);
+function unwrapDefinitions(value: unknown): readonly unknown[] {
+  if (Array.isArray(value)) return value.flatMap(unwrapDefinitions);
   if (!isFields(value) || value.id !== undefined) return [value];
   if (isFields(value.app)) return [value.app];
   return Array.isArray(value.apps) && value.groups === undefined ? value.apps : [value];
@@ -106,12 +106,12 @@ function isFields(value: unknown): value is Fields {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function foreignFormatOf({ apiVersion, id, kind, services }: Fields): string | undefined {
+function detectForeignFormat({ apiVersion, id, kind, services }: Fields): string | undefined {
   if (typeof apiVersion === "string" && typeof kind === "string") return `a Kubernetes manifest (${kind})`;
   return id === undefined && isFields(services) ? "a Docker Compose file" : undefined;
 }
 
-function kindOf(body: Fields): WantedItem["kind"] {
+function kindOf(body: Fields): DefinitionItem["kind"] {
   if (Array.isArray(body.containers)) return "pod";
   return Array.isArray(body.apps) || Array.isArray(body.groups) ? "group" : "app";
 }

@@ -4,20 +4,20 @@ import { causeLine } from "../frameworks/diagnosis/text.ts";
 import { EXIT } from "../host/exit-codes.ts";
 import type { ServicesClient } from "./client/services.ts";
 import type { ServiceFlags } from "./client/settings.ts";
-import { causesLine, fetchDiagnoses } from "./diagnosis.ts";
+import { fetchCausesLine, fetchDiagnoses } from "./diagnosis.ts";
 import { createProgressBar, type ProgressBar } from "./progress-bar.ts";
 import { parseSeconds } from "./run-health.ts";
-import { type Progress, progressOf } from "./service-progress.ts";
-import type { Deployed, DeploymentShown } from "./service-shapes.ts";
+import { fetchProgress, type Progress } from "./service-progress.ts";
+import type { DeploymentResult, DeploymentView } from "./service-shapes.ts";
 import type { Setting } from "./settings.ts";
-import { tell } from "./terminal.ts";
+import { printNotice } from "./terminal.ts";
 
 const MS_PER_SECOND = 1_000;
 const POLL_MS = 300;
 /** Time without progress before the cause is printed, and the interval between later checks. */
-const REASON_MS = 2_000;
+const REASON_POLL_MS = 2_000;
 /** Grace period for restarting an instance that exits just as its deployment completes. */
-const REST_MS = 5_000;
+const RESTART_GRACE_MS = 5_000;
 
 export const forceSetting: Setting = { flags: "--force", description: "cancel conflicting deployments" };
 
@@ -39,23 +39,30 @@ export interface FollowFlags extends ServiceFlags {
 }
 
 /** @throws Error if the deployment was superseded or rolled back */
-export async function follow(client: ServicesClient, deployed: Deployed, flags: FollowFlags): Promise<void> {
+export async function followDeployment(
+  client: ServicesClient,
+  deployed: DeploymentResult,
+  flags: FollowFlags,
+): Promise<void> {
   if (flags.detach === true) return;
-  const leave = (): void => {
-    tell("the deployment continues in the background; check its progress with tepui service ls");
+  const onInterrupt = (): void => {
+    printNotice("the deployment continues in the background; check its progress with tepui service ls");
     process.exit(EXIT.interrupted);
   };
-  process.once("SIGINT", leave);
+  process.once("SIGINT", onInterrupt);
   try {
     const seconds = flags.rollbackAfter ?? Number.POSITIVE_INFINITY;
-    const isDone = await new DeploymentView(client, deployed, flags.master).untilDone(seconds);
+    const isDone = await new DeploymentFollower(client, deployed, flags.master).waitUntilDone(seconds);
     if (isDone) return;
-    tell("the deployment timed out; rolling back");
-    const back = await client.send<Deployed>("DELETE", `/v2/deployments/${deployed.deploymentId}`);
-    await new DeploymentView(client, back, flags.master).untilDone(Number.POSITIVE_INFINITY);
+    printNotice("the deployment timed out; rolling back");
+    const rollback = await client.send<DeploymentResult>(
+      "DELETE",
+      `/v2/deployments/${deployed.deploymentId}`,
+    );
+    await new DeploymentFollower(client, rollback, flags.master).waitUntilDone(Number.POSITIVE_INFINITY);
     throw new Error("the deployment did not complete in time and was rolled back");
   } finally {
-    process.removeListener("SIGINT", leave);
+    process.removeListener("SIGINT", onInterrupt);
   }
 }
 
@@ -63,42 +70,45 @@ export async function follow(client: ServicesClient, deployed: Deployed, flags: 
  * Waits for the first step of a deletion, which stops the services. Later steps belong to other services, whose unfinished
  * deployment the deletion took over.
  */
-export async function untilStopped(
+export async function waitUntilStopped(
   client: ServicesClient,
-  deployed: Deployed,
+  deployed: DeploymentResult,
   flags: FollowFlags,
 ): Promise<void> {
-  const isStopping = ({ currentActions }: DeploymentShown) =>
+  const isStopping = ({ currentActions }: DeploymentView) =>
     currentActions.some(({ action }) => action.startsWith("Stop"));
-  await new DeploymentView(client, deployed, flags.master).untilDone(Number.POSITIVE_INFINITY, isStopping);
+  await new DeploymentFollower(client, deployed, flags.master).waitUntilDone(
+    Number.POSITIVE_INFINITY,
+    isStopping,
+  );
 }
 
-class DeploymentView {
+class DeploymentFollower {
   readonly #client: ServicesClient;
-  readonly #deployed: Deployed;
+  readonly #deployed: DeploymentResult;
   readonly #masters: readonly string[];
   readonly #bar: ProgressBar = createProgressBar(process.stderr);
-  #last: DeploymentShown | undefined;
-  #seen = "";
+  #last: DeploymentView | undefined;
+  #lastProgress = "";
   #reason = "";
-  #reasonAtMs = performance.now() + REASON_MS;
-  #overAtMs: number | undefined;
+  #reasonAtMs = performance.now() + REASON_POLL_MS;
+  #unlistedAtMs: number | undefined;
 
-  constructor(client: ServicesClient, deployed: Deployed, masters: readonly string[]) {
+  constructor(client: ServicesClient, deployed: DeploymentResult, masters: readonly string[]) {
     this.#client = client;
     this.#deployed = deployed;
     this.#masters = masters;
   }
 
   /** @param isAwaited returns false for a step that need not be waited for @returns false on timeout */
-  async untilDone(seconds: number, isAwaited = (_: DeploymentShown) => true): Promise<boolean> {
+  async waitUntilDone(seconds: number, isAwaited = (_: DeploymentView) => true): Promise<boolean> {
     const deadlineMs = performance.now() + seconds * MS_PER_SECOND;
     try {
       for (;;) {
         const current = await this.#current();
         if (current !== undefined && !isAwaited(current)) return true;
         const progress = await this.#show(current ?? this.#last);
-        if (current === undefined && (await this.#isOver(progress))) return true;
+        if (current === undefined && (await this.#isComplete(progress))) return true;
         if (performance.now() > deadlineMs) return false;
         if (current !== undefined) await this.#explain(current, progress.done);
         await sleep(POLL_MS);
@@ -109,15 +119,15 @@ class DeploymentView {
   }
 
   /** Called once the deployment is no longer listed. @throws Error if it did not complete */
-  async #isOver({ done, total, version = "" }: Progress): Promise<boolean> {
-    const ran = `${done} of ${total} instances running`;
+  async #isComplete({ done, total, version = "" }: Progress): Promise<boolean> {
+    const running = `${done} of ${total} instances running`;
     if (done < total && version > this.#deployed.version)
-      throw new Error(`the deployment was superseded with ${ran}`);
+      throw new Error(`the deployment was superseded with ${running}`);
     const hasFailed = await this.#warn();
     if (done >= total || hasFailed) return true;
-    this.#overAtMs ??= performance.now();
-    if (performance.now() < this.#overAtMs + REST_MS) return false;
-    throw new Error(`the deployment was canceled with ${ran}`);
+    this.#unlistedAtMs ??= performance.now();
+    if (performance.now() < this.#unlistedAtMs + RESTART_GRACE_MS) return false;
+    throw new Error(`the deployment was canceled with ${running}`);
   }
 
   /**
@@ -133,22 +143,22 @@ class DeploymentView {
         causes.filter((cause) => "task" in cause).map((cause) => `${name}: ${causeLine(cause)}`),
       );
     if (lines.length > 0) this.#bar.end();
-    for (const line of lines) tell(line);
+    for (const line of lines) printNotice(line);
     return lines.length > 0;
   }
 
-  async #current(): Promise<DeploymentShown | undefined> {
-    const all = await this.#client.get<readonly DeploymentShown[]>("/v2/deployments");
+  async #current(): Promise<DeploymentView | undefined> {
+    const all = await this.#client.get<readonly DeploymentView[]>("/v2/deployments");
     const current = all.find(({ id }) => id === this.#deployed.deploymentId);
     this.#last = current ?? this.#last;
     return current;
   }
 
-  async #show(deployment: DeploymentShown | undefined): Promise<Progress> {
+  async #show(deployment: DeploymentView | undefined): Promise<Progress> {
     if (deployment === undefined) return { done: 0, total: 0 };
     const { affectedApps, affectedPods, currentActions, currentStep, totalSteps } = deployment;
     const all = await Promise.all(
-      [...affectedApps, ...affectedPods].map((id) => progressOf(this.#client, id, this.#deployed.version)),
+      [...affectedApps, ...affectedPods].map((id) => fetchProgress(this.#client, id, this.#deployed.version)),
     );
     const done = all.reduce((sum, each) => sum + each.done, 0);
     const total = all.reduce((sum, each) => sum + each.total, 0);
@@ -163,21 +173,21 @@ class DeploymentView {
   }
 
   /** Prints the cause when the deployment makes no progress. */
-  async #explain({ currentActions, currentStep }: DeploymentShown, done: number): Promise<void> {
+  async #explain({ currentActions, currentStep }: DeploymentView, done: number): Promise<void> {
     const now = `${currentStep} ${done}`;
-    if (now !== this.#seen) this.#reasonAtMs = performance.now() + REASON_MS;
-    this.#seen = now;
+    if (now !== this.#lastProgress) this.#reasonAtMs = performance.now() + REASON_POLL_MS;
+    this.#lastProgress = now;
     if (performance.now() < this.#reasonAtMs) return;
     const ids = new Set(currentActions.flatMap(({ app, pod }) => app ?? pod ?? []));
-    const reasons = await Promise.all([...ids].map((id) => causesLine(this.#masters, "service", id)));
+    const reasons = await Promise.all([...ids].map((id) => fetchCausesLine(this.#masters, "service", id)));
     const reason = [...ids].flatMap((id, at) => (reasons[at] === undefined ? [] : [`${id}: ${reasons[at]}`]));
-    this.#reasonAtMs = performance.now() + REASON_MS;
+    this.#reasonAtMs = performance.now() + REASON_POLL_MS;
     const text = reason.join("; ");
     // Another restart is not a new cause.
-    const news = text.replaceAll(/; \d+ restarts?(; next attempt at \S+)?/g, "");
-    if (text === "" || news === this.#reason) return;
-    this.#reason = news;
+    const cause = text.replaceAll(/; \d+ restarts?(; next attempt at \S+)?/g, "");
+    if (text === "" || cause === this.#reason) return;
+    this.#reason = cause;
     this.#bar.end();
-    tell(`waiting: ${text}`);
+    printNotice(`waiting: ${text}`);
   }
 }

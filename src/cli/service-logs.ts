@@ -2,17 +2,17 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
-import { FRAMEWORK } from "./client/jobs.ts";
+import { JOBS_FRAMEWORK } from "./client/jobs.ts";
 import { clusterTarget } from "./client/masters.ts";
 import { type ServiceFlags, serviceSettings } from "./client/settings.ts";
-import { type ClusterTask, clusterTasks } from "./cluster-tasks.ts";
-import { copyFile, NoFile, startOfTail } from "./sandbox-file.ts";
+import { type ClusterTask, fetchTasks } from "./cluster-tasks.ts";
+import { copyFile, FileNotFoundError, startOfTail } from "./sandbox-file.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { ShownText } from "./shown-output.ts";
+import { OutputSanitizer } from "./shown-output.ts";
 import { print } from "./terminal.ts";
 
 const POLL_MS = 500;
-const ANSWER_SECONDS = 10;
+const TIMEOUT_SECONDS = 10;
 
 export const tailSetting: Setting = {
   flags: "--tail <lines>",
@@ -60,26 +60,26 @@ export interface CopyFlags extends Pick<LogsFlags, "master" | "tail"> {
 
 /** @param notFoundMessage the error if no task matches */
 export async function copyLogs(
-  tasksMeant: (tasks: readonly ClusterTask[]) => readonly ClusterTask[],
-  nobody: string,
+  selectTasks: (tasks: readonly ClusterTask[]) => readonly ClusterTask[],
+  notFoundMessage: string,
   flags: CopyFlags,
 ): Promise<void> {
   const output = new InstancesOutput();
   const files = new Map<string, InstanceFile>();
   for (;;) {
-    const goesOn = typeof flags.follow === "function" ? flags.follow() : flags.follow === true;
-    const tasks = tasksMeant(await clusterTasks(clusterTarget({ ...flags, timeout: ANSWER_SECONDS })));
-    if (tasks.length === 0 && files.size === 0 && !goesOn) throw new Error(nobody);
+    const isFollowing = typeof flags.follow === "function" ? flags.follow() : flags.follow === true;
+    const tasks = selectTasks(await fetchTasks(clusterTarget({ ...flags, timeout: TIMEOUT_SECONDS })));
+    if (tasks.length === 0 && files.size === 0 && !isFollowing) throw new Error(notFoundMessage);
     for (const task of tasks) {
       for (const file of ["stdout", "stderr"] as const) {
         const key = `${task.id} ${file}`;
-        const known = files.get(key) ?? new InstanceFile(task, file, output);
-        if (!files.has(key) && flags.tail !== undefined) await known.skipTo(flags.tail);
-        files.set(key, known);
-        await known.copy();
+        const instanceFile = files.get(key) ?? new InstanceFile(task, file, output);
+        if (!files.has(key) && flags.tail !== undefined) await instanceFile.skipTo(flags.tail);
+        files.set(key, instanceFile);
+        await instanceFile.copy();
       }
     }
-    if (!goesOn) return;
+    if (!isFollowing) return;
     await sleep(POLL_MS);
   }
 }
@@ -87,22 +87,22 @@ export async function copyLogs(
 /** Returns the active instances, or the most recent terminal one if there are none. */
 export function instancesOf(id: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
   const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
-  const own = tasks.filter(
-    ({ framework, id: taskId }) => framework.name === FRAMEWORK && taskId.startsWith(prefix),
+  const instances = tasks.filter(
+    ({ framework, id: taskId }) => framework.name === JOBS_FRAMEWORK && taskId.startsWith(prefix),
   );
-  const live = own.filter(({ isOver }) => !isOver);
-  return live.length > 0 ? live : own.slice(0, 1);
+  const live = instances.filter(({ isOver }) => !isOver);
+  return live.length > 0 ? live : instances.slice(0, 1);
 }
 
 /** Prints a header with the task id whenever the output switches to another task. */
 class InstancesOutput {
-  #writer = "";
+  #lastTaskId = "";
 
-  write(taskId: string, to: NodeJS.WriteStream, shown: string | Uint8Array): void {
-    if (shown.length === 0) return;
-    if (this.#writer !== taskId) print(`==> ${taskId} <==`, process.stderr);
-    this.#writer = taskId;
-    to.write(shown);
+  write(taskId: string, stream: NodeJS.WriteStream, chunk: string | Uint8Array): void {
+    if (chunk.length === 0) return;
+    if (this.#lastTaskId !== taskId) print(`==> ${taskId} <==`, process.stderr);
+    this.#lastTaskId = taskId;
+    stream.write(chunk);
   }
 }
 
@@ -110,7 +110,7 @@ class InstanceFile {
   readonly #task: ClusterTask;
   readonly #name: "stdout" | "stderr";
   readonly #output: InstancesOutput;
-  readonly #text = new ShownText();
+  readonly #text = new OutputSanitizer();
   #offset = 0;
 
   constructor(task: ClusterTask, name: "stdout" | "stderr", output: InstancesOutput) {
@@ -127,10 +127,10 @@ class InstanceFile {
 
   /** Copies the output written since the last call. */
   async copy(): Promise<void> {
-    const to = process[this.#name];
+    const stream = process[this.#name];
     await this.#read(async (sandbox) => {
       await copyFile(sandbox, this.#name, this.#offset, (bytes) => {
-        this.#output.write(this.#task.id, to, to.isTTY ? this.#text.take(bytes) : bytes);
+        this.#output.write(this.#task.id, stream, stream.isTTY ? this.#text.write(bytes) : bytes);
         this.#offset += bytes.length;
       });
     });
@@ -143,7 +143,7 @@ class InstanceFile {
     const { agent, sandbox } = this.#task;
     if (agent.address === null) return;
     await work({ agent: agent.address, path: sandbox }).catch((error: unknown) => {
-      if (!(error instanceof NoFile)) throw error;
+      if (!(error instanceof FileNotFoundError)) throw error;
     });
   }
 }

@@ -1,26 +1,26 @@
 // `tepui service ls` and `tepui service show`.
 import type { Command } from "commander";
 import type { DiagnosisReport } from "../frameworks/diagnosis/text.ts";
-import { saysEveryAgent } from "../frameworks/services/core/spec.ts";
+import { hasEveryAgentLabel } from "../frameworks/services/core/spec.ts";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
-import { addressText } from "../kernel/address.ts";
-import { NotFoundError, type ServicesClient, servicesClient } from "./client/services.ts";
+import { formatAddress } from "../kernel/address.ts";
+import { createServicesClient, NotFoundError, type ServicesClient } from "./client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
 import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
-import { isHealthy, orNothing } from "./service-progress.ts";
-import type { AppShown, PodShown, PodStatusShown, TaskShown } from "./service-shapes.ts";
+import { isHealthy, undefinedIfNotFound } from "./service-progress.ts";
+import type { AppView, PodStatusView, PodView, TaskView } from "./service-shapes.ts";
 import { withSettings } from "./settings.ts";
-import { shortened, table } from "./table.ts";
+import { table, truncateCell } from "./table.ts";
 import { type Line, print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
-export function addLooks(parent: Command): void {
+export function addListAndShow(parent: Command): void {
   withSettings(
     parent
       .command("ls")
       .description("list services and their instance counts")
       .argument("[filter]", "show only services whose name contains this text")
-      .action(watched(list)),
+      .action(withWatch(list)),
     [watchSetting, ...serviceSettings, jsonSetting],
   );
   withSettings(
@@ -28,29 +28,32 @@ export function addLooks(parent: Command): void {
       .command("show")
       .description("show a service's instances, its versions, and why any instances are not running")
       .argument("<name>", "service name, such as shop/web")
-      .action(watched(show)),
+      .action(withWatch(show)),
     [watchSetting, ...serviceSettings, jsonSetting],
   );
 }
 
-async function list(word: string | undefined, flags: ServiceFlags): Promise<void> {
-  const client = await servicesClient(flags);
+async function list(filter: string | undefined, flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
   const [{ apps }, pods, all] = await Promise.all([
-    client.get<{ readonly apps: readonly AppShown[] }>("/v2/apps"),
-    client.get<readonly PodStatusShown[]>("/v2/pods/::status"),
+    client.get<{ readonly apps: readonly AppView[] }>("/v2/apps"),
+    client.get<readonly PodStatusView[]>("/v2/pods/::status"),
     fetchDiagnoses(flags.master),
   ]);
-  const isMeant = ({ id }: { readonly id: string }) => word === undefined || id.includes(word.toLowerCase());
-  const shown = { apps: apps.filter(isMeant), pods: pods.filter(isMeant) };
-  const diagnoses = all.filter(({ name }) => isMeant({ id: name }));
-  if (flags.json === true) printJson({ ...shown, diagnoses });
-  else if (shown.apps.length + shown.pods.length > 0) print(servicesTable(shown.apps, shown.pods, diagnoses));
-  else print(word === undefined ? "No services. Start one with tepui service run." : "No matching services.");
+  const matches = ({ id }: { readonly id: string }) =>
+    filter === undefined || id.includes(filter.toLowerCase());
+  const matching = { apps: apps.filter(matches), pods: pods.filter(matches) };
+  const diagnoses = all.filter(({ name }) => matches({ id: name }));
+  if (flags.json === true) printJson({ ...matching, diagnoses });
+  else if (matching.apps.length + matching.pods.length > 0)
+    print(servicesTable(matching.apps, matching.pods, diagnoses));
+  else
+    print(filter === undefined ? "No services. Start one with tepui service run." : "No matching services.");
 }
 
 export function servicesTable(
-  apps: readonly AppShown[],
-  pods: readonly PodStatusShown[],
+  apps: readonly AppView[],
+  pods: readonly PodStatusView[],
   diagnoses: readonly DiagnosisReport[] = [],
 ): readonly Line[] {
   const byName = new Map(diagnoses.map((each) => [each.name, each]));
@@ -64,23 +67,23 @@ export function servicesTable(
   );
 }
 
-function appRow(app: AppShown, diagnosis: DiagnosisReport | undefined): readonly string[] {
+function appRow(app: AppView, diagnosis: DiagnosisReport | undefined): readonly string[] {
   const { deployments = [], healthChecks = [], tasksHealthy = 0, tasksRunning = 0 } = app;
-  const of = ofAll(app.instances, app.labels);
+  const target = formatTarget(app.instances, app.labels);
   const lost = lostTasks(diagnosis).size;
   return [
     app.id,
-    `${lost === 0 ? tasksRunning : diagnosis?.running}${of}`,
+    `${lost === 0 ? tasksRunning : diagnosis?.running}${target}`,
     healthChecks.length === 0
       ? ""
-      : `${lost === 0 ? tasksHealthy : Math.min(tasksHealthy, diagnosis?.running ?? 0)}${of}`,
-    whatRuns(app),
+      : `${lost === 0 ? tasksHealthy : Math.min(tasksHealthy, diagnosis?.running ?? 0)}${target}`,
+    formatAppCommand(app),
     app.version,
-    statusOf(diagnosis) || (deployments.length === 0 ? "" : "deploying"),
+    formatStatus(diagnosis) || (deployments.length === 0 ? "" : "deploying"),
   ];
 }
 
-function statusOf(diagnosis: DiagnosisReport | undefined): string {
+function formatStatus(diagnosis: DiagnosisReport | undefined): string {
   return diagnosis?.causes.map(({ label }) => label).join(", ") ?? "";
 }
 
@@ -90,40 +93,40 @@ function lostTasks(diagnosis: DiagnosisReport | undefined): ReadonlySet<string> 
 }
 
 /** A service that runs on every agent has no fixed instance count. */
-function ofAll(instances: number, labels: Readonly<Record<string, string>> = {}): string {
-  return saysEveryAgent(labels) ? "" : `/${instances}`;
+function formatTarget(instances: number, labels: Readonly<Record<string, string>> = {}): string {
+  return hasEveryAgentLabel(labels) ? "" : `/${instances}`;
 }
 
-function whatRuns({ args = [], cmd, container }: AppShown): string {
-  return shortened(container?.docker?.image ?? cmd ?? args.join(" "));
+function formatAppCommand({ args = [], cmd, container }: AppView): string {
+  return truncateCell(container?.docker?.image ?? cmd ?? args.join(" "));
 }
 
 function podRow(
-  { id, instances = [], spec }: PodStatusShown,
+  { id, instances = [], spec }: PodStatusView,
   diagnosis: DiagnosisReport | undefined,
 ): readonly string[] {
   const stable = instances.filter(({ status }) => status === "STABLE").length;
   return [
     id,
-    `${Math.min(stable, diagnosis?.running ?? stable)}${ofAll(spec.scaling.instances, spec.labels)}`,
+    `${Math.min(stable, diagnosis?.running ?? stable)}${formatTarget(spec.scaling.instances, spec.labels)}`,
     "",
-    whatPodRuns(spec),
+    formatPodImages(spec),
     spec.version,
-    statusOf(diagnosis),
+    formatStatus(diagnosis),
   ];
 }
 
-function whatPodRuns({ containers }: PodShown): string {
+function formatPodImages({ containers }: PodView): string {
   const images = containers.flatMap(({ image }) => image?.id ?? []);
   return images.length === 0 ? `pod of ${containers.length}` : images.join(", ");
 }
 
 async function show(name: string, flags: ServiceFlags): Promise<void> {
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const app = await orNothing(client.get<{ readonly app: AppShown }>(`/v2/apps${id}`));
+  const app = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
   if (app !== undefined) return await showApp(client, app.app, flags);
-  const pod = await orNothing(client.get<PodStatusShown>(`/v2/pods${id}::status`));
+  const pod = await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`));
   if (pod === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   const [diagnosis] = await fetchDiagnoses(flags.master, { search: id });
   if (flags.json === true) return printJson({ ...pod, diagnosis });
@@ -142,7 +145,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
   ]);
 }
 
-async function showApp(client: ServicesClient, app: AppShown, flags: ServiceFlags): Promise<void> {
+async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags): Promise<void> {
   const [diagnosis] = await fetchDiagnoses(flags.master, { search: app.id });
   if (flags.json === true) return printJson({ ...app, diagnosis });
   const { versions } = await client.get<{ readonly versions: readonly string[] }>(
@@ -160,7 +163,7 @@ async function showApp(client: ServicesClient, app: AppShown, flags: ServiceFlag
     ...servicesTable([app], [], diagnosis && [diagnosis]),
     ...(await causeLines(diagnosis, flags)),
     ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
-    ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_SHOWN_MAX).join(", ")}`]),
+    ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_LISTED_MAX).join(", ")}`]),
   ]);
 }
 
@@ -176,12 +179,12 @@ async function causeLines(
   return diagnosis.causes.length === 0 ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 
-const VERSIONS_SHOWN_MAX = 5;
+const VERSIONS_LISTED_MAX = 5;
 
-function taskRow(task: TaskShown): readonly string[] {
+function taskRow(task: TaskView): readonly string[] {
   const { host, id, ports, startedAt = "", state } = task;
   const health = isHealthy(task);
-  const places = ports.length === 0 ? host : ports.map((port) => addressText({ host, port })).join(", ");
-  const words = health === undefined ? "" : health ? ", healthy" : ", unhealthy";
-  return [id, places, `${state.replace(/^TASK_/, "").toLowerCase()}${words}`, startedAt];
+  const addresses = ports.length === 0 ? host : ports.map((port) => formatAddress({ host, port })).join(", ");
+  const healthSuffix = health === undefined ? "" : health ? ", healthy" : ", unhealthy";
+  return [id, addresses, `${state.replace(/^TASK_/, "").toLowerCase()}${healthSuffix}`, startedAt];
 }

@@ -2,30 +2,30 @@
 import type { Command } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import { RejectedError } from "./client/http.ts";
-import { NotFoundError, type ServicesClient, servicesClient } from "./client/services.ts";
+import { createServicesClient, NotFoundError, type ServicesClient } from "./client/services.ts";
 import { jsonSetting, serviceSettings } from "./client/settings.ts";
 import { sendPod } from "./service-apply.ts";
-import { type FollowFlags, follow, followSettings, untilStopped } from "./service-follow.ts";
-import { orNothing } from "./service-progress.ts";
-import type { AppShown, Deployed, PodShown } from "./service-shapes.ts";
+import { type FollowFlags, followDeployment, followSettings, waitUntilStopped } from "./service-follow.ts";
+import { undefinedIfNotFound } from "./service-progress.ts";
+import type { AppView, DeploymentResult, PodView } from "./service-shapes.ts";
 import { reportRetainedVolumes, requireVolumeRetention } from "./service-volumes.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { print, printJson, tell } from "./terminal.ts";
+import { print, printJson, printNotice } from "./terminal.ts";
 
 const INSTANCES_MAX = 1_000_000;
-const NAME_TEXT = "service name, such as shop/web";
+const NAME_HELP = "service name, such as shop/web";
 const settings: readonly Setting[] = [...followSettings, ...serviceSettings, jsonSetting];
 
 interface RollbackFlags extends FollowFlags {
   readonly to?: string;
 }
 
-export function addOrders(parent: Command): void {
+export function addLifecycleCommands(parent: Command): void {
   withSettings(
     parent
       .command("scale")
       .description("change the number of instances")
-      .argument("<name>", NAME_TEXT)
+      .argument("<name>", NAME_HELP)
       .argument("<instances>", "new instance count", parseInstances)
       .action(scale),
     settings,
@@ -34,7 +34,7 @@ export function addOrders(parent: Command): void {
     parent
       .command("restart")
       .description("replace all instances in a rolling restart")
-      .argument("<name>", NAME_TEXT)
+      .argument("<name>", NAME_HELP)
       .action(restart),
     settings,
   );
@@ -42,7 +42,7 @@ export function addOrders(parent: Command): void {
     parent
       .command("rollback")
       .description("roll back to the last version that was fully healthy")
-      .argument("<name>", NAME_TEXT)
+      .argument("<name>", NAME_HELP)
       .action(rollback),
     [
       { flags: "--to <version>", description: "roll back to this version, as listed by tepui service show" },
@@ -54,7 +54,7 @@ export function addOrders(parent: Command): void {
       .command("rm")
       .description("delete services, or a group with all its services; persistent volumes are kept")
       .option("--volumes", "also delete their persistent volumes and the data on them")
-      .argument("<name...>", NAME_TEXT)
+      .argument("<name...>", NAME_HELP)
       .action(removeAll),
     settings.filter(({ flags }) => !flags.startsWith("--rollback")),
   );
@@ -66,30 +66,30 @@ function parseInstances(text: string): number {
 
 async function finish(
   client: ServicesClient,
-  deployed: Deployed,
+  deployed: DeploymentResult,
   flags: FollowFlags,
-  done: string,
+  message: string,
 ): Promise<void> {
-  await follow(client, deployed, flags);
-  report(deployed, flags, done);
+  await followDeployment(client, deployed, flags);
+  report(deployed, flags, message);
 }
 
-function report(deployed: Deployed, flags: FollowFlags, done: string): void {
+function report(deployed: DeploymentResult, flags: FollowFlags, message: string): void {
   if (flags.json === true) printJson(deployed);
-  else print(flags.detach === true ? deployed.deploymentId : done);
+  else print(flags.detach === true ? deployed.deploymentId : message);
 }
 
-function nobody(id: string): NotFoundError {
+function notFoundError(id: string): NotFoundError {
   return new NotFoundError(`service ${id} not found; see tepui service ls`);
 }
 
 async function scale(name: string, instances: number, flags: FollowFlags): Promise<void> {
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const id = absolutePath(name);
   const query = `force=${flags.force === true}`;
-  const isApp = (await orNothing(client.get(`/v2/apps${id}`))) !== undefined;
+  const isApp = (await undefinedIfNotFound(client.get(`/v2/apps${id}`))) !== undefined;
   const deployed = isApp
-    ? await client.send<Deployed>("PUT", `/v2/apps${id}?${query}`, { instances })
+    ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
     : await scalePod(client, id, instances, query);
   await finish(client, deployed, flags, `${id} is scaled to ${instances} instances`);
 }
@@ -99,39 +99,39 @@ async function scalePod(
   id: string,
   instances: number,
   query: string,
-): Promise<Deployed> {
-  const pod = await orNothing(client.get<PodShown>(`/v2/pods${id}`));
-  if (pod === undefined) throw nobody(id);
+): Promise<DeploymentResult> {
+  const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
+  if (pod === undefined) throw notFoundError(id);
   return await sendPod(client, { ...pod, scaling: { kind: "fixed", instances } }, query);
 }
 
 async function restart(name: string, flags: FollowFlags): Promise<void> {
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const id = absolutePath(name);
   const path = `/v2/apps${id}/restart?force=${flags.force === true}`;
-  const deployed = await orNothing(client.send<Deployed>("POST", path));
+  const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
   if (deployed !== undefined) return await finish(client, deployed, flags, `${id} is restarted`);
-  if ((await orNothing(client.get(`/v2/pods${id}`))) === undefined) throw nobody(id);
+  if ((await undefinedIfNotFound(client.get(`/v2/pods${id}`))) === undefined) throw notFoundError(id);
   throw new RejectedError(
     "pods cannot be restarted; stop individual instances with tepui stop and they will be replaced",
   );
 }
 
 async function rollback(name: string, flags: RollbackFlags): Promise<void> {
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const shown = await orNothing(client.get<{ readonly app: AppShown }>(`/v2/apps${id}`));
-  if (shown === undefined) return await rollbackPod(client, id, flags);
-  const [running] = shown.app.deployments ?? [];
+  const response = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
+  if (response === undefined) return await rollbackPod(client, id, flags);
+  const [running] = response.app.deployments ?? [];
   if (running !== undefined && flags.to === undefined) {
-    const back = await client.send<Deployed>("DELETE", `/v2/deployments/${running.id}`);
-    return await finish(client, back, flags, `${id} is rolled back`);
+    const canceled = await client.send<DeploymentResult>("DELETE", `/v2/deployments/${running.id}`);
+    return await finish(client, canceled, flags, `${id} is rolled back`);
   }
   const list = async (query: string) =>
     (await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions${query}`)).versions;
-  const version = flags.to ?? (await rollbackVersion(id, shown.app.version, list));
+  const version = flags.to ?? (await rollbackVersion(id, response.app.version, list));
   const path = `/v2/apps${id}?force=${flags.force === true}`;
-  const deployed = await client.send<Deployed>("PUT", path, { version });
+  const deployed = await client.send<DeploymentResult>("PUT", path, { version });
   await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 
@@ -149,16 +149,16 @@ async function rollbackVersion(
   if (healthy !== undefined) return healthy;
   const last = newestOlder(await list(""));
   if (last === undefined) throw new RejectedError(`${id} has no older version`);
-  tell(`no older version of ${id} is recorded as healthy; using the previous one`);
+  printNotice(`no older version of ${id} is recorded as healthy; using the previous one`);
   return last;
 }
 
 async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFlags): Promise<void> {
-  const pod = await orNothing(client.get<PodShown>(`/v2/pods${id}`));
-  if (pod === undefined) throw nobody(id);
+  const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
+  if (pod === undefined) throw notFoundError(id);
   const list = (query: string) => client.get<readonly string[]>(`/v2/pods${id}::versions${query}`);
   const version = flags.to ?? (await rollbackVersion(id, pod.version, list));
-  const older = await client.get<PodShown>(`/v2/pods${id}::versions/${version}`);
+  const older = await client.get<PodView>(`/v2/pods${id}::versions/${version}`);
   const deployed = await sendPod(client, { ...older }, `force=${flags.force === true}`);
   await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
@@ -167,26 +167,26 @@ async function removeAll(
   names: readonly string[],
   flags: FollowFlags & { readonly volumes?: boolean },
 ): Promise<void> {
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const keepVolumes = flags.volumes !== true;
   const ids = names.map((name) => absolutePath(name));
   if (keepVolumes) await requireVolumeRetention(client, ids);
   for (const id of ids) {
     const query = `force=${flags.force === true}&keepVolumes=${keepVolumes}`;
     const deployed =
-      (await orNothing(client.send<Deployed>("DELETE", `/v2/apps${id}?${query}`))) ??
-      (await orNothing(removePod(client, id, query))) ??
-      (await orNothing(client.send<Deployed>("DELETE", `/v2/groups${id}?${query}`)));
-    if (deployed === undefined) throw nobody(id);
-    if (flags.detach !== true) await untilStopped(client, deployed, flags);
+      (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/apps${id}?${query}`))) ??
+      (await undefinedIfNotFound(removePod(client, id, query))) ??
+      (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/groups${id}?${query}`)));
+    if (deployed === undefined) throw notFoundError(id);
+    if (flags.detach !== true) await waitUntilStopped(client, deployed, flags);
     report(deployed, flags, `${id} is deleted`);
     if (keepVolumes) await reportRetainedVolumes(client, [id]);
   }
 }
 
 /** The response is empty, so there is no deployment id to wait for. */
-async function removePod(client: ServicesClient, id: string, query: string): Promise<Deployed> {
-  const { version } = await client.get<PodShown>(`/v2/pods${id}`);
+async function removePod(client: ServicesClient, id: string, query: string): Promise<DeploymentResult> {
+  const { version } = await client.get<PodView>(`/v2/pods${id}`);
   await client.send("DELETE", `/v2/pods${id}?${query}`);
   return { deploymentId: "", version };
 }

@@ -1,7 +1,7 @@
 // Previews a change: which apps and pods would be created, changed or deleted, and which fields would be ignored.
 
-import { withSameVolumes } from "../frameworks/services/api/volume-guard.ts";
-import { isSameValue } from "../frameworks/services/core/same-value.ts";
+import { checkVolumesUnchanged } from "../frameworks/services/api/volume-guard.ts";
+import { isDeepEqual } from "../frameworks/services/core/same-value.ts";
 import { ServicePorts } from "../frameworks/services/core/service-ports.ts";
 import {
   changeApp,
@@ -11,23 +11,23 @@ import {
   defaultSettings,
   type Edit,
   type Feature,
-  type Ignored,
-  ignoredOf,
-  type Refusal,
-  readShownTree,
+  type FieldWarning,
+  parseGroupTree,
+  type Rejection,
+  toFieldWarnings,
 } from "../frameworks/services/definitions/index.ts";
 import { NULL_NUMBER } from "../frameworks/services/definitions/reader.ts";
-import type { RunSpec, Wanted } from "../frameworks/services/model.ts";
+import type { DesiredState, RunSpec } from "../frameworks/services/model.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { Result } from "../kernel/result.ts";
-import { refusalText, type ServicesClient } from "./client/services.ts";
-import { Problems } from "./problems.ts";
-import type { WantedItem } from "./service-files.ts";
+import { formatValidationError, type ServicesClient } from "./client/services.ts";
+import { MultiError } from "./problems.ts";
+import type { DefinitionItem } from "./service-files.ts";
 
 export interface Preview {
   readonly changes: readonly SpecChange[];
   /** Each with the location of its definition. */
-  readonly ignored: readonly (Ignored & { readonly place: string })[];
+  readonly ignored: readonly (FieldWarning & { readonly place: string })[];
 }
 
 export interface SpecChange {
@@ -45,7 +45,7 @@ export interface FieldChange {
   readonly after?: unknown;
 }
 
-interface InfoShown {
+interface InfoResponse {
   readonly marathon_config: {
     readonly features?: readonly string[] | null;
     readonly mesos_role?: string | null;
@@ -53,19 +53,19 @@ interface InfoShown {
   };
 }
 
-export interface Situation {
-  readonly wanted: Wanted;
+export interface CurrentDefinitions {
+  readonly wanted: DesiredState;
   readonly settings: DefinitionSettings;
 }
 
-export async function situationOf(client: ServicesClient): Promise<Situation> {
+export async function fetchCurrentDefinitions(client: ServicesClient): Promise<CurrentDefinitions> {
   const [info, groups] = await Promise.all([
-    client.get<InfoShown>("/v2/info"),
+    client.get<InfoResponse>("/v2/info"),
     client.get<unknown>("/v2/groups"),
   ]);
-  const wanted = readShownTree(groups);
+  const wanted = parseGroupTree(groups);
   if (!wanted.ok)
-    throw new Error(`invalid response from the services API: ${refusalText(wanted.error.body)}`);
+    throw new Error(`invalid response from the services API: ${formatValidationError(wanted.error.body)}`);
   const { default_network_name: network, features, mesos_role: role } = info.marathon_config;
   const settings = {
     ...defaultSettings,
@@ -77,71 +77,74 @@ export async function situationOf(client: ServicesClient): Promise<Situation> {
 }
 
 /** @throws MultiError with all validation errors */
-export function previewOf(items: readonly WantedItem[], { settings, wanted }: Situation): Preview {
+export function previewChanges(
+  items: readonly DefinitionItem[],
+  { settings, wanted }: CurrentDefinitions,
+): Preview {
   const problems: string[] = [];
   const ignored: Preview["ignored"][number][] = [];
   let after = wanted;
   for (const item of items) {
-    const edit = editOf(item, settings);
+    const edit = toEdit(item, settings);
     const changed = edit.ok
-      ? withSameVolumes(after, edit.value.change(after, new Date(0).toISOString()))
+      ? checkVolumesUnchanged(after, edit.value.change(after, new Date(0).toISOString()))
       : edit;
     if (edit.ok)
       pushAll(
         ignored,
-        ignoredOf(edit.value.unknown).map((each) => ({ ...each, place: item.place })),
+        toFieldWarnings(edit.value.ignoredFields).map((each) => ({ ...each, place: item.place })),
       );
     if (changed.ok) after = changed.value;
-    else problems.push(problemText(item, changed.error));
+    else problems.push(formatValidationErrors(item, changed.error));
   }
   for (const { path, place, reason } of ignored)
     if (reason === NULL_NUMBER) problems.push(`${place}: ${path} ${reason}`);
   // A misspelled field is often the cause of a validation error.
   const typos = ignored
     .filter(({ nearest }) => nearest !== undefined)
-    .map((each) => ignoredText(each).slice(2));
-  if (problems.length > 0) throw new Problems([...typos, ...problems]);
-  return { changes: changesBetween(wanted, after), ignored };
+    .map((each) => formatIgnored(each).slice(2));
+  if (problems.length > 0) throw new MultiError([...typos, ...problems]);
+  return { changes: diffSpecs(wanted, after), ignored };
 }
 
-function problemText({ place }: WantedItem, { body }: Refusal): string {
-  return place === "--name" ? refusalText(body) : `${place}: ${refusalText(body)}`;
+function formatValidationErrors({ place }: DefinitionItem, { body }: Rejection): string {
+  return place === "--name" ? formatValidationError(body) : `${place}: ${formatValidationError(body)}`;
 }
 
-const noPast = { spec: () => undefined, wanted: () => undefined };
+const noHistory = { spec: () => undefined, desiredState: () => undefined };
 
-function editOf({ body, kind }: WantedItem, settings: DefinitionSettings): Result<Edit, Refusal> {
+function toEdit({ body, kind }: DefinitionItem, settings: DefinitionSettings): Result<Edit, Rejection> {
   const id = typeof body.id === "string" ? body.id : "";
-  if (kind === "group") return changeGroup("/", body, noPast, settings);
+  if (kind === "group") return changeGroup("/", body, noHistory, settings);
   if (kind === "pod") return changePod(id, body, { force: true }, settings);
-  return changeApp(id, body, { partial: false, create: true, force: true }, noPast, settings);
+  return changeApp(id, body, { partial: false, create: true, force: true }, noHistory, settings);
 }
 
-export function changesBetween(before: Wanted, after: Wanted): readonly SpecChange[] {
+export function diffSpecs(before: DesiredState, after: DesiredState): readonly SpecChange[] {
   const ids = [...new Set([...before.specs.keys(), ...after.specs.keys()])].sort();
   return ids.flatMap((id): readonly SpecChange[] => {
     const [old, next] = [before.specs.get(id), after.specs.get(id)];
     if (next === undefined) return [{ id, kind: "deleted", fields: [] }];
-    const fields = [...fieldsBetween("", plain(old, old), plain(next, old))];
+    const fields = [...diffFields("", comparableFields(old, old), comparableFields(next, old))];
     if (fields.length === 0) return [];
     return [{ id, kind: old === undefined ? "new" : "changed", fields }];
   });
 }
 
 /** Omits the fields that change with every version. Assigned service ports carry over between versions. */
-function plain(spec: RunSpec | undefined, old: RunSpec | undefined): unknown {
+function comparableFields(spec: RunSpec | undefined, old: RunSpec | undefined): unknown {
   if (spec === undefined) return {};
-  const { definition } = old === undefined ? spec : new ServicePorts().fill(spec, old);
+  const { definition } = old === undefined ? spec : new ServicePorts().assign(spec, old);
   const { id: _id, version: _version, ...rest } = definition;
   if (!("versionInfo" in rest)) return rest;
   const { versionInfo: _info, ...app } = rest;
   return app;
 }
 
-export function* fieldsBetween(field: string, before: unknown, after: unknown): Generator<FieldChange> {
-  if (isSameValue(before, after)) return;
+export function* diffFields(field: string, before: unknown, after: unknown): Generator<FieldChange> {
+  if (isDeepEqual(before, after)) return;
   if (Array.isArray(before) && Array.isArray(after) && before.length === after.length) {
-    for (const [at, each] of before.entries()) yield* fieldsBetween(`${field}(${at})`, each, after[at]);
+    for (const [at, each] of before.entries()) yield* diffFields(`${field}(${at})`, each, after[at]);
     return;
   }
   if (!isMap(before) || !isMap(after)) {
@@ -149,7 +152,7 @@ export function* fieldsBetween(field: string, before: unknown, after: unknown): 
     return;
   }
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
-    yield* fieldsBetween(field === "" ? name : `${field}.${name}`, before[name], after[name]);
+    yield* diffFields(field === "" ? name : `${field}.${name}`, before[name], after[name]);
   }
 }
 
@@ -161,37 +164,37 @@ function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
 export function previewLines({ changes, ignored }: Preview): readonly string[] {
   const lines = changes.flatMap(({ fields, id, kind, summary }) => {
     if (kind === "deleted") return [`- ${id} will be deleted`];
-    if (kind === "new") return [`+ ${id} will be created: ${summary ?? summaryOf(fields)}`];
-    return [`~ ${id} will be updated`, ...fields.map((each) => `    ${fieldText(each)}`)];
+    if (kind === "new") return [`+ ${id} will be created: ${summary ?? summarize(fields)}`];
+    return [`~ ${id} will be updated`, ...fields.map((each) => `    ${formatFieldChange(each)}`)];
   });
-  return [...(lines.length === 0 ? ["no changes"] : lines), ...ignored.map(ignoredText)];
+  return [...(lines.length === 0 ? ["no changes"] : lines), ...ignored.map(formatIgnored)];
 }
 
-export function ignoredText({ nearest, path, place, reason }: Preview["ignored"][number]): string {
+export function formatIgnored({ nearest, path, place, reason }: Preview["ignored"][number]): string {
   if (reason !== undefined) return `! ${place}: ${path} ${reason}`;
   const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
   return `! ${place}: unknown field ${path} is ignored${hint}`;
 }
 
-function summaryOf(fields: readonly FieldChange[]): string {
-  const of = (name: string) => fields.find(({ field }) => field === name)?.after;
-  const scaling = of("scaling");
-  const instances = of("instances") ?? (isMap(scaling) ? scaling.instances : undefined);
-  const container = of("container");
+function summarize(fields: readonly FieldChange[]): string {
+  const newValue = (name: string) => fields.find(({ field }) => field === name)?.after;
+  const scaling = newValue("scaling");
+  const instances = newValue("instances") ?? (isMap(scaling) ? scaling.instances : undefined);
+  const container = newValue("container");
   const docker = isMap(container) ? container.docker : undefined;
   const image = isMap(docker) ? docker.image : undefined;
-  const what = image ?? of("cmd") ?? of("args");
+  const workload = image ?? newValue("cmd") ?? newValue("args");
   const count = instances === 1 ? "1 instance" : `${instances} instances`;
-  return what === undefined ? count : `${count} of ${shown(what)}`;
+  return workload === undefined ? count : `${count} of ${formatValue(workload)}`;
 }
 
-function fieldText({ after, before, field }: FieldChange): string {
-  if (before === undefined) return `${field}: ${shown(after)} (new)`;
+function formatFieldChange({ after, before, field }: FieldChange): string {
+  if (before === undefined) return `${field}: ${formatValue(after)} (new)`;
   return after === undefined
-    ? `${field}: ${shown(before)} (removed)`
-    : `${field}: ${shown(before)} → ${shown(after)}`;
+    ? `${field}: ${formatValue(before)} (removed)`
+    : `${field}: ${formatValue(before)} → ${formatValue(after)}`;
 }
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   return typeof value === "string" ? value : JSON.stringify(value);
 }

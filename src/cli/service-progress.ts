@@ -1,7 +1,7 @@
 // Counts the instances of an app or pod that are ready at a target version.
-import { saysEveryAgent } from "../frameworks/services/core/spec.ts";
+import { hasEveryAgentLabel } from "../frameworks/services/core/spec.ts";
 import { NotFoundError, type ServicesClient } from "./client/services.ts";
-import type { AppShown, PodStatusShown, TaskShown } from "./service-shapes.ts";
+import type { AppView, PodStatusView, TaskView } from "./service-shapes.ts";
 
 export interface Progress {
   /** The current version. Absent if the service is deleted. */
@@ -11,25 +11,25 @@ export interface Progress {
 }
 
 /** A deleted service has no instances to wait for. */
-export async function progressOf(client: ServicesClient, id: string, version: string): Promise<Progress> {
-  const shown = await orNothing(client.get<{ readonly app: AppShown }>(`/v2/apps${id}`));
-  if (shown !== undefined) return appProgress(shown.app, version);
-  const pod = await orNothing(client.get<PodStatusShown>(`/v2/pods${id}::status`));
+export async function fetchProgress(client: ServicesClient, id: string, version: string): Promise<Progress> {
+  const response = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
+  if (response !== undefined) return appProgress(response.app, version);
+  const pod = await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`));
   if (pod === undefined) return { done: 0, total: 0 };
   const stable = (pod.instances ?? []).filter(({ status }) => status === "STABLE").length;
   const total = pod.spec.scaling.instances;
   return { done: Math.min(stable, total), total, version: pod.spec.version };
 }
 
-export async function orNothing<Value>(work: Promise<Value>): Promise<Value | undefined> {
-  return work.catch((error: unknown) => {
+export async function undefinedIfNotFound<Value>(request: Promise<Value>): Promise<Value | undefined> {
+  return request.catch((error: unknown) => {
     if (error instanceof NotFoundError) return undefined;
     throw error;
   });
 }
 
 /** Counts only the instances started since the last change other than scaling. */
-function appProgress(app: AppShown, version: string): Progress {
+function appProgress(app: AppView, version: string): Progress {
   const { healthChecks = [], labels = {}, tasks = [], versionInfo } = app;
   const since = versionInfo?.lastConfigChangeAt ?? version;
   const ready = tasks.filter(
@@ -38,11 +38,11 @@ function appProgress(app: AppShown, version: string): Progress {
       task.version >= since &&
       (healthChecks.length === 0 || isHealthy(task) === true),
   );
-  const total = saysEveryAgent(labels) ? Math.max(1, tasks.length) : app.instances;
+  const total = hasEveryAgentLabel(labels) ? Math.max(1, tasks.length) : app.instances;
   return { done: Math.min(ready.length, total), total, version: app.version };
 }
 
 /** Returns undefined before the first health check, or if there are no health checks. */
-export function isHealthy({ healthCheckResults = [] }: TaskShown): boolean | undefined {
+export function isHealthy({ healthCheckResults = [] }: TaskView): boolean | undefined {
   return healthCheckResults.length === 0 ? undefined : healthCheckResults.every(({ alive }) => alive);
 }

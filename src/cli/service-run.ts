@@ -3,21 +3,21 @@ import type { Command } from "commander";
 import type { PublishedPort } from "../frameworks/sdk/index.ts";
 import { INGRESS_LABEL } from "../frameworks/services/core/spec.ts";
 import type { App, Container } from "../frameworks/services/definitions/types.ts";
-import { given } from "../frameworks/services/placement/given.ts";
+import { omitUndefined } from "../frameworks/services/placement/given.ts";
 import { jsonSetting, serviceSettings } from "./client/settings.ts";
-import { containerSettings, slipIn } from "./container-flags.ts";
+import { containerSettings, validateContainerFlags } from "./container-flags.ts";
 import {
   type HealthFlags,
-  healthOf,
   healthSettings,
   parseSeconds,
-  refuseLoneHealthFlags,
+  toHealthCheck,
+  validateHealthFlags,
 } from "./run-health.ts";
 import { type PortFlags, portSettings } from "./run-ports.ts";
 import { applyItems } from "./service-apply.ts";
 import { type FollowFlags, followSettings } from "./service-follow.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { dockerOf, mountsOf, networkOf, type WorkFlags, workParts } from "./work-flags.ts";
+import { toDockerSpec, toMounts, toNetwork, toWorkloadFields, type WorkloadFlags } from "./work-flags.ts";
 
 const INSTANCES_MAX = 1_000_000;
 
@@ -81,7 +81,7 @@ const settings: readonly Setting[] = [
 /** Short, because a deployment waits for the first successful check. */
 const FIRST_CHECK_SECONDS = 1;
 
-interface RunFlags extends FollowFlags, PortFlags, WorkFlags, HealthFlags {
+interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags {
   readonly name?: string;
   readonly instances?: number;
   readonly healthPath?: string;
@@ -101,44 +101,47 @@ export function addRun(parent: Command): void {
     );
   withSettings(command, settings)
     .hook("preAction", (_, action) => {
-      if (action.opts<RunFlags>().healthPath === undefined) refuseLoneHealthFlags(parent, action);
+      if (action.opts<RunFlags>().healthPath === undefined) validateHealthFlags(parent, action);
     })
     .action(run);
 }
 
-async function run(words: readonly string[], flags: RunFlags, command: Command): Promise<void> {
+async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
   const { name, image } = flags;
   if (name === undefined) return command.error("error: --name is required");
-  if (words.length === 0 && image === undefined) {
+  if (args.length === 0 && image === undefined) {
     return command.error("error: missing required argument 'command'; it is optional only with --image");
   }
-  const slip = slipIn(flags);
-  if (slip !== null) return command.error(`error: ${slip}`);
+  const flagError = validateContainerFlags(flags);
+  if (flagError !== null) return command.error(`error: ${flagError}`);
   if (flags.network === "none")
     return command.error("error: services do not support --network none; use host, bridge or a CNI network");
-  await applyItems([{ kind: "app", body: { ...appOf(name, words, flags) }, place: "--name" }], flags);
+  await applyItems(
+    [{ kind: "app", body: { ...toAppDefinition(name, args, flags) }, place: "--name" }],
+    flags,
+  );
 }
 
-export function appOf(name: string, words: readonly string[], flags: RunFlags): Partial<App> {
+export function toAppDefinition(name: string, args: readonly string[], flags: RunFlags): Partial<App> {
   const { instances, memoryLimit, role } = flags;
   return {
     id: name,
-    ...workParts(words, flags),
+    ...toWorkloadFields(args, flags),
     ...(instances === undefined ? {} : { instances }),
     ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
     ...(role === undefined ? {} : { role }),
-    ...checksOf(flags),
+    ...toHealthChecks(flags),
     ...(flags.ingress === true ? { labels: { [INGRESS_LABEL]: "true" } } : {}),
     ...(flags.image === undefined && (flags.network ?? "host") === "host"
-      ? onHost(flags)
-      : inContainer(flags)),
+      ? hostFields(flags)
+      : containerFields(flags)),
   };
 }
 
 /** Uses host ports, which the task reads from `$PORT0`, `$PORT1` and so on. */
-function onHost(flags: RunFlags): Partial<App> {
+function hostFields(flags: RunFlags): Partial<App> {
   const { publish = [] } = flags;
-  const mounts = mountsOf(flags);
+  const mounts = toMounts(flags);
   return {
     ...(mounts.length === 0 ? {} : { container: { type: "MESOS", volumes: mounts } }),
     portDefinitions: publish.map(({ host, protocol }) => ({
@@ -149,21 +152,23 @@ function onHost(flags: RunFlags): Partial<App> {
   };
 }
 
-function inContainer(flags: RunFlags): Partial<App> {
+function containerFields(flags: RunFlags): Partial<App> {
   const { image, network = flags.publish === undefined ? "host" : "bridge", publish = [] } = flags;
   const mappings = publish.map(({ container, host, protocol }) => ({
     containerPort: container,
-    ...(flags.ingress === true ? { hostPort: 0, ...given({ servicePort: host }) } : { hostPort: host ?? 0 }),
+    ...(flags.ingress === true
+      ? { hostPort: 0, ...omitUndefined({ servicePort: host }) }
+      : { hostPort: host ?? 0 }),
     ...protocolOf(protocol),
   }));
   const container: Container =
     image === undefined
-      ? { type: "MESOS", volumes: mountsOf(flags) }
-      : { type: "DOCKER", docker: dockerOf(image, flags) };
+      ? { type: "MESOS", volumes: toMounts(flags) }
+      : { type: "DOCKER", docker: toDockerSpec(image, flags) };
   const isOnHost = network === "host";
   return {
     container: isOnHost ? container : { ...container, portMappings: mappings },
-    networks: [networkOf(network)],
+    networks: [toNetwork(network)],
     ...(isOnHost ? { portDefinitions: publish.map(({ container: port }) => ({ port })) } : {}),
   };
 }
@@ -172,8 +177,8 @@ function protocolOf(protocol: PublishedPort["protocol"]): { readonly protocol?: 
   return protocol === "udp" ? { protocol: "udp" } : {};
 }
 
-function checksOf(flags: RunFlags): Partial<App> {
-  const { healthCheck } = healthOf(flags);
+function toHealthChecks(flags: RunFlags): Partial<App> {
+  const { healthCheck } = toHealthCheck(flags);
   const times = {
     gracePeriodSeconds: Math.ceil(flags.healthStartPeriod),
     delaySeconds: Math.min(FIRST_CHECK_SECONDS, Math.ceil(flags.healthInterval)),

@@ -1,11 +1,11 @@
 // The parts of the services API's responses that the CLI reads.
 
-export interface Deployed {
+export interface DeploymentResult {
   readonly deploymentId: string;
   readonly version: string;
 }
 
-export interface DeploymentShown {
+export interface DeploymentView {
   readonly id: string;
   readonly version: string;
   readonly affectedApps: readonly string[];
@@ -19,7 +19,7 @@ export interface DeploymentShown {
   readonly totalSteps: number;
 }
 
-export interface AppShown {
+export interface AppView {
   readonly id: string;
   readonly cmd?: string;
   readonly args?: readonly string[];
@@ -35,10 +35,10 @@ export interface AppShown {
   readonly deployments?: readonly { readonly id: string }[];
   readonly tasksRunning?: number;
   readonly tasksHealthy?: number;
-  readonly tasks?: readonly TaskShown[];
+  readonly tasks?: readonly TaskView[];
 }
 
-export interface TaskShown {
+export interface TaskView {
   readonly id: string;
   readonly host: string;
   readonly ports: readonly number[];
@@ -49,10 +49,10 @@ export interface TaskShown {
   readonly healthCheckResults?: readonly { readonly alive: boolean }[];
 }
 
-export interface PodStatusShown {
+export interface PodStatusView {
   readonly id: string;
   readonly status: string;
-  readonly spec: PodShown;
+  readonly spec: PodView;
   readonly instances?: readonly {
     readonly id: string;
     readonly status: string;
@@ -62,7 +62,7 @@ export interface PodStatusShown {
   }[];
 }
 
-export interface PodShown {
+export interface PodView {
   readonly id: string;
   readonly version: string;
   readonly labels?: Readonly<Record<string, string>>;

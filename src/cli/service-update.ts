@@ -2,13 +2,13 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import type { App, AppDefinition } from "../frameworks/services/definitions/types.ts";
-import { given } from "../frameworks/services/placement/given.ts";
+import { omitUndefined } from "../frameworks/services/placement/given.ts";
 import { RejectedError } from "./client/http.ts";
-import { NotFoundError, servicesClient } from "./client/services.ts";
+import { createServicesClient, NotFoundError } from "./client/services.ts";
 import { jsonSetting, serviceSettings } from "./client/settings.ts";
-import { type FollowFlags, follow, followSettings } from "./service-follow.ts";
-import { situationOf } from "./service-preview.ts";
-import type { Deployed } from "./service-shapes.ts";
+import { type FollowFlags, followDeployment, followSettings } from "./service-follow.ts";
+import { fetchCurrentDefinitions } from "./service-preview.ts";
+import type { DeploymentResult } from "./service-shapes.ts";
 import { positiveNumber, withSettings } from "./settings.ts";
 import { print, printJson } from "./terminal.ts";
 
@@ -57,34 +57,34 @@ async function update(
   flags: UpdateFlags,
   command: Command,
 ): Promise<void> {
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const spec = (await situationOf(client)).wanted.specs.get(id);
+  const spec = (await fetchCurrentDefinitions(client)).wanted.specs.get(id);
   if (spec === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
   if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
-  const changes = changesOf(spec.definition, argv, flags);
+  const changes = changedFields(spec.definition, argv, flags);
   if (Object.keys(changes).length === 0)
     return command.error("error: specify a field to change, such as --image");
   const { version: _version, versionInfo: _info, cmd, args, ...others } = spec.definition;
   // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
-  const body = { ...others, ...(argv.length === 0 ? given({ cmd, args }) : {}), ...changes };
+  const body = { ...others, ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}), ...changes };
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}`;
-  const deployed = await client.send<Deployed>("PUT", path, body);
-  await follow(client, deployed, flags);
+  const deployed = await client.send<DeploymentResult>("PUT", path, body);
+  await followDeployment(client, deployed, flags);
   if (flags.json === true) printJson(deployed);
   else print(flags.detach === true ? deployed.deploymentId : `${id} is updated`);
 }
 
-function changesOf(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {
+function changedFields(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {
   const { cpus, mem, image } = flags;
-  return given({
+  return omitUndefined({
     cpus,
     mem,
     cmd: argv.length === 1 ? argv[0] : undefined,
     args: argv.length > 1 ? argv : undefined,
     container: image === undefined ? undefined : withImage(app, image),
-    env: edited(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
-    labels: edited(app.labels, flags.label, flags.labelRm, `${app.id} has no label`),
+    env: editMap(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
+    labels: editMap(app.labels, flags.label, flags.labelRm, `${app.id} has no label`),
   });
 }
 
@@ -94,7 +94,7 @@ function withImage({ id, container }: AppDefinition, image: string): NonNullable
 }
 
 /** Undefined if nothing is set or removed. */
-function edited<Value>(
+function editMap<Value>(
   current: Readonly<Record<string, Value>> | undefined,
   set: readonly Pair[] = [],
   removed: readonly string[] = [],

@@ -5,13 +5,13 @@ import { isResident } from "../frameworks/services/core/spec.ts";
 import { absolutePath } from "../frameworks/services/definitions/index.ts";
 import { isWithin } from "../frameworks/services/definitions/paths.ts";
 import { RejectedError } from "./client/http.ts";
-import { type ServicesClient, servicesClient } from "./client/services.ts";
+import { createServicesClient, type ServicesClient } from "./client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "./client/settings.ts";
-import { situationOf } from "./service-preview.ts";
-import { orNothing } from "./service-progress.ts";
+import { fetchCurrentDefinitions } from "./service-preview.ts";
+import { undefinedIfNotFound } from "./service-progress.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
-import { print, printJson, tell } from "./terminal.ts";
+import { print, printJson, printNotice } from "./terminal.ts";
 
 interface VolumeList {
   readonly volumes: readonly VolumeView[];
@@ -32,7 +32,7 @@ async function run(
   command: Command,
 ): Promise<void> {
   if (flags.rm === true && name === undefined) return command.error("error: --rm requires a service name");
-  const client = await servicesClient(flags);
+  const client = await createServicesClient(flags);
   const id = absolutePath(name ?? "/");
   const volumes =
     flags.rm === true
@@ -60,8 +60,8 @@ function covers(id: string, service: string): boolean {
  * `ids`
  */
 export async function requireVolumeRetention(client: ServicesClient, ids: readonly string[]): Promise<void> {
-  if (ids.length === 0 || (await orNothing(client.get("/v2/volumes"))) !== undefined) return;
-  const { wanted } = await situationOf(client);
+  if (ids.length === 0 || (await undefinedIfNotFound(client.get("/v2/volumes"))) !== undefined) return;
+  const { wanted } = await fetchCurrentDefinitions(client);
   for (const [id, spec] of wanted.specs) {
     if (!isResident(spec) || !ids.some((each) => covers(each, id))) continue;
     throw new RejectedError(
@@ -73,12 +73,13 @@ export async function requireVolumeRetention(client: ServicesClient, ids: readon
 
 /** @param ids deleted services or groups */
 export async function reportRetainedVolumes(client: ServicesClient, ids: readonly string[]): Promise<void> {
-  const list = ids.length === 0 ? undefined : await orNothing(client.get<VolumeList>("/v2/volumes"));
+  const list =
+    ids.length === 0 ? undefined : await undefinedIfNotFound(client.get<VolumeList>("/v2/volumes"));
   for (const id of ids) {
-    const kept = list?.volumes.filter(({ service }) => covers(id, service)) ?? [];
-    for (const volume of kept) tell(`retained ${describe(volume)}`);
-    if (kept.length === 0) continue;
-    tell(
+    const retained = list?.volumes.filter(({ service }) => covers(id, service)) ?? [];
+    for (const volume of retained) printNotice(`retained ${describe(volume)}`);
+    if (retained.length === 0) continue;
+    printNotice(
       `a new service with the same name will reuse this data; to delete it, run: tepui service volumes --rm ${id}`,
     );
   }

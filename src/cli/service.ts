@@ -2,8 +2,8 @@
 import { Command } from "commander";
 import { addApply } from "./service-apply.ts";
 import { addLogs } from "./service-logs.ts";
-import { addLooks } from "./service-looks.ts";
-import { addOrders } from "./service-orders.ts";
+import { addListAndShow } from "./service-looks.ts";
+import { addLifecycleCommands } from "./service-orders.ts";
 import { addRun } from "./service-run.ts";
 import { addUpdate } from "./service-update.ts";
 import { addVolumes } from "./service-volumes.ts";
@@ -15,8 +15,8 @@ export function serviceCommand(): Command {
   addRun(command);
   addUpdate(command);
   addApply(command);
-  addLooks(command);
-  addOrders(command);
+  addListAndShow(command);
+  addLifecycleCommands(command);
   addVolumes(command);
   addLogs(command);
   return command;

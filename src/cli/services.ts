@@ -1,18 +1,18 @@
 // `tepui services`: runs the scheduler for services and jobs, which serves Marathon's REST API.
 import { Command } from "commander";
-import { type AllowedHost, readAllowedHosts } from "../contract/page-guard.ts";
+import { type AllowedHost, parseAllowedHosts } from "../contract/page-guard.ts";
 import { defaultSettings, type Feature } from "../frameworks/services/definitions/index.ts";
 import type { LogLevel } from "../host/log-levels.ts";
 import { nodeClock } from "../host/node-clock.ts";
-import { createTracer } from "../host/pino-tracer.ts";
+import { createLogger } from "../host/pino-tracer.ts";
 import { runServices } from "../host/run-services.ts";
-import { verbosityOf } from "../host/verbosity.ts";
+import { createVerbosity } from "../host/verbosity.ts";
 import { DEFAULT_PORTS } from "../kernel/address.ts";
 import { allowedHostsSetting, logSettings, mastersSetting, parseHost, parsePort } from "./common-settings.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { watchShutdown } from "./shutdown.ts";
 import { print } from "./terminal.ts";
-import { apiTlsOf, type TlsSettings, tlsSettings } from "./tls-settings.ts";
+import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
 const settings: readonly Setting[] = [
   mastersSetting,
@@ -86,15 +86,15 @@ function parseFeatures(text: string): ReadonlySet<Feature> {
     .split(",")
     .map((name) => name.trim())
     .filter((name) => name !== "");
-  return new Set(names.map(featureNamed));
+  return new Set(names.map(parseFeature));
 }
 
-function featureNamed(name: string): Feature {
+function parseFeature(name: string): Feature {
   if (name === "secrets" || name === "gpu_resources") return name;
   throw new Error(`"${name}" is not one of: secrets, gpu_resources`);
 }
 
-function featuresOf({ enableFeatures, disableFeatures }: ServicesFlags): ReadonlySet<Feature> {
+function enabledFeatures({ enableFeatures, disableFeatures }: ServicesFlags): ReadonlySet<Feature> {
   const features = new Set(enableFeatures);
   return disableFeatures?.has("secrets") === true ? features : features.add("secrets");
 }
@@ -102,22 +102,22 @@ function featuresOf({ enableFeatures, disableFeatures }: ServicesFlags): Readonl
 async function run(flags: ServicesFlags): Promise<void> {
   const shutdown = watchShutdown();
   const isText = flags.logFormat === "text";
-  const tracer = await createTracer({ level: flags.logLevel, name: "services", pretty: isText });
-  const allowedHosts: readonly AllowedHost[] = readAllowedHosts(flags.allowedHosts ?? []);
+  const logger = await createLogger({ level: flags.logLevel, name: "services", pretty: isText });
+  const allowedHosts: readonly AllowedHost[] = parseAllowedHosts(flags.allowedHosts ?? []);
   const services = await runServices({
     masters: flags.master,
     definitions: {
       ...defaultSettings,
-      features: featuresOf(flags),
+      features: enabledFeatures(flags),
       mesosRole: flags.mesosRole,
     },
     listenHost: flags.listen,
     port: flags.port,
     ...(flags.hostname === undefined ? {} : { advertisedHost: flags.hostname }),
-    apiTls: apiTlsOf(flags),
+    apiTls: toApiTls(flags),
     allowedHosts,
-    verbosity: verbosityOf(tracer.setLevel, flags.logLevel, nodeClock),
-    tracer,
+    verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
+    logger,
   });
   print(`services: ${flags.tlsCert === undefined ? "http" : "https"}://${services.address}`);
   await shutdown.requested();

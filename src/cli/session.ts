@@ -33,7 +33,7 @@ export interface SessionOptions {
 export interface Session {
   resize(window: TerminalWindow): void;
   /** Raw wait(2) status, or null if it is unknown. */
-  readonly ended: Promise<number | null>;
+  readonly exited: Promise<number | null>;
 }
 
 /** @throws AgentRejection if the agent rejects the launch */
@@ -46,37 +46,37 @@ export async function startSession(options: SessionOptions): Promise<Session> {
     type: "LAUNCH_NESTED_CONTAINER_SESSION",
     launch_nested_container_session: { container_id: id, command, ...window },
   });
-  const waiting = exitStatus(agent, id);
+  const waiting = waitForExitStatus(agent, id);
   const input = await ContainerInput.open(agent, id);
   if (stdin === null) input.type(new Uint8Array(0));
   else void copyInput(stdin, input);
-  const ended = copyOutput(output, options).then(async () => {
+  const exited = copyOutput(output, options).then(async () => {
     stdin?.pause();
     input.close();
     return await waiting;
   });
-  return { resize: (size) => input.resize(size), ended };
+  return { resize: (size) => input.resize(size), exited };
 }
 
 /** @param path the ids of the container and its ancestors, outermost first */
 export function containerId(path: readonly string[]): ContainerID {
-  const around = path.slice(0, -1);
+  const ancestors = path.slice(0, -1);
   const value = path.at(-1) ?? "";
-  return around.length === 0 ? { value } : { value, parent: containerId(around) };
+  return ancestors.length === 0 ? { value } : { value, parent: containerId(ancestors) };
 }
 
 /**
  * Waits for the container to exit. Returns null if the status is unavailable, for example because the agent is gone.
  */
-export async function exitStatus(
+export async function waitForExitStatus(
   agent: string,
   id: ContainerID,
   signal?: AbortSignal,
 ): Promise<number | null> {
   try {
     const call = { type: "WAIT_CONTAINER", wait_container: { container_id: id } } as const;
-    const answer = await agentCall(agent, call, signal);
-    return answer?.wait_container?.exit_status ?? null;
+    const response = await agentCall(agent, call, signal);
+    return response?.wait_container?.exit_status ?? null;
   } catch {
     return null;
   }
@@ -90,7 +90,7 @@ export class ContainerInput {
     this.#request = request;
     // The request fails if the container exits before reading all input.
     this.#request.on("error", () => undefined);
-    this.#request.on("response", (answer) => answer.resume());
+    this.#request.on("response", (response) => response.resume());
     this.#write({ type: "CONTAINER_ID", container_id: id });
   }
 
@@ -144,16 +144,16 @@ async function copyInput(stdin: Readable, input: ContainerInput): Promise<void> 
 }
 
 /** Error codes for a connection closed by the agent or by this process. */
-const CUT_OFF = ["ECONNRESET", "ERR_STREAM_PREMATURE_CLOSE"];
+const CONNECTION_CLOSED_CODES = ["ECONNRESET", "ERR_STREAM_PREMATURE_CLOSE"];
 
 /** @returns false if the stream was interrupted, for example because the agent stopped */
 export async function copyOutput(
-  answer: IncomingMessage,
+  response: IncomingMessage,
   { stdout, stderr }: Pick<SessionOptions, "stdout" | "stderr">,
 ): Promise<boolean> {
   const decoder = new RecordDecoder();
   try {
-    for await (const bytes of answer) {
+    for await (const bytes of response) {
       const records = decoder.push(bytes as Uint8Array);
       if (!records.ok) throw new Error(`invalid response from the agent: ${records.error}`);
       for (const record of records.value) {
@@ -166,7 +166,7 @@ export async function copyOutput(
     }
     return true;
   } catch (error) {
-    if (!CUT_OFF.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+    if (!CONNECTION_CLOSED_CODES.includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
     return false;
   }
 }

@@ -1,7 +1,7 @@
 // Parses setting values from flags, environment variables and settings files. Tolerates surrounding whitespace, any
 // letter case, and the common spellings of true and false.
 import { InvalidArgumentError, Option } from "commander";
-import { variableOf } from "./setting-variables.ts";
+import { environmentVariable } from "./setting-variables.ts";
 
 export interface Setting {
   /** `--data-dir <path>`, or `--once` for a boolean flag. */
@@ -16,14 +16,14 @@ export interface Setting {
   readonly defaultText?: string;
   readonly choices?: readonly string[];
   /** For a list, called for each element. */
-  readonly parse?: (text: string, before: unknown) => unknown;
+  readonly parse?: (text: string, previous: unknown) => unknown;
   /** Makes the setting a list: the flag can be repeated, or its value split at this separator. */
   readonly separator?: "," | ";";
   /**
    * The value is one string whose parts are joined by this character. A settings file may give the parts as a JSON
    * array.
    */
-  readonly joint?: "," | ";" | "|";
+  readonly joiner?: "," | ";" | "|";
   /**
    * The value may be read from a file, as with Mesos' flags: `file:///path`, or a path that starts with a slash or a
    * dot. The file contains lines or JSON. With "json", any value that is not JSON is a path.
@@ -32,31 +32,31 @@ export interface Setting {
   /** The value may be a JSON object in a settings file. */
   readonly isJson?: true;
   /** The value is the masters of the target cluster, which selects the saved login. */
-  readonly isCalled?: true;
+  readonly isTargetCluster?: true;
 }
 
 /** Creates the option with its parser. Settings that may be read from a file are parsed later, in file-values.ts. */
-export function optionOf(setting: Setting): Option {
-  const option = new Option(setting.flags, describedIn(setting));
-  option.env(setting.variable ?? variableOf(setting.flags, longName(setting), process.env));
+export function toOption(setting: Setting): Option {
+  const option = new Option(setting.flags, helpText(setting));
+  option.env(setting.variable ?? environmentVariable(setting.flags, longName(setting), process.env));
   if (setting.default !== undefined) option.default(setting.default, setting.defaultText);
   if (setting.choices !== undefined) option.choices(setting.choices);
-  const parser = parserOf(setting);
+  const parser = createParser(setting);
   return parser === undefined ? option : option.argParser(parser);
 }
 
 /** The hidden option for a setting's former name. It has no default, so that its use can be detected. */
-export function formerOptionOf(setting: Setting): Option | undefined {
+export function toFormerOption(setting: Setting): Option | undefined {
   const { formerName, default: _, ...rest } = setting;
   if (formerName === undefined) return undefined;
-  return optionOf({
+  return toOption({
     ...rest,
     flags: `--${formerName}${setting.flags.replace(/^.*--[\w-]+/, "")}`,
   }).hideHelp();
 }
 
 /** Commander's help omits the default's description if there is no default value. */
-function describedIn({ description, default: value, defaultText }: Setting): string {
+function helpText({ description, default: value, defaultText }: Setting): string {
   return value !== undefined || defaultText === undefined
     ? description
     : `${description} (default: ${defaultText})`;
@@ -66,17 +66,17 @@ export function longName({ flags }: Setting): string {
   return /--([\w-]+)/.exec(flags)?.[1] ?? flags;
 }
 
-function parserOf(setting: Setting): Setting["parse"] {
+function createParser(setting: Setting): Setting["parse"] {
   const { choices, separator } = setting;
-  if (choices !== undefined) return (text) => choiceOf(choices, text);
+  if (choices !== undefined) return (text) => parseChoice(choices, text);
   if (separator !== undefined)
-    return (text, before) => [...partsBefore(setting, before), ...partsOf(setting, text)];
+    return (text, previous) => [...previousParts(setting, previous), ...splitParts(setting, text)];
   if (setting.file !== undefined) return undefined;
-  return setting.parse ?? (/[<[]/.test(setting.flags) ? wholeLine : undefined);
+  return setting.parse ?? (/[<[]/.test(setting.flags) ? rejectTrailingNewline : undefined);
 }
 
 /** Rejects a trailing line break, which would otherwise end up in a directory name, for example. */
-function wholeLine(text: string): string {
+function rejectTrailingNewline(text: string): string {
   if (!/[\r\n]$/.test(text)) return text;
   throw new InvalidArgumentError(
     "It ends with a line break. Check whether it comes from a file with Windows line endings.",
@@ -84,11 +84,11 @@ function wholeLine(text: string): string {
 }
 
 /** The first explicit element replaces the default list. */
-function partsBefore(setting: Setting, before: unknown): readonly unknown[] {
-  return before === setting.default || !Array.isArray(before) ? [] : before;
+function previousParts(setting: Setting, previous: unknown): readonly unknown[] {
+  return previous === setting.default || !Array.isArray(previous) ? [] : previous;
 }
 
-function partsOf({ separator = ",", parse, file, ...setting }: Setting, text: string): readonly unknown[] {
+function splitParts({ separator = ",", parse, file, ...setting }: Setting, text: string): readonly unknown[] {
   const parts = text
     .split(separator)
     .map((part) => part.trim())
@@ -98,10 +98,10 @@ function partsOf({ separator = ",", parse, file, ...setting }: Setting, text: st
   return parse === undefined || file !== undefined ? parts : parts.map((part) => parse(part, undefined));
 }
 
-function choiceOf(choices: readonly string[], text: string): string {
-  const word = text.trim().toLowerCase();
+function parseChoice(choices: readonly string[], text: string): string {
+  const normalized = text.trim().toLowerCase();
   const isYesOrNo = choices.includes("true") && choices.includes("false");
-  const choice = isYesOrNo ? String(switchOf(text)) : choices.find((each) => each === word);
+  const choice = isYesOrNo ? String(parseBoolean(text)) : choices.find((each) => each === normalized);
   if (choice !== undefined) return choice;
   throw new InvalidArgumentError(`Allowed choices are ${choices.join(", ")}.`);
 }
@@ -110,10 +110,10 @@ const YES_WORDS: ReadonlySet<string> = new Set(["1", "true", "yes", "y", "on"]);
 const NO_WORDS: ReadonlySet<string> = new Set(["", "0", "false", "no", "n", "off"]);
 
 /** @throws InvalidArgumentError */
-export function switchOf(text: string): boolean {
-  const word = text.trim().toLowerCase();
-  if (YES_WORDS.has(word)) return true;
-  if (NO_WORDS.has(word)) return false;
+export function parseBoolean(text: string): boolean {
+  const normalized = text.trim().toLowerCase();
+  if (YES_WORDS.has(normalized)) return true;
+  if (NO_WORDS.has(normalized)) return false;
   throw new InvalidArgumentError("It must be true or false.");
 }
 
@@ -122,7 +122,7 @@ export function messageOf(error: unknown): string {
 }
 
 /** Validates a setting that stays a string. @throws the error of `read` */
-export function checked(text: string, read: (text: string) => unknown): string {
+export function validated(text: string, read: (text: string) => unknown): string {
   read(text);
   return text;
 }

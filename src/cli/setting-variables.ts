@@ -8,7 +8,7 @@ interface Renamed {
   readonly keepsOldName: (text: string, environment: Environment) => boolean;
 }
 
-const isSwitch = (text: string): boolean => /^\s*(|1|0|true|false|yes|no|y|n|on|off)\s*$/i.test(text);
+const isBoolean = (text: string): boolean => /^\s*(|1|0|true|false|yes|no|y|n|on|off)\s*$/i.test(text);
 const isOutsideJob = (_text: string, environment: Environment): boolean =>
   environment.TEPUI_JOB === undefined;
 
@@ -17,26 +17,26 @@ const RENAMED: Readonly<Record<string, Renamed>> = {
   // TEPUI_SECRET is the password of TEPUI_PRINCIPAL.
   "--secret": {
     variable: "TEPUI_STORE_SECRET",
-    keepsOldName: (text, environment) => isSwitch(text) && environment.TEPUI_PRINCIPAL === undefined,
+    keepsOldName: (text, environment) => isBoolean(text) && environment.TEPUI_PRINCIPAL === undefined,
   },
   // The tasks of a job get TEPUI_RUN and TEPUI_INSTANCES.
   "--run <id>": { variable: "TEPUI_RUN_ID", keepsOldName: isOutsideJob },
   "--instances <n>": { variable: "TEPUI_INSTANCE_COUNT", keepsOldName: isOutsideJob },
   // TEPUI_JOIN was both a master's switch and an agent's invitation.
-  "--join": { variable: "TEPUI_MASTER_JOIN", keepsOldName: isSwitch },
-  "--join <invitation>": { variable: "TEPUI_INVITATION", keepsOldName: (text) => !isSwitch(text) },
+  "--join": { variable: "TEPUI_MASTER_JOIN", keepsOldName: isBoolean },
+  "--join <invitation>": { variable: "TEPUI_INVITATION", keepsOldName: (text) => !isBoolean(text) },
   // TEPUI_MASTERS holds the addresses of masters for frameworks.
   "--masters <n>": { variable: "TEPUI_MASTER_COUNT", keepsOldName: (text) => /^\s*\d+\s*$/.test(text) },
 };
 
-export function variableOf(flags: string, longName: string, environment: Environment): string {
-  const usual = `TEPUI_${longName.toUpperCase().replaceAll("-", "_")}`;
+export function environmentVariable(flags: string, longName: string, environment: Environment): string {
+  const defaultName = `TEPUI_${longName.toUpperCase().replaceAll("-", "_")}`;
   const renamed = RENAMED[flags.slice(flags.indexOf("--"))];
-  if (renamed === undefined) return usual;
-  const text = environment[usual];
+  if (renamed === undefined) return defaultName;
+  const text = environment[defaultName];
   const isOld =
     environment[renamed.variable] === undefined &&
     text !== undefined &&
     renamed.keepsOldName(text, environment);
-  return isOld ? usual : renamed.variable;
+  return isOld ? defaultName : renamed.variable;
 }

@@ -1,16 +1,16 @@
 // Command settings. In order of precedence, a value comes from a flag, a TEPUI_… environment variable, the settings
 // file or the default. Each setting is declared once, and `--help` is generated from the declaration.
 import { type Command, Option } from "commander";
-import { formerOptionOf, messageOf, optionOf, type Setting, switchOf } from "./setting-values.ts";
+import { messageOf, parseBoolean, type Setting, toFormerOption, toOption } from "./setting-values.ts";
 import { readSettingsFile } from "./settings-file.ts";
-import { valueInFile } from "./values-in-files.ts";
+import { resolveFileValue } from "./values-in-files.ts";
 
-export { checked, positiveNumber, type Setting, wholeNumber } from "./setting-values.ts";
+export { positiveNumber, type Setting, validated, wholeNumber } from "./setting-values.ts";
 
 /** Adds the settings and `--config`, and a hook that reads the environment and files before the command runs. */
 export function withSettings(command: Command, settings: readonly Setting[]): Command {
-  for (const setting of settings) command.addOption(optionOf(setting));
-  for (const option of settings.flatMap((setting) => formerOptionOf(setting) ?? []))
+  for (const setting of settings) command.addOption(toOption(setting));
+  for (const option of settings.flatMap((setting) => toFormerOption(setting) ?? []))
     command.addOption(option);
   command.addOption(
     new Option(
@@ -20,10 +20,10 @@ export function withSettings(command: Command, settings: readonly Setting[]): Co
   );
   command.hook("preAction", async (_, action) => {
     readFormerNames(action, settings);
-    readSwitches(action, settings);
+    readBooleanVariables(action, settings);
     await readValuesInFiles(action, settings);
     await applySettingsFile(action, settings);
-    await takeLogin(action, settings);
+    await applySavedLogin(action, settings);
   });
   return command;
 }
@@ -32,9 +32,9 @@ export function withSettings(command: Command, settings: readonly Setting[]): Co
 function readFormerNames(command: Command, settings: readonly Setting[]): void {
   const rank = (name: string) => ["env", "cli"].indexOf(command.getOptionValueSource(name) ?? "");
   for (const setting of settings) {
-    const former = formerOptionOf(setting)?.attributeName();
+    const former = toFormerOption(setting)?.attributeName();
     if (former === undefined) continue;
-    const name = optionOf(setting).attributeName();
+    const name = toOption(setting).attributeName();
     if (rank(former) > rank(name))
       command.setOptionValueWithSource(
         name,
@@ -45,22 +45,22 @@ function readFormerNames(command: Command, settings: readonly Setting[]): void {
 }
 
 /** Commander turns a boolean flag on if its variable is set at all, so the variable's value is parsed here. */
-function readSwitches(command: Command, settings: readonly Setting[]): void {
-  for (const option of settings.map(optionOf)) {
+function readBooleanVariables(command: Command, settings: readonly Setting[]): void {
+  for (const option of settings.map(toOption)) {
     const name = option.attributeName();
     if (!option.isBoolean() || command.getOptionValueSource(name) !== "env") continue;
     const text = process.env[option.envVar ?? ""] ?? "";
-    const isOn = orRefused(command, `${option.envVar} "${text}"`, () => switchOf(text));
+    const isOn = parseOrExit(command, `${option.envVar} "${text}"`, () => parseBoolean(text));
     command.setOptionValueWithSource(name, isOn, "env");
   }
 }
 
 async function readValuesInFiles(command: Command, settings: readonly Setting[]): Promise<void> {
   for (const setting of settings.filter(({ file }) => file !== undefined)) {
-    const name = optionOf(setting).attributeName();
+    const name = toOption(setting).attributeName();
     const source = command.getOptionValueSource(name);
     if (source === undefined || source === "default") continue;
-    const value = await valueInFile(setting, command.getOptionValue(name)).catch((error: unknown) =>
+    const value = await resolveFileValue(setting, command.getOptionValue(name)).catch((error: unknown) =>
       command.error(`error: option '${setting.flags}': ${messageOf(error)}`),
     );
     command.setOptionValueWithSource(name, value, source);
@@ -70,26 +70,26 @@ async function readValuesInFiles(command: Command, settings: readonly Setting[])
 async function applySettingsFile(command: Command, settings: readonly Setting[]): Promise<void> {
   const file: unknown = command.getOptionValue("config");
   if (typeof file !== "string") return;
-  const given = await readSettingsFile(file.trim(), settings).catch((error: unknown) =>
+  const values = await readSettingsFile(file.trim(), settings).catch((error: unknown) =>
     command.error(`error: ${messageOf(error)}`),
   );
-  for (const [name, value] of given) {
+  for (const [name, value] of values) {
     const source = command.getOptionValueSource(name);
     if (source === undefined || source === "default") command.setOptionValueWithSource(name, value, "config");
   }
 }
 
-async function takeLogin(command: Command, settings: readonly Setting[]): Promise<void> {
-  const masters = settings.find(({ isCalled }) => isCalled === true);
+async function applySavedLogin(command: Command, settings: readonly Setting[]): Promise<void> {
+  const masters = settings.find(({ isTargetCluster: isCalled }) => isCalled === true);
   if (masters === undefined) return;
   const { useLogin } = await import("./logins.ts");
-  await useLogin(command.getOptionValue(optionOf(masters).attributeName()) as readonly string[]);
+  await useLogin(command.getOptionValue(toOption(masters).attributeName()) as readonly string[]);
 }
 
-function orRefused<Value>(command: Command, what: string, read: () => Value): Value {
+function parseOrExit<Value>(command: Command, source: string, read: () => Value): Value {
   try {
     return read();
   } catch (error) {
-    return command.error(`error: ${what}: ${messageOf(error)}`);
+    return command.error(`error: ${source}: ${messageOf(error)}`);
   }
 }

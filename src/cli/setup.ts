@@ -4,21 +4,21 @@ import { join, resolve } from "node:path";
 import { Command } from "commander";
 import { newAdminPassword } from "../host/setup/admin-password.ts";
 import {
-  type Authorities,
   adminFiles,
   agentFiles,
   type ClusterPlan,
+  type ClusterSecrets,
+  configDir,
   type Files,
-  folderOn,
-  isThisMachine,
+  isLocalMachine,
   type Machine,
   masterFiles,
   raftAddressOf,
   SERVICES_VARIABLES,
 } from "../host/setup/machines.ts";
 import { newStoreKey } from "../host/store-key.ts";
-import { createAuthority, type KeyPair } from "../host/tls/authority.ts";
-import { type Address, addressText, DEFAULT_PORTS, readAddress } from "../kernel/address.ts";
+import { createCa, type KeyPair } from "../host/tls/authority.ts";
+import { type Address, DEFAULT_PORTS, formatAddress, parseAddress } from "../kernel/address.ts";
 import { withSettings } from "./settings.ts";
 import { print } from "./terminal.ts";
 
@@ -30,10 +30,10 @@ interface SetupFlags {
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
 /** These are siblings of the machines' directories. A machine with such a name would receive their contents. */
-const TAKEN_NAMES = ["authority", "admin", "machines.json"];
+const RESERVED_NAMES = ["authority", "admin", "machines.json"];
 /** Only the owner may read the keys. */
 const FILE_MODE = 0o600;
-const FOLDER_MODE = 0o700;
+const DIR_MODE = 0o700;
 
 export function setupCommand(): Command {
   const command = new Command("setup")
@@ -64,50 +64,50 @@ export function setupCommand(): Command {
 }
 
 async function setup(name: string, flags: SetupFlags): Promise<void> {
-  const folder = resolve(name);
-  const cluster = folder.split("/").at(-1) ?? "";
+  const dir = resolve(name);
+  const cluster = dir.split("/").at(-1) ?? "";
   if (!NAME.test(cluster))
     throw new Error(`invalid cluster name "${cluster}": use letters, digits, dots and dashes`);
-  const known = await readPlan(folder);
-  const isNew = known.masters.length === 0;
+  const existing = await readPlan(dir);
+  const isNew = existing.masters.length === 0;
   if (flags.renew === true) {
-    if (isNew) throw new Error(`there is nothing to renew in ${folder}`);
+    if (isNew) throw new Error(`there is nothing to renew in ${dir}`);
     if (flags.masters !== undefined || flags.agents !== undefined)
       throw new Error(
         "--renew cannot be combined with --masters or --agents; add machines in a separate run",
       );
-    const plan: ClusterPlan = { cluster, ...known, founders: null };
-    await renew(folder, plan);
-    print(await renewalSteps(name, folder, plan));
+    const plan: ClusterPlan = { cluster, ...existing, initialMembers: null };
+    await renew(dir, plan);
+    print(await renewalSteps(name, dir, plan));
     return;
   }
   const added = {
     masters: (flags.masters ?? []).map((text, i) =>
-      machineOf(text, `m${known.masters.length + i + 1}`, DEFAULT_PORTS.api),
+      parseMachine(text, `m${existing.masters.length + i + 1}`, DEFAULT_PORTS.api),
     ),
     agents: (flags.agents ?? []).map((text, i) =>
-      machineOf(text, `a${known.agents.length + i + 1}`, DEFAULT_PORTS.agent),
+      parseMachine(text, `a${existing.agents.length + i + 1}`, DEFAULT_PORTS.agent),
     ),
   };
   if (isNew && added.masters.length === 0)
     throw new Error("a cluster needs at least one master: specify it with --masters");
-  const masters = [...known.masters, ...added.masters];
-  const agents = [...known.agents, ...added.agents];
-  refuseDoubles([...masters, ...agents]);
-  const plan: ClusterPlan = { cluster, masters, agents, founders: isNew ? masters : null };
-  if (isNew) await writeAdminPassword(folder);
-  const authorities = await authoritiesIn(join(folder, "authority"), cluster);
+  const masters = [...existing.masters, ...added.masters];
+  const agents = [...existing.agents, ...added.agents];
+  rejectDuplicates([...masters, ...agents]);
+  const plan: ClusterPlan = { cluster, masters, agents, initialMembers: isNew ? masters : null };
+  if (isNew) await writeAdminPassword(dir);
+  const authorities = await loadOrCreateAuthorities(join(dir, "authority"), cluster);
   const now = Date.now();
   for (const machine of added.masters)
-    await write(join(folder, machine.name), await masterFiles(plan, machine, authorities, now));
+    await write(join(dir, machine.name), await masterFiles(plan, machine, authorities, now));
   for (const machine of added.agents)
-    await write(join(folder, machine.name), await agentFiles(plan, machine, authorities, now));
-  await write(join(folder, "admin"), await adminFiles(plan, authorities, join(folder, "admin"), now));
-  await write(folder, { "machines.json": `${JSON.stringify({ masters, agents }, null, 2)}\n` });
+    await write(join(dir, machine.name), await agentFiles(plan, machine, authorities, now));
+  await write(join(dir, "admin"), await adminFiles(plan, authorities, join(dir, "admin"), now));
+  await write(dir, { "machines.json": `${JSON.stringify({ masters, agents }, null, 2)}\n` });
   print(nextSteps(name, plan, added));
   for (const { address } of isNew ? masters.slice(0, 1) : [])
     print(
-      `Web UI: https://${addressText(address)}/ui/ as admin, with the password in ${name}/admin/password`,
+      `Web UI: https://${formatAddress(address)}/ui/ as admin, with the password in ${name}/admin/password`,
     );
 }
 
@@ -119,29 +119,30 @@ async function writeAdminPassword(directory: string): Promise<void> {
 }
 
 /** The files that a renewal replaces. Settings files are left alone because they may have been edited. */
-const RENEWED = ["tls.pem", "tls.key", "raft.pem", "raft.key", "services.pem", "services.key"];
+const RENEWED_FILES = ["tls.pem", "tls.key", "raft.pem", "raft.key", "services.pem", "services.key"];
 
-async function renew(folder: string, plan: ClusterPlan): Promise<void> {
-  const authorities = await authoritiesIn(join(folder, "authority"), plan.cluster);
+async function renew(dir: string, plan: ClusterPlan): Promise<void> {
+  const authorities = await loadOrCreateAuthorities(join(dir, "authority"), plan.cluster);
   const now = Date.now();
   const renewed = (files: Files): Files =>
-    Object.fromEntries(Object.entries(files).filter(([name]) => RENEWED.includes(name)));
+    Object.fromEntries(Object.entries(files).filter(([name]) => RENEWED_FILES.includes(name)));
   for (const machine of plan.masters)
-    await write(join(folder, machine.name), renewed(await masterFiles(plan, machine, authorities, now)));
+    await write(join(dir, machine.name), renewed(await masterFiles(plan, machine, authorities, now)));
   for (const machine of plan.agents)
-    await write(join(folder, machine.name), renewed(await agentFiles(plan, machine, authorities, now)));
-  const admin = join(folder, "admin");
+    await write(join(dir, machine.name), renewed(await agentFiles(plan, machine, authorities, now)));
+  const admin = join(dir, "admin");
   await write(admin, renewed(await adminFiles(plan, authorities, admin, now)));
 }
 
-async function renewalSteps(name: string, folder: string, plan: ClusterPlan): Promise<readonly string[]> {
-  const copy = (what: "master" | "agent", files: string) => async (machine: Machine) => {
+async function renewalSteps(name: string, dir: string, plan: ClusterPlan): Promise<readonly string[]> {
+  const copy = (daemon: "master" | "agent", files: string) => async (machine: Machine) => {
     // Uses the original install directory. The default may have changed if another process was added to the machine.
-    const unit = await readFile(join(folder, machine.name, `tepui-${what}.service`), "utf8").catch(() => "");
-    const there = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? folderOn(plan, machine, what);
-    return `  scp ${name}/${machine.name}/${files} root@${inScp(machine.address)}:${there}/`;
+    const unit = await readFile(join(dir, machine.name, `tepui-${daemon}.service`), "utf8").catch(() => "");
+    const remoteDir = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? configDir(plan, machine, daemon);
+    return `  scp ${name}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
   };
-  if (isTrial(plan)) return [`Renewed the certificates in ${name}. They are reloaded without a restart.`];
+  if (isLocalCluster(plan))
+    return [`Renewed the certificates in ${name}. They are reloaded without a restart.`];
   return [
     `Renewed the certificates in ${name}. Copy them to the machines, where they are reloaded without a restart:`,
     "",
@@ -151,50 +152,50 @@ async function renewalSteps(name: string, folder: string, plan: ClusterPlan): Pr
 }
 
 /** Reads the machines that the directory already contains. */
-async function readPlan(folder: string): Promise<Pick<ClusterPlan, "masters" | "agents">> {
+async function readPlan(dir: string): Promise<Pick<ClusterPlan, "masters" | "agents">> {
   try {
-    return JSON.parse(await readFile(join(folder, "machines.json"), "utf8"));
+    return JSON.parse(await readFile(join(dir, "machines.json"), "utf8"));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
   }
-  const isThere = await access(folder).then(
+  const exists = await access(dir).then(
     () => true,
     () => false,
   );
-  if (isThere)
-    throw new Error(`${folder} already exists and was not created by tepui setup: choose another directory`);
+  if (exists)
+    throw new Error(`${dir} already exists and was not created by tepui setup: choose another directory`);
   return { masters: [], agents: [] };
 }
 
 /** `host`, `host:port` or `name=host:port`. */
-function machineOf(text: string, otherwise: string, port: number): Machine {
-  const [, name = otherwise, place = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(text.trim()) ?? [];
+function parseMachine(text: string, defaultName: string, port: number): Machine {
+  const [, name = defaultName, hostPort = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(text.trim()) ?? [];
   if (!NAME.test(name))
     throw new Error(`invalid machine name "${name}": use letters, digits, dots and dashes`);
-  if (TAKEN_NAMES.includes(name.toLowerCase()))
+  if (RESERVED_NAMES.includes(name.toLowerCase()))
     throw new Error(`invalid machine name "${name}": the name is reserved`);
-  const address = readAddress(place, port);
+  const address = parseAddress(hostPort, port);
   if (!address.ok) throw new Error(address.error);
   return { name, address: address.value };
 }
 
-function refuseDoubles(machines: readonly Machine[]): void {
+function rejectDuplicates(machines: readonly Machine[]): void {
   for (const [kind, of] of [
     ["name", ({ name }: Machine) => name],
-    ["address", ({ address }: Machine) => addressText(address)],
+    ["address", ({ address }: Machine) => formatAddress(address)],
   ] as const) {
     const all = machines.map(of);
-    const twice = all.find((each, i) => all.indexOf(each) < i);
-    if (twice !== undefined) throw new Error(`two machines have the ${kind} ${twice}`);
+    const duplicate = all.find((each, i) => all.indexOf(each) < i);
+    if (duplicate !== undefined) throw new Error(`two machines have the ${kind} ${duplicate}`);
   }
 }
 
-async function authoritiesIn(folder: string, cluster: string): Promise<Authorities> {
+async function loadOrCreateAuthorities(dir: string, cluster: string): Promise<ClusterSecrets> {
   return {
-    cluster: await authorityIn(folder, "ca", cluster),
-    masters: await authorityIn(folder, "raft-ca", `${cluster} masters`),
-    storeKey: await storeKeyIn(folder),
-    credentials: await readIfPresent(join(folder, "credentials")),
+    cluster: await loadOrCreateCa(dir, "ca", cluster),
+    masters: await loadOrCreateCa(dir, "raft-ca", `${cluster} masters`),
+    storeKey: await loadOrCreateStoreKey(dir),
+    credentials: await readIfPresent(join(dir, "credentials")),
   };
 }
 
@@ -205,90 +206,86 @@ function readIfPresent(file: string): Promise<string | null> {
   });
 }
 
-async function storeKeyIn(folder: string): Promise<string> {
+async function loadOrCreateStoreKey(dir: string): Promise<string> {
   const file = "store.key";
-  const known = await readIfPresent(join(folder, file));
-  if (known !== null) return known;
-  const made = newStoreKey();
-  await write(folder, { [file]: made });
-  return made;
+  const existing = await readIfPresent(join(dir, file));
+  if (existing !== null) return existing;
+  const created = newStoreKey();
+  await write(dir, { [file]: created });
+  return created;
 }
 
-async function authorityIn(folder: string, file: string, name: string): Promise<KeyPair> {
-  const [cert, key] = [join(folder, `${file}.pem`), join(folder, `${file}.key`)];
+async function loadOrCreateCa(dir: string, file: string, name: string): Promise<KeyPair> {
+  const [cert, key] = [join(dir, `${file}.pem`), join(dir, `${file}.key`)];
   try {
     return { cert: await readFile(cert, "utf8"), key: await readFile(key, "utf8") };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
   }
-  const made = await createAuthority(name, Date.now());
-  await write(folder, { [`${file}.pem`]: made.cert, [`${file}.key`]: made.key });
-  return made;
+  const created = await createCa(name, Date.now());
+  await write(dir, { [`${file}.pem`]: created.cert, [`${file}.key`]: created.key });
+  return created;
 }
 
-async function write(folder: string, files: Files): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
+async function write(dir: string, files: Files): Promise<void> {
+  await mkdir(dir, { recursive: true, mode: DIR_MODE });
   for (const [name, text] of Object.entries(files))
-    await writeFile(join(folder, name), text, { mode: FILE_MODE });
+    await writeFile(join(dir, name), text, { mode: FILE_MODE });
 }
 
 function nextSteps(
-  folder: string,
+  dir: string,
   plan: ClusterPlan,
   { masters, agents }: Pick<ClusterPlan, "masters" | "agents">,
 ): readonly string[] {
-  const start = (what: "master" | "agent") => (machine: Machine) => {
+  const start = (daemon: "master" | "agent") => (machine: Machine) => {
     const { name, address } = machine;
-    const there = folderOn(plan, machine, what);
-    const units = what === "master" ? ["master", "services"] : [what];
+    const remoteDir = configDir(plan, machine, daemon);
+    const units = daemon === "master" ? ["master", "services"] : [daemon];
     return (
-      `  scp -r ${folder}/${name} root@${inScp(address)}:${there} && ` +
+      `  scp -r ${dir}/${name} root@${scpHost(address)}:${remoteDir} && ` +
       `ssh root@${address.host} systemctl enable --now ` +
-      units.map((unit) => `${there}/tepui-${unit}.service`).join(" ")
+      units.map((unit) => `${remoteDir}/tepui-${unit}.service`).join(" ")
     );
   };
-  if (isTrial(plan)) return trialSteps(folder, masters, agents);
+  if (isLocalCluster(plan)) return localSteps(dir, masters, agents);
   const join = masters.map(
     (machine) =>
-      `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${addressText(machine.address)}`,
+      `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${formatAddress(machine.address)}`,
   );
   return [
-    `Created ${folder}. Install Tepui on each machine, then start it:`,
+    `Created ${dir}. Install Tepui on each machine, then start it:`,
     "",
     ...masters.map(start("master")),
     ...agents.map(start("agent")),
-    ...(plan.founders === null ? join : []),
+    ...(plan.initialMembers === null ? join : []),
     "",
-    `To use the cluster from this shell:  . ${folder}/admin/env`,
-    `Keep ${folder}/authority safe: its CA keys can be used to impersonate any machine.`,
+    `To use the cluster from this shell:  . ${dir}/admin/env`,
+    `Keep ${dir}/authority safe: its CA keys can be used to impersonate any machine.`,
   ];
 }
 
-function isTrial({ masters, agents }: ClusterPlan): boolean {
-  return [...masters, ...agents].every(isThisMachine);
+function isLocalCluster({ masters, agents }: ClusterPlan): boolean {
+  return [...masters, ...agents].every(isLocalMachine);
 }
 
 /** Instructions for a cluster that runs entirely on this machine. */
-function trialSteps(
-  folder: string,
-  masters: readonly Machine[],
-  agents: readonly Machine[],
-): readonly string[] {
-  const start = (what: "master" | "agent") => (machine: Machine) =>
-    `  (cd ${folder}/${machine.name}; tepui ${what} --config ${what}.json 2> log & echo $! > pid)`;
+function localSteps(dir: string, masters: readonly Machine[], agents: readonly Machine[]): readonly string[] {
+  const start = (daemon: "master" | "agent") => (machine: Machine) =>
+    `  (cd ${dir}/${machine.name}; tepui ${daemon} --config ${daemon}.json 2> log & echo $! > pid)`;
   const services = `${SERVICES_VARIABLES} tepui services --config services.json 2> services.log`;
   return [
-    `Created ${folder} for a cluster on this machine. To start it and use it from this shell:`,
+    `Created ${dir} for a cluster on this machine. To start it and use it from this shell:`,
     "",
     ...masters.map(start("master")),
     ...agents.map(start("agent")),
-    ...masters.slice(0, 1).map(({ name }) => `  (cd ${folder}/${name}; ${services} & echo $! >> pid)`),
-    `  . ${folder}/admin/env`,
+    ...masters.slice(0, 1).map(({ name }) => `  (cd ${dir}/${name}; ${services} & echo $! >> pid)`),
+    `  . ${dir}/admin/env`,
     "",
-    `To stop it:  kill $(cat ${folder}/*/pid)`,
+    `To stop it:  kill $(cat ${dir}/*/pid)`,
   ];
 }
 
-function inScp({ host }: Address): string {
+function scpHost({ host }: Address): string {
   return host.includes(":") ? `[${host}]` : host;
 }

@@ -1,7 +1,7 @@
 // Formats a process' settings for its `/flags` endpoint, with credentials masked.
 
 /** Masks the user and password in URLs. */
-function shown(flags: object): Record<string, string> {
+function maskCredentials(flags: object): Record<string, string> {
   return Object.fromEntries(
     Object.entries(flags).map(([name, value]) => [
       name,
@@ -11,21 +11,21 @@ function shown(flags: object): Record<string, string> {
 }
 
 /** Uses Mesos' snake_case names, such as `work_dir`. */
-export function shownOfAgent(flags: object): Record<string, string> {
-  const named = Object.entries(shown(flags)).map(([name, value]): [string, string] => [
+export function reportedAgentFlags(flags: object): Record<string, string> {
+  const named = Object.entries(maskCredentials(flags)).map(([name, value]): [string, string] => [
     name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
     value,
   ]);
-  return { ...Object.fromEntries(named), ...dockerConfigOf(flags) };
+  return { ...Object.fromEntries(named), ...maskDockerConfig(flags) };
 }
 
 /** Also includes the camelCase names of earlier releases, for existing clients. */
-export function shownOfMaster(flags: object): Record<string, string> {
-  return { ...shownOfAgent(flags), ...shown(flags) };
+export function reportedMasterFlags(flags: object): Record<string, string> {
+  return { ...reportedAgentFlags(flags), ...maskCredentials(flags) };
 }
 
 /** The value may be inline registry credentials rather than a path. */
-function dockerConfigOf(flags: object): Record<string, string> {
+function maskDockerConfig(flags: object): Record<string, string> {
   const text = "dockerConfig" in flags ? String(flags.dockerConfig) : "";
   return text.trim().startsWith("{") ? { docker_config: "***" } : {};
 }

@@ -1,50 +1,50 @@
 // Sanitizes task output for a terminal, so that it cannot inject control sequences. Colors are preserved but reset at
 // the end of each line. Output to a file or pipe is not sanitized.
 import { StringDecoder } from "node:string_decoder";
-import { visible } from "./terminal.ts";
+import { escapeControls } from "./terminal.ts";
 
 const ESCAPE = "\u001b";
 /** Select Graphic Rendition sequences, which set colors and styles but cannot move the cursor. */
-const COLOUR = new RegExp(`(${ESCAPE}\\[[\\d;:]*m)`);
+const COLOR = new RegExp(`(${ESCAPE}\\[[\\d;:]*m)`);
 /** An incomplete SGR sequence or CRLF at the end of a chunk. */
-const OPEN_END = new RegExp(`${ESCAPE}(\\[[\\d;:]{0,32})?$|\r$`);
+const INCOMPLETE_SEQUENCE = new RegExp(`${ESCAPE}(\\[[\\d;:]{0,32})?$|\r$`);
 const RESET = `${ESCAPE}[0m`;
 /** Above this many characters, a chunk is printed without holding back an incomplete sequence. */
 const LINE_LENGTH_MAX = 64 * 1024;
 
 /** Use one per file: it reassembles characters and sequences that are split across chunks. */
-export class ShownText {
+export class OutputSanitizer {
   readonly #decoder = new StringDecoder("utf8");
   /** An incomplete sequence from the previous chunk. */
   #rest = "";
 
   /** Returns the sanitized text of a chunk. */
-  take(bytes: Uint8Array): string {
+  write(bytes: Uint8Array): string {
     const text = this.#rest + this.#decoder.write(Buffer.from(bytes));
-    const open = OPEN_END.exec(text);
-    this.#rest = open === null || text.length > LINE_LENGTH_MAX ? "" : open[0];
-    return shownText(text.slice(0, text.length - this.#rest.length));
+    const incomplete = INCOMPLETE_SEQUENCE.exec(text);
+    this.#rest = incomplete === null || text.length > LINE_LENGTH_MAX ? "" : incomplete[0];
+    return sanitizeOutput(text.slice(0, text.length - this.#rest.length));
   }
 
   end(): string {
-    return shownText(this.#rest + this.#decoder.end());
+    return sanitizeOutput(this.#rest + this.#decoder.end());
   }
 }
 
 /** A lone carriage return could overwrite the line, so it is converted to a newline. */
-export function shownText(text: string): string {
+export function sanitizeOutput(text: string): string {
   return text
     .split(/\r?\n|\r/)
-    .map(shownLine)
+    .map(sanitizeLine)
     .join("\n");
 }
 
-function shownLine(line: string): string {
-  const parts = line.split(COLOUR);
-  const shown = parts.map((part, i) => (i % 2 === 1 ? part : tabbed(part))).join("");
-  return parts.length === 1 ? shown : `${shown}${RESET}`;
+function sanitizeLine(line: string): string {
+  const parts = line.split(COLOR);
+  const sanitized = parts.map((part, i) => (i % 2 === 1 ? part : escapeExceptTabs(part))).join("");
+  return parts.length === 1 ? sanitized : `${sanitized}${RESET}`;
 }
 
-function tabbed(text: string): string {
-  return text.split("\t").map(visible).join("\t");
+function escapeExceptTabs(text: string): string {
+  return text.split("\t").map(escapeControls).join("\t");
 }

@@ -2,7 +2,7 @@
 // something. This is safe because every server recovers from a crash at any point.
 import { SHUTDOWN_MS_MAX, SHUTDOWN_STARTING_MS_MAX } from "./limits.ts";
 import { untilStopped } from "./stopping.ts";
-import { tell } from "./terminal.ts";
+import { printNotice } from "./terminal.ts";
 
 export interface Shutdown {
   /** Call it when startup is complete. */
@@ -31,7 +31,7 @@ export function watchShutdown(): Shutdown {
 }
 
 function timeOut(limit: string): never {
-  tell(`shutdown timed out (${limit}); exiting now`);
+  printNotice(`shutdown timed out (${limit}); exiting now`);
   return exitWithoutJoining();
 }
 

@@ -4,13 +4,13 @@ import { createInterface } from "node:readline";
 import { Command } from "commander";
 import { uiFiles } from "../host/ui-files.ts";
 import { packageVersion } from "../host/version.ts";
-import { faultOfWords } from "../simulation/faults/words.ts";
+import { parseFault } from "../simulation/faults/words.ts";
 import { ServedCluster } from "../simulation/served.ts";
 import { DEFAULT_PORT, parsePort } from "./common-settings.ts";
 import { messageOf } from "./setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { untilStopped } from "./stopping.ts";
-import { print, tell } from "./terminal.ts";
+import { print, printNotice } from "./terminal.ts";
 
 const settings: readonly Setting[] = [
   {
@@ -73,24 +73,24 @@ async function simulate({ agents, cpus, mem, ...flags }: SimulateFlags): Promise
     agents: [{ count: agents, cpus, mem }],
     version: packageVersion(),
     ui: uiFiles(),
-    happened: (what) => print(what),
-    failed: (error) => tell(messageOf(error)),
+    onFault: (event) => print(event),
+    onError: (error) => printNotice(messageOf(error)),
   });
   await cluster.start();
   print(`masters at ${cluster.addresses.join(", ")}, seed ${cluster.seed}`);
   const lines = createInterface({ input: process.stdin });
-  lines.on("line", (line) => begin(cluster, line));
+  lines.on("line", (line) => injectFault(cluster, line));
   await stopped;
   lines.close();
   await cluster.close();
   process.exit();
 }
 
-function begin(cluster: ServedCluster, line: string): void {
+function injectFault(cluster: ServedCluster, line: string): void {
   if (line.trim() === "") return;
   try {
-    cluster.begin(faultOfWords(line));
+    cluster.inject(parseFault(line));
   } catch (error) {
-    tell(messageOf(error));
+    printNotice(messageOf(error));
   }
 }

@@ -1,6 +1,6 @@
 // `tepui spark`: replaces the native Mesos driver of an Apache Spark installation with Tepui's.
 import { Command } from "commander";
-import { javaDriver } from "../host/java-driver.ts";
+import { findJavaDriver } from "../host/java-driver.ts";
 import { findSpark, restoreSpark, setUpSpark } from "./spark-home.ts";
 import { print } from "./terminal.ts";
 
@@ -15,13 +15,13 @@ export function sparkCommand(): Command {
   return command;
 }
 
-async function setup(folder: string | undefined, flags: { readonly undo?: boolean }): Promise<void> {
-  const home = await findSpark(folder);
+async function setup(dir: string | undefined, flags: { readonly undo?: boolean }): Promise<void> {
+  const home = await findSpark(dir);
   if (flags.undo === true) {
     print(`Restored the Mesos driver in ${home}: ${await restoreSpark(home)}`);
     return;
   }
-  const { jar, replaced } = await setUpSpark(home, await javaDriver("shaded-protobuf"));
+  const { jar, replaced } = await setUpSpark(home, await findJavaDriver("shaded-protobuf"));
   print([
     `Installed ${jar}${replaced === undefined ? "" : ` in place of ${replaced}`}. ${home} now runs on Tepui.`,
     `Try it: ${home}/bin/spark-submit --master mesos://127.0.0.1:5050 ${home}/examples/src/main/python/pi.py 10`,

@@ -1,8 +1,8 @@
 // `tepui state`: members, leader, agents, frameworks and tasks, as tables or JSON.
 import { Command } from "commander";
-import { orderText, type ShownOrder } from "../host/order-text.ts";
-import { addressText } from "../kernel/address.ts";
-import { type AgentRow, stateText } from "./agents.ts";
+import { formatOperatorAction, type OperatorActionView } from "../host/order-text.ts";
+import { formatAddress } from "../kernel/address.ts";
+import { type AgentRow, formatAgentState } from "./agents.ts";
 import { request, requestJson } from "./client/http.ts";
 import { fetchAnyStatus, fetchMemberStatus, leaderApi } from "./client/masters.ts";
 import { mastersSetting } from "./common-settings.ts";
@@ -10,7 +10,7 @@ import { type Setting, withSettings } from "./settings.ts";
 import type { MasterStatus } from "./status.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
 const settings: readonly Setting[] = [
   mastersSetting,
@@ -18,7 +18,7 @@ const settings: readonly Setting[] = [
   { flags: "--json", description: "print the full state as JSON" },
 ];
 
-const ORDERS_SHOWN_MAX = 10;
+const ACTIONS_LISTED_MAX = 10;
 const DAY_MS = 86_400_000;
 
 interface StateFlags {
@@ -64,7 +64,7 @@ export function stateCommand(): Command {
   const command = new Command("state").description(
     "show an overview of the cluster: masters, agents, frameworks and tasks",
   );
-  return withSettings(command, settings).action(watched(state));
+  return withSettings(command, settings).action(withWatch(state));
 }
 
 async function state(flags: StateFlags): Promise<void> {
@@ -89,19 +89,21 @@ async function state(flags: StateFlags): Promise<void> {
     ]);
   else {
     printCluster(cluster);
-    printOrders(await ordersAt(leader ?? ""));
+    printOperatorActions(await fetchOperatorActions(leader ?? ""));
   }
 }
 
 /** Empty if the master is of an older release or access is denied. */
-async function ordersAt(leader: string): Promise<readonly ShownOrder[]> {
+async function fetchOperatorActions(leader: string): Promise<readonly OperatorActionView[]> {
   const { status, text } = await request(`http://${leader}/tepui/v1/orders`);
-  return status === 200 ? (JSON.parse(text) as { readonly orders: readonly ShownOrder[] }).orders : [];
+  return status === 200
+    ? (JSON.parse(text) as { readonly orders: readonly OperatorActionView[] }).orders
+    : [];
 }
 
-function printOrders(orders: readonly ShownOrder[]): void {
-  if (orders.length === 0) return;
-  print(["", "Recent operator actions", ...orders.slice(-ORDERS_SHOWN_MAX).map(orderText)]);
+function printOperatorActions(actions: readonly OperatorActionView[]): void {
+  if (actions.length === 0) return;
+  print(["", "Recent operator actions", ...actions.slice(-ACTIONS_LISTED_MAX).map(formatOperatorAction)]);
 }
 
 /** Prefers the leader's own status: a follower that missed a heartbeat may not know the leader. */
@@ -120,11 +122,16 @@ function memberRows(status: MasterStatus, members: readonly (MasterStatus | null
 
 function printMembers(status: MasterStatus, members: readonly (MasterStatus | null)[]): void {
   const rows = status.members.map((member, i) => {
-    const own = members[i];
-    if (own === null || own === undefined)
+    const memberStatus = members[i];
+    if (memberStatus === null || memberStatus === undefined)
       return [member.id, member.apiAddress, "not responding", "", "", ""];
-    const numbers = [own.term, own.commitIndex, own.events].map(String);
-    return [member.id, member.apiAddress, member.kind === "voter" ? own.role : member.kind, ...numbers];
+    const numbers = [memberStatus.term, memberStatus.commitIndex, memberStatus.events].map(String);
+    return [
+      member.id,
+      member.apiAddress,
+      member.kind === "voter" ? memberStatus.role : member.kind,
+      ...numbers,
+    ];
   });
   const group = status.groupId === null ? "" : ` of group ${status.groupId}`;
   print([`Members${group}`, ...table(["ID", "API", "ROLE", "TERM", "COMMITTED", "EVENTS"], rows)]);
@@ -151,8 +158,8 @@ function printExpiries(member: MasterStatus | null): void {
 function printCluster(cluster: LegacyState): void {
   const agents = cluster.slaves.map((agent) => [
     agent.id,
-    addressText({ host: agent.hostname, port: agent.port }),
-    stateText(agent, Date.now()),
+    formatAddress({ host: agent.hostname, port: agent.port }),
+    formatAgentState(agent, Date.now()),
     ...["cpus", "mem", "disk"].map(
       (name) => `${agent.used_resources[name] ?? 0}/${agent.resources[name] ?? 0}`,
     ),

@@ -4,10 +4,10 @@ import { EXIT } from "../host/exit-codes.ts";
 import { agentCall } from "./client/agent-calls.ts";
 import { clusterTarget } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
-import { type ClusterTask, clusterTasks, taskCalled } from "./cluster-tasks.ts";
+import { type ClusterTask, fetchTasks, findTask } from "./cluster-tasks.ts";
 import { containerId } from "./session.ts";
 import { withSettings } from "./settings.ts";
-import { print, tell } from "./terminal.ts";
+import { print, printNotice } from "./terminal.ts";
 
 const SIGTERM = 15;
 const SIGKILL = 9;
@@ -27,15 +27,15 @@ export function stopCommand(): Command {
 }
 
 async function stop(names: readonly string[], flags: StopFlags): Promise<void> {
-  const all = await clusterTasks(clusterTarget(flags));
-  const tasks = [...new Set(names.map((name) => taskCalled(name, all)))];
+  const all = await fetchTasks(clusterTarget(flags));
+  const tasks = [...new Set(names.map((name) => findTask(name, all)))];
   const signal = flags.now === true ? SIGKILL : SIGTERM;
   const results = await Promise.allSettled(tasks.map((task) => stopOne(task, signal)));
   results.forEach((result, at) => {
     const id = tasks[at]?.id ?? "";
     if (result.status === "fulfilled") print(id);
     else {
-      tell(`${id}: ${(result.reason as Error).message}`);
+      printNotice(`${id}: ${(result.reason as Error).message}`);
       process.exitCode = EXIT.failed;
     }
   });

@@ -2,10 +2,10 @@
 // This check keeps that from happening unnoticed.
 
 import { fetchPrincipal } from "../frameworks/runtime/master-queries.ts";
-import { outsideOf } from "../frameworks/sdk/real-outside.ts";
-import { tell } from "./terminal.ts";
+import { resolvePlatform } from "../frameworks/sdk/real-outside.ts";
+import { printNotice } from "./terminal.ts";
 
-const STORES_OF_SERVICES = ["marathon", "jobs"];
+const SERVICES_STORES = ["marathon", "jobs"];
 const SECRET_HINT = "To set a secret for services and jobs, use: tepui secret set NAME";
 
 /**
@@ -17,20 +17,20 @@ export async function checkStoreOwner(
   owners: readonly string[],
   masters: readonly string[],
 ): Promise<void> {
-  const isOfServices = STORES_OF_SERVICES.includes(store);
-  if (owners.includes("") || (owners.length === 0 && !isOfServices)) return;
-  const self = (await fetchPrincipal(masters, outsideOf())) ?? "";
+  const isServicesStore = SERVICES_STORES.includes(store);
+  if (owners.includes("") || (owners.length === 0 && !isServicesStore)) return;
+  const self = (await fetchPrincipal(masters, resolvePlatform())) ?? "";
   const other = owners.find((owner) => owner !== self);
   const isNew = !owners.includes(self);
   if (other === undefined) {
     if (isNew && self !== "")
-      tell(
+      printNotice(
         `creating a store ${store} owned by ${self}; only services that run as ${self} read it. ${SECRET_HINT}`,
       );
     return;
   }
   const text = `the store ${store} belongs to ${other}: to change it, add --owner ${other}`;
-  if (isOfServices && isNew) throw new Error(`${text}. ${SECRET_HINT}`);
-  if (isOfServices || isNew)
-    tell(`${text}. Writing to a separate store of the same name that belongs to you`);
+  if (isServicesStore && isNew) throw new Error(`${text}. ${SECRET_HINT}`);
+  if (isServicesStore || isNew)
+    printNotice(`${text}. Writing to a separate store of the same name that belongs to you`);
 }

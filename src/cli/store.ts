@@ -4,9 +4,9 @@ import { Command } from "commander";
 import { Store, type StoreChange } from "../frameworks/sdk/index.ts";
 import { clusterTarget, queryLeader } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
-import { secretFor } from "./secret-input.ts";
+import { readSecret } from "./secret-input.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
-import { shownText } from "./shown-output.ts";
+import { sanitizeOutput } from "./shown-output.ts";
 import { checkStoreOwner } from "./store-owner.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
@@ -31,7 +31,7 @@ interface PutFlags extends StoreFlags {
   readonly expect?: number;
 }
 
-interface ShownEntry {
+interface EntryView {
   readonly key: string;
   readonly value: string;
   readonly version: number;
@@ -39,7 +39,7 @@ interface ShownEntry {
   readonly hidden?: true;
 }
 
-interface ShownStore {
+interface StoreView {
   readonly owner: string;
   readonly name: string;
   readonly keys: number;
@@ -110,7 +110,7 @@ async function list(store: string | undefined, prefix: string | undefined, flags
     await listStores(flags);
     return;
   }
-  const entries = await entriesOf(store, { prefix: prefix ?? "" }, flags);
+  const entries = await fetchEntries(store, { prefix: prefix ?? "" }, flags);
   if (flags.json === true) printJson(entries);
   else {
     const rows = entries.map(({ key, version, value, secret }) => [
@@ -122,34 +122,39 @@ async function list(store: string | undefined, prefix: string | undefined, flags
   }
 }
 
-async function visibleStores(flags: StoreFlags): Promise<readonly ShownStore[]> {
+async function visibleStores(flags: StoreFlags): Promise<readonly StoreView[]> {
   const { stores } = (await queryLeader(PATH, clusterTarget(flags))) as {
-    readonly stores: readonly ShownStore[];
+    readonly stores: readonly StoreView[];
   };
   return stores;
 }
 
 async function listStores(flags: StoreFlags): Promise<void> {
   const stores = await visibleStores(flags);
-  const wanted = stores.filter(({ owner }) => flags.owner === undefined || flags.owner === owner);
-  if (flags.json === true) printJson(wanted);
-  else if (wanted.length === 0) print("No stores found.");
+  const matching = stores.filter(({ owner }) => flags.owner === undefined || flags.owner === owner);
+  if (flags.json === true) printJson(matching);
+  else if (matching.length === 0) print("No stores found.");
   else {
-    const rows = wanted.map(({ owner, name, keys, characters }) => [name, owner, `${keys}`, `${characters}`]);
+    const rows = matching.map(({ owner, name, keys, characters }) => [
+      name,
+      owner,
+      `${keys}`,
+      `${characters}`,
+    ]);
     print(table(["STORE", "OWNER", "KEYS", "CHARACTERS"], rows));
   }
 }
 
 async function get(store: string, key: string, flags: StoreFlags): Promise<void> {
-  const [entry] = await entriesOf(store, { key }, flags);
+  const [entry] = await fetchEntries(store, { key }, flags);
   if (entry === undefined) throw new Error(`key ${key} not found in store ${store}`);
   if (entry.hidden === true) throw new Error(`${key} is a secret; only its owner can read it`);
   if (flags.json === true) printJson(entry);
-  else process.stdout.write(`${process.stdout.isTTY ? shownText(entry.value) : entry.value}\n`);
+  else process.stdout.write(`${process.stdout.isTTY ? sanitizeOutput(entry.value) : entry.value}\n`);
 }
 
-async function put(store: string, key: string, given: string | undefined, flags: PutFlags): Promise<void> {
-  if (flags.secret === true && given !== undefined)
+async function put(store: string, key: string, argument: string | undefined, flags: PutFlags): Promise<void> {
+  if (flags.secret === true && argument !== undefined)
     throw new Error(
       "do not pass a secret as an argument: type it at the prompt or pipe it to standard input",
     );
@@ -161,8 +166,8 @@ async function put(store: string, key: string, given: string | undefined, flags:
   }
   const value =
     flags.secret === true
-      ? ({ value: await secretFor(`Value of ${key}: `), secret: true } as const)
-      : (given ?? (await text(process.stdin)).replace(/\r?\n$/, ""));
+      ? ({ value: await readSecret(`Value of ${key}: `), secret: true } as const)
+      : (argument ?? (await text(process.stdin)).replace(/\r?\n$/, ""));
   await change(store, { put: { [key]: value }, ...expected(key, flags) }, flags);
 }
 
@@ -171,35 +176,35 @@ async function remove(store: string, keys: readonly string[], flags: StoreFlags)
 }
 
 async function watch(store: string, prefix: string | undefined, flags: StoreFlags): Promise<void> {
-  for await (const news of storeOf(store, flags).watch(prefix)) print(JSON.stringify(news));
+  for await (const event of openStore(store, flags).watch(prefix)) print(JSON.stringify(event));
 }
 
 function expected(key: string, { expect }: PutFlags): Pick<StoreChange, "expect"> {
   return expect === undefined ? {} : { expect: { [key]: expect } };
 }
 
-async function change(store: string, wanted: StoreChange, flags: StoreFlags): Promise<void> {
-  const done = await storeOf(store, flags).change(wanted);
-  if (done.ok) {
-    if (flags.json === true) printJson(done.value);
-  } else if (done.error.kind === "too-large") throw new Error(done.error.message);
-  else throw new Error(`${done.error.keys.join(", ")}: version mismatch`);
+async function change(store: string, update: StoreChange, flags: StoreFlags): Promise<void> {
+  const result = await openStore(store, flags).change(update);
+  if (result.ok) {
+    if (flags.json === true) printJson(result.value);
+  } else if (result.error.kind === "too-large") throw new Error(result.error.message);
+  else throw new Error(`${result.error.keys.join(", ")}: version mismatch`);
 }
 
-function storeOf(name: string, { master, owner, timeout }: StoreFlags): Store {
-  const whose = owner === undefined ? {} : { owner };
-  return new Store({ masters: master, name, timeoutMs: timeout * 1_000, ...whose });
+function openStore(name: string, { master, owner, timeout }: StoreFlags): Store {
+  const ownerField = owner === undefined ? {} : { owner };
+  return new Store({ masters: master, name, timeoutMs: timeout * 1_000, ...ownerField });
 }
 
-async function entriesOf(
+async function fetchEntries(
   store: string,
   query: Readonly<Record<string, string>>,
   flags: StoreFlags,
-): Promise<readonly ShownEntry[]> {
-  const whose = flags.owner === undefined ? {} : { owner: flags.owner };
-  const path = `${PATH}/${encodeURIComponent(store)}?${new URLSearchParams({ ...query, ...whose })}`;
+): Promise<readonly EntryView[]> {
+  const ownerField = flags.owner === undefined ? {} : { owner: flags.owner };
+  const path = `${PATH}/${encodeURIComponent(store)}?${new URLSearchParams({ ...query, ...ownerField })}`;
   const { entries } = (await queryLeader(path, clusterTarget(flags))) as {
-    readonly entries: readonly ShownEntry[];
+    readonly entries: readonly EntryView[];
   };
   return [...entries].sort((a, b) => (a.key < b.key ? -1 : 1));
 }

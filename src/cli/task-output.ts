@@ -1,8 +1,8 @@
 // Streams a task's output from its agent to this process' stdout and stderr.
 import type { Offer, SandboxAddress } from "../frameworks/sdk/index.ts";
-import { addressText } from "../kernel/address.ts";
-import { CopiedFile } from "./copied-file.ts";
-import { tell } from "./terminal.ts";
+import { formatAddress } from "../kernel/address.ts";
+import { FileFollower } from "./copied-file.ts";
+import { printNotice } from "./terminal.ts";
 
 const OUTPUT_POLL_MS = 200;
 
@@ -12,24 +12,24 @@ export class TaskOutput {
   private sandbox: SandboxAddress | undefined;
   private following: Promise<void> | undefined;
   private wake: () => void = () => undefined;
-  private over = false;
-  private readonly files: readonly CopiedFile[];
+  private isFinished = false;
+  private readonly files: readonly FileFollower[];
   /** The last connection error, or null if the agent responded. */
-  private unreached: string | null = null;
+  private connectionError: string | null = null;
 
   /** @param hasTerminal if true, stdout is skipped because the attached terminal shows it */
   constructor(taskId: string, hasTerminal = false) {
     this.taskId = taskId;
-    const stderr = new CopiedFile("stderr", process.stderr, true);
-    this.files = hasTerminal ? [stderr] : [new CopiedFile("stdout", process.stdout, true), stderr];
+    const stderr = new FileFollower("stderr", process.stderr, true);
+    this.files = hasTerminal ? [stderr] : [new FileFollower("stdout", process.stdout, true), stderr];
   }
 
-  begin(frameworkId: string, offer: Offer): void {
+  start(frameworkId: string, offer: Offer): void {
     const address = offer.url?.address;
-    tell(`launching on ${offer.hostname}`);
+    printNotice(`launching on ${offer.hostname}`);
     if (address === undefined) return;
     this.sandbox = {
-      agent: addressText({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
+      agent: formatAddress({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
       path: `/frameworks/${frameworkId}/executors/${this.taskId}/runs/latest`,
     };
   }
@@ -39,19 +39,21 @@ export class TaskOutput {
   }
 
   async finish(): Promise<void> {
-    this.over = true;
+    this.isFinished = true;
     this.wake();
     await this.following;
     await this.copy();
-    if (this.unreached === null) return;
-    tell(`cannot fetch the task's output: its agent is not reachable from this machine (${this.unreached})`);
+    if (this.connectionError === null) return;
+    printNotice(
+      `cannot fetch the task's output: its agent is not reachable from this machine (${this.connectionError})`,
+    );
   }
 
   /** Copies run sequentially so that no output is duplicated. */
   private async poll(): Promise<void> {
-    while (!this.over) {
+    while (!this.isFinished) {
       await this.copy();
-      if (!this.over) await this.pause();
+      if (!this.isFinished) await this.pause();
     }
   }
 
@@ -69,10 +71,10 @@ export class TaskOutput {
     if (this.sandbox === undefined) return;
     try {
       for (const file of this.files) await file.copy(this.sandbox);
-      this.unreached = null;
+      this.connectionError = null;
     } catch (error) {
       // The agent is unreachable. The next poll or `finish` copies the rest.
-      this.unreached = error instanceof Error && "code" in error ? error.message : null;
+      this.connectionError = error instanceof Error && "code" in error ? error.message : null;
     }
   }
 }

@@ -7,19 +7,19 @@ import { stripVTControlCharacters } from "node:util";
 /** An emoji, which may be a sequence joined by zero-width characters. */
 const EMOJI = "\\p{ExtPict}[\\p{EMod}\\ufe0f]?(?:\\u200d\\p{ExtPict}[\\p{EMod}\\ufe0f]?)*";
 /** Control, bidirectional and invisible characters. */
-const UNSEEN = "[\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}\\p{Bidi_Control}\\p{Default_Ignorable_Code_Point}]";
-const EMOJI_OR_UNSEEN = new RegExp(`(${EMOJI})|${UNSEEN}`, "gu");
+const INVISIBLE = "[\\p{Cc}\\p{Cs}\\p{Zl}\\p{Zp}\\p{Bidi_Control}\\p{Default_Ignorable_Code_Point}]";
+const EMOJI_OR_INVISIBLE = new RegExp(`(${EMOJI})|${INVISIBLE}`, "gu");
 const PLAIN = /^[ -~]*$/;
 
 /** Escapes line breaks and control and invisible characters, for example ESC as `\u001b`. */
-export function visible(text: string): string {
+export function escapeControls(text: string): string {
   return PLAIN.test(text)
     ? text
-    : text.replace(EMOJI_OR_UNSEEN, (found, emoji?: string) => emoji ?? codes(found));
+    : text.replace(EMOJI_OR_INVISIBLE, (found, emoji?: string) => emoji ?? toUnicodeEscapes(found));
 }
 
 /** Formats as JSON escape sequences. */
-function codes(text: string): string {
+function toUnicodeEscapes(text: string): string {
   return text
     .split("")
     .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`)
@@ -27,7 +27,7 @@ function codes(text: string): string {
 }
 
 /** A line with Tepui's own colors, whose text is already escaped. */
-export class Painted {
+export class StyledLine {
   readonly text: string;
 
   constructor(text: string) {
@@ -35,25 +35,28 @@ export class Painted {
   }
 }
 
-export type Line = string | Painted;
+export type Line = string | StyledLine;
 
 /** Prints one or more lines, by default to standard output. */
 export function print(lines: Line | readonly Line[], out: NodeJS.WritableStream = process.stdout): void {
-  const all = typeof lines === "string" || lines instanceof Painted ? [lines] : lines;
-  write(all.map((line) => `${line instanceof Painted ? line.text : visible(line)}\n`).join(""), out);
+  const all = typeof lines === "string" || lines instanceof StyledLine ? [lines] : lines;
+  write(
+    all.map((line) => `${line instanceof StyledLine ? line.text : escapeControls(line)}\n`).join(""),
+    out,
+  );
 }
 
-const gathering = new AsyncLocalStorage<string[]>();
+const capturedOutput = new AsyncLocalStorage<string[]>();
 
 /** Runs the action and returns its standard output instead of printing it. */
-export async function gathered(action: () => Promise<void>): Promise<string> {
+export async function captureOutput(action: () => Promise<void>): Promise<string> {
   const parts: string[] = [];
-  await gathering.run(parts, action);
+  await capturedOutput.run(parts, action);
   return parts.join("");
 }
 
 function write(text: string, out: NodeJS.WritableStream): void {
-  const parts = out === process.stdout ? gathering.getStore() : undefined;
+  const parts = out === process.stdout ? capturedOutput.getStore() : undefined;
   if (parts === undefined) out.write(text);
   else parts.push(text);
 }
@@ -61,7 +64,7 @@ function write(text: string, out: NodeJS.WritableStream): void {
 /** Prints a value as JSON, with control characters escaped. */
 export function printJson(value: unknown, options: JsonOptions = {}): void {
   const { replacer, indent = 2 } = options;
-  write(`${inJson(JSON.stringify(value, replacer, indent))}\n`, process.stdout);
+  write(`${escapeJson(JSON.stringify(value, replacer, indent))}\n`, process.stdout);
 }
 
 export interface JsonOptions {
@@ -71,56 +74,56 @@ export interface JsonOptions {
 }
 
 /** In JSON, such characters occur only in strings, where escaping does not change the value. */
-function inJson(json: string): string {
-  return json.split("\n").map(visible).join("\n");
+function escapeJson(json: string): string {
+  return json.split("\n").map(escapeControls).join("\n");
 }
 
 /** Prints a progress or error message to standard error. */
-export function tell(line: string): void {
+export function printNotice(line: string): void {
   print(`tepui: ${line}`, process.stderr);
 }
 
 /** Prints a prompt without a trailing newline. */
 export function prompt(question: string): void {
-  process.stderr.write(visible(question));
+  process.stderr.write(escapeControls(question));
 }
 
 /** Prints a notice on its own line while a task controls the terminal and may be in the middle of a line. */
-export function tellBetween(line: string): void {
+export function printNoticeOnNewLine(line: string): void {
   process.stderr.write("\r\n");
-  tell(line);
+  printNotice(line);
   process.stderr.write("\r");
 }
 
 /** Overwrites the current line, truncating the text to the terminal's width. */
-export function printOver(out: NodeJS.WriteStream, line: string): void {
+export function overwriteLine(out: NodeJS.WriteStream, line: string): void {
   const columns = out.columns > 1 ? out.columns - 1 : undefined;
-  out.write(`\r\u001b[2K${visible(line).slice(0, columns)}`);
+  out.write(`\r\u001b[2K${escapeControls(line).slice(0, columns)}`);
 }
 
 /** Prints captured output. On a terminal it replaces the previous screen; otherwise it is appended. */
-export function showAnew(text: string): void {
+export function redraw(text: string): void {
   const { stdout } = process;
-  stdout.write(stdout.isTTY ? inPlace(text, stdout.rows, stdout.columns) : text);
+  stdout.write(stdout.isTTY ? renderScreen(text, stdout.rows, stdout.columns) : text);
 }
 
 /** Renders text from the top left corner, truncated to the screen. A size of 0 means unknown. */
-export function inPlace(text: string, rows: number, columns: number): string {
+export function renderScreen(text: string, rows: number, columns: number): string {
   const lines = text.trimEnd().split("\n");
-  const shown: string[] = [];
+  const fitting: string[] = [];
   const width = columns || Number.POSITIVE_INFINITY;
   let left = (rows || Number.POSITIVE_INFINITY) - 1;
   for (const line of lines) {
     left -= Math.max(1, Math.ceil(stripVTControlCharacters(line).length / width));
     if (left < 0) break;
-    shown.push(line);
+    fitting.push(line);
   }
-  const more = lines.length - shown.length;
-  if (more > 0) shown.splice(-1, 1, `… and ${more + 1} more lines`);
-  return `\u001b[H${shown.map((line) => `${line}\u001b[K\n`).join("")}\u001b[J`;
+  const more = lines.length - fitting.length;
+  if (more > 0) fitting.splice(-1, 1, `… and ${more + 1} more lines`);
+  return `\u001b[H${fitting.map((line) => `${line}\u001b[K\n`).join("")}\u001b[J`;
 }
 
 /** Clears partially typed input. */
-export function emptyLine(lines: Interface): void {
+export function clearInput(lines: Interface): void {
   lines.write(null, { ctrl: true, name: "u" });
 }

@@ -26,13 +26,13 @@ export const tlsSettings: readonly Setting[] = [
   },
 ];
 
-export const signerSetting: Setting = {
+export const caKeySetting: Setting = {
   flags: "--tls-ca-key <file>",
   description:
     "PEM private key of the CA; lets this master sign certificates for invited agents (tepui agents invite)",
 };
 
-export function apiTlsOf({ tlsCert, tlsKey, tlsCa, tlsOptional }: TlsSettings): ApiTls {
+export function toApiTls({ tlsCert, tlsKey, tlsCa, tlsOptional }: TlsSettings): ApiTls {
   return {
     paths: {
       ...(tlsCert === undefined ? {} : { cert: tlsCert }),

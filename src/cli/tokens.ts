@@ -1,13 +1,13 @@
 // `tepui tokens`: manages API tokens. The cluster stores only their hashes, so a token is printed only when it is
 // created.
 import { Command } from "commander";
-import { CALLER_ROLES } from "../access/callers.ts";
+import { PRINCIPAL_ROLES } from "../access/callers.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { wholeNumber, withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
 const PATH = "/tepui/v1/tokens";
 const HOUR_SECONDS = 3_600;
@@ -17,7 +17,7 @@ const DAYS_MAX = 3_650;
 
 const NO_ROLE_WARNING =
   "Warning: this token has no role, so it may do everything that no ACL denies, including managing tokens. " +
-  `Limit it with --role (${CALLER_ROLES.join(", ")}).`;
+  `Limit it with --role (${PRINCIPAL_ROLES.join(", ")}).`;
 
 interface TokenView {
   readonly id: string;
@@ -47,7 +47,7 @@ export function tokensCommand(): Command {
         description:
           "access role that applies where no ACL matches; without one, the token may do everything that the ACLs do not deny",
         variable: "TEPUI_TOKEN_ROLE",
-        choices: CALLER_ROLES,
+        choices: PRINCIPAL_ROLES,
       },
       {
         flags: "--days <number>",
@@ -64,7 +64,7 @@ export function tokensCommand(): Command {
       ...operatorSettings,
     ],
   );
-  withSettings(command.command("list").description("list valid tokens").action(watched(list)), [
+  withSettings(command.command("list").description("list valid tokens").action(withWatch(list)), [
     watchSetting,
     ...operatorSettings,
   ]);
@@ -83,11 +83,11 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
   const { days = 0, hours = 0 } = flags;
   const seconds = days * DAY_SECONDS + hours * HOUR_SECONDS || null;
   const body = { principal, role: flags.role ?? null, seconds };
-  const made = JSON.parse(await sendToLeader(clusterTarget(flags), "POST", PATH, body)) as {
+  const created = JSON.parse(await sendToLeader(clusterTarget(flags), "POST", PATH, body)) as {
     readonly token: string;
   };
-  if (flags.json === true) printJson(made);
-  else print(made.token);
+  if (flags.json === true) printJson(created);
+  else print(created.token);
   if (flags.role === undefined) print(NO_ROLE_WARNING, process.stderr);
 }
 
@@ -103,13 +103,13 @@ async function list(flags: OperatorFlags): Promise<void> {
       token.principal,
       token.role ?? "",
       new Date(token.createdAt).toISOString(),
-      endOf(token),
+      formatExpiry(token),
     ]);
     print(table(["ID", "PRINCIPAL", "ROLE", "CREATED", "EXPIRES"], rows));
   }
 }
 
-function endOf({ expiresInMs }: TokenView): string {
+function formatExpiry({ expiresInMs }: TokenView): string {
   if (expiresInMs === null) return "never";
   const seconds = expiresInMs / 1_000;
   if (seconds > 2 * DAY_SECONDS) return `in ${Math.ceil(seconds / DAY_SECONDS)} days`;
@@ -120,8 +120,8 @@ function endOf({ expiresInMs }: TokenView): string {
 async function revoke(ids: readonly string[], flags: OperatorFlags): Promise<void> {
   for (const id of ids) {
     // Accepts a whole token too, such as one that has leaked.
-    const short = id.replace(/^tepui_/, "").replace(/_.*/, "");
-    await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ id: short })}`);
-    print(`${short} is revoked`);
+    const tokenId = id.replace(/^tepui_/, "").replace(/_.*/, "");
+    await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ id: tokenId })}`);
+    print(`${tokenId} is revoked`);
   }
 }

@@ -4,14 +4,14 @@ import { Command } from "commander";
 import { queryAgent } from "./client/agents.ts";
 import { clusterTarget } from "./client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
-import { agentText, type ClusterTask, clusterTasks, isMeantBy } from "./cluster-tasks.ts";
+import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "./cluster-tasks.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
-import { gathered, type Line, print, printJson, showAnew } from "./terminal.ts";
+import { captureOutput, type Line, print, printJson, redraw } from "./terminal.ts";
 
 const REFRESH_MS = 2_000;
 /** CPU usage is the difference between two samples. */
-const FIRST_MS = 1_000;
+const FIRST_SAMPLE_MS = 1_000;
 const BYTES_PER_MIB = 1024 * 1024;
 
 interface TopFlags extends OperatorFlags {
@@ -21,10 +21,10 @@ interface TopFlags extends OperatorFlags {
 /** The fields of a GET_CONTAINERS entry that are used here. */
 interface Container {
   readonly container_id: { readonly value: string };
-  readonly resource_statistics?: Measured;
+  readonly resource_statistics?: ResourceStatistics;
 }
 
-export interface Measured {
+export interface ResourceStatistics {
   /** Seconds. */
   readonly timestamp: number;
   readonly cpus_user_time_secs?: number;
@@ -49,12 +49,12 @@ export interface TaskUsage {
   readonly processes: number | null;
 }
 
-interface Look {
+interface Sample {
   readonly tasks: readonly ClusterTask[];
   /** Keyed by container id. */
-  readonly measured: ReadonlyMap<string, Measured>;
+  readonly measured: ReadonlyMap<string, ResourceStatistics>;
   /** One error message for each agent that could not be queried. */
-  readonly silent: readonly string[];
+  readonly agentErrors: readonly string[];
 }
 
 export function topCommand(): Command {
@@ -74,18 +74,18 @@ export function topCommand(): Command {
   ]).action(top);
 }
 
-async function top(words: readonly string[], flags: TopFlags): Promise<void> {
+async function top(terms: readonly string[], flags: TopFlags): Promise<void> {
   const isOnce = flags.once === true || flags.json === true || !process.stdout.isTTY;
-  let before = await look(words, flags);
-  await sleep(FIRST_MS);
+  let before = await takeSample(terms, flags);
+  await sleep(FIRST_SAMPLE_MS);
   for (;;) {
-    const now = await look(words, flags);
-    const usage = usageOf(before, now);
+    const now = await takeSample(terms, flags);
+    const usage = computeUsage(before, now);
     if (flags.json === true) printJson(usage);
     else {
-      const lines = [...usageTable(usage), ...now.silent];
+      const lines = [...usageTable(usage), ...now.agentErrors];
       if (isOnce) print(lines);
-      else showAnew(await gathered(async () => print(lines)));
+      else redraw(await captureOutput(async () => print(lines)));
     }
     if (isOnce) return;
     before = now;
@@ -93,39 +93,39 @@ async function top(words: readonly string[], flags: TopFlags): Promise<void> {
   }
 }
 
-async function look(words: readonly string[], flags: TopFlags): Promise<Look> {
-  const all = await clusterTasks(clusterTarget(flags));
-  const tasks = all.filter((task) => !task.isOver && isMeantBy(words, task));
-  const measured = new Map<string, Measured>();
-  const silent: string[] = [];
+async function takeSample(terms: readonly string[], flags: TopFlags): Promise<Sample> {
+  const all = await fetchTasks(clusterTarget(flags));
+  const tasks = all.filter((task) => !task.isOver && matchesAll(terms, task));
+  const measured = new Map<string, ResourceStatistics>();
+  const agentErrors: string[] = [];
   const agents = new Map(tasks.map((task) => [task.agent.address, task]));
   await Promise.all(
     [...agents].map(async ([address, task]) => {
       try {
-        for (const each of await containersOf(address)) {
+        for (const each of await fetchContainers(address)) {
           if (each.resource_statistics) measured.set(each.container_id.value, each.resource_statistics);
         }
       } catch (error) {
-        silent.push(`${agentText(task)}: ${error instanceof Error ? error.message : error}`);
+        agentErrors.push(`${formatAgentAddress(task)}: ${error instanceof Error ? error.message : error}`);
       }
     }),
   );
-  return { tasks, measured, silent };
+  return { tasks, measured, agentErrors };
 }
 
-async function containersOf(address: string | null): Promise<readonly Container[]> {
+async function fetchContainers(address: string | null): Promise<readonly Container[]> {
   if (address === null) throw new Error("has left the cluster");
   const call = { type: "GET_CONTAINERS", get_containers: { show_nested: true } };
-  const answer = (await queryAgent(address, "/api/v1", call, true)) as {
+  const response = (await queryAgent(address, "/api/v1", call, true)) as {
     get_containers: { readonly containers?: readonly Container[] };
   };
-  return answer.get_containers.containers ?? [];
+  return response.get_containers.containers ?? [];
 }
 
 /** Sorted by CPU usage, highest first. */
-export function usageOf(
-  before: Pick<Look, "measured">,
-  now: Pick<Look, "tasks" | "measured">,
+export function computeUsage(
+  before: Pick<Sample, "measured">,
+  now: Pick<Sample, "tasks" | "measured">,
 ): readonly TaskUsage[] {
   const usage = now.tasks.map((task) => {
     const id = task.containers.at(-1) ?? "";
@@ -134,7 +134,7 @@ export function usageOf(
       id: task.id,
       name: task.name,
       framework: task.framework.name,
-      agent: agentText(task),
+      agent: formatAgentAddress(task),
       cpus: cpusUsed(before.measured.get(id), measured),
       cpusWanted: measured?.cpus_soft_limit ?? null,
       memoryBytes: measured?.mem_rss_bytes ?? null,
@@ -145,13 +145,16 @@ export function usageOf(
   return usage.sort((a, b) => (b.cpus ?? -1) - (a.cpus ?? -1));
 }
 
-function cpusUsed(before: Measured | undefined, now: Measured | undefined): number | null {
+function cpusUsed(
+  before: ResourceStatistics | undefined,
+  now: ResourceStatistics | undefined,
+): number | null {
   if (before === undefined || now === undefined || now.timestamp <= before.timestamp) return null;
   const used = Math.max(0, cpuSeconds(now) - cpuSeconds(before));
   return Math.round((used / (now.timestamp - before.timestamp)) * 1_000) / 1_000;
 }
 
-function cpuSeconds({ cpus_user_time_secs = 0, cpus_system_time_secs = 0 }: Measured): number {
+function cpuSeconds({ cpus_user_time_secs = 0, cpus_system_time_secs = 0 }: ResourceStatistics): number {
   return cpus_user_time_secs + cpus_system_time_secs;
 }
 

@@ -5,14 +5,14 @@ import { dirname, join, resolve } from "node:path";
 import { Command } from "commander";
 import { EXIT } from "../host/exit-codes.ts";
 import { launcherCommand } from "../host/launcher.ts";
-import { freeNamesPorts, isFree, type LocalCluster, startLocalCluster } from "../host/local-cluster.ts";
+import { findDnsPorts, isPortFree, type LocalCluster, startLocalCluster } from "../host/local-cluster.ts";
 import { LOG_LEVELS, type LogLevel } from "../host/log-levels.ts";
 import { chooseRuntime, type PreparedRuntime } from "../host/prepare-runtime.ts";
 import { newStoreKey } from "../host/store-key.ts";
 import { DEFAULT_PORTS } from "../kernel/address.ts";
 import { request } from "./client/http.ts";
 import { DEFAULT_PORT, parsePort } from "./common-settings.ts";
-import { pagesOf } from "./pages-address.ts";
+import { webUiUrl } from "./pages-address.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
 import { type Setting, wholeNumber, withSettings } from "./settings.ts";
 import { untilStopped } from "./stopping.ts";
@@ -21,10 +21,10 @@ import { print } from "./terminal.ts";
 /** The services port is relative to the base port, so that several clusters can run on one machine. */
 const SERVICES_PORT_OFFSET = DEFAULT_PORTS.services - DEFAULT_PORTS.api;
 /** The cluster is usable without the services, so it is reported as ready after this time regardless. */
-const SERVICES_PATIENCE_MS = 30_000;
+const SERVICES_TIMEOUT_MS = 30_000;
 const SERVICES_POLL_MS = 50;
 /** The master address that commands use by default. */
-const USUAL_MASTER = `127.0.0.1:${DEFAULT_PORT}`;
+const DEFAULT_MASTER = `127.0.0.1:${DEFAULT_PORT}`;
 
 const settings: readonly Setting[] = [
   {
@@ -95,13 +95,13 @@ export function upCommand(): Command {
 
 async function up(flags: UpFlags): Promise<void> {
   const startedMs = performance.now();
-  const stopAsked = untilStopped();
+  const stopRequested = untilStopped();
   const dataDirectory =
     flags.dataDir === undefined ? await mkdtemp(join(tmpdir(), "tepui-")) : resolve(flags.dataDir);
   const runtime = await chooseRuntime(flags.runtime, dataDirectory);
   let isClean = false;
   try {
-    isClean = await upWith(runtime, { flags, dataDirectory, startedMs, stopAsked });
+    isClean = await runCluster(runtime, { flags, dataDirectory, startedMs, stopRequested });
   } finally {
     await runtime.close();
     const failed = process.exitCode === EXIT.failed;
@@ -115,17 +115,20 @@ interface UpRun {
   readonly flags: UpFlags;
   readonly dataDirectory: string;
   readonly startedMs: number;
-  readonly stopAsked: ReturnType<typeof untilStopped>;
+  readonly stopRequested: ReturnType<typeof untilStopped>;
 }
 
 /** Sets the exit code, and resolves once all child processes have exited. @returns whether they shut down cleanly */
-async function upWith(runtime: PreparedRuntime, { flags, dataDirectory, ...run }: UpRun): Promise<boolean> {
-  await keepStoreKey(storeKeyIn(dataDirectory));
+async function runCluster(
+  runtime: PreparedRuntime,
+  { flags, dataDirectory, ...run }: UpRun,
+): Promise<boolean> {
+  await ensureStoreKey(storeKeyPath(dataDirectory));
   const servicesPort = await chooseServicesPort(flags);
   // With --once, the cluster stops before DNS could be used.
-  const namesPorts = flags.once === true ? [] : await freeNamesPorts(flags.masters, flags.port);
+  const dnsPorts = flags.once === true ? [] : await findDnsPorts(flags.masters, flags.port);
   const options = clusterOptions(flags, dataDirectory, runtime, servicesPort);
-  const cluster = await startLocalCluster({ ...options, namesPorts });
+  const cluster = await startLocalCluster({ ...options, dnsPorts });
   cluster.onUnexpectedExit((member, code, signal) => {
     print([
       "",
@@ -136,17 +139,20 @@ async function upWith(runtime: PreparedRuntime, { flags, dataDirectory, ...run }
     cluster,
     runtime,
     dataDirectory,
-    namesPorts.map(({ dns }) => dns),
+    dnsPorts.map(({ dns }) => dns),
   );
   try {
-    const outcome = await Promise.race([work(flags, cluster, runtime, run.startedMs), run.stopAsked]);
+    const outcome = await Promise.race([
+      runExample(flags, cluster, runtime, run.startedMs),
+      run.stopRequested,
+    ]);
     if (outcome === "done" && flags.once !== true) {
       print([
         "",
-        ...whereFor(cluster),
+        ...connectionHint(cluster),
         "The cluster is running. Press Ctrl-C to stop it and kill its tasks.",
       ]);
-      await run.stopAsked;
+      await run.stopRequested;
     }
     if (outcome !== "done") process.exitCode = EXIT.interrupted;
   } catch (error) {
@@ -165,7 +171,7 @@ async function upWith(runtime: PreparedRuntime, { flags, dataDirectory, ...run }
   return killed.length === 0;
 }
 
-async function work(
+async function runExample(
   flags: UpFlags,
   cluster: LocalCluster,
   runtime: PreparedRuntime,
@@ -181,27 +187,27 @@ async function work(
     });
   else {
     const masters = cluster.masters.map(({ api }) => api);
-    print(`Web UI: ${pagesOf(masters, (await waitForLeader(masters)).api)}`);
+    print(`Web UI: ${webUiUrl(masters, (await waitForLeader(masters)).api)}`);
     cluster.services?.start();
   }
-  if (cluster.services !== undefined) await untilAnswered(`http://${cluster.services.api}/ping`);
+  if (cluster.services !== undefined) await waitForResponse(`http://${cluster.services.api}/ping`);
   return "done";
 }
 
 /** Explains how to point other commands at a cluster that is not on the default port. */
-function whereFor({ masters }: LocalCluster): readonly string[] {
+function connectionHint({ masters }: LocalCluster): readonly string[] {
   const apis = masters.map(({ api }) => api);
-  return apis.includes(USUAL_MASTER)
+  return apis.includes(DEFAULT_MASTER)
     ? []
     : [`To use this cluster from another terminal: export TEPUI_MASTER=${apis.join(",")}`];
 }
 
 /** Waits for the API to respond, so that it can be used as soon as the cluster is reported as running. */
-async function untilAnswered(url: string): Promise<void> {
-  const deadline = performance.now() + SERVICES_PATIENCE_MS;
+async function waitForResponse(url: string): Promise<void> {
+  const deadline = performance.now() + SERVICES_TIMEOUT_MS;
   while (performance.now() < deadline) {
-    const answer = await request(url, { isPlain: true }).catch(() => undefined);
-    if (answer !== undefined) return;
+    const response = await request(url, { isPlain: true }).catch(() => undefined);
+    if (response !== undefined) return;
     await new Promise((resolve) => setTimeout(resolve, SERVICES_POLL_MS));
   }
 }
@@ -211,7 +217,7 @@ async function chooseServicesPort(flags: UpFlags): Promise<number | undefined> {
   // With --once, the cluster stops before the services could be used.
   if (!flags.services || flags.once === true) return undefined;
   const port = flags.servicesPort ?? flags.port + SERVICES_PORT_OFFSET;
-  if (await isFree("127.0.0.1", port)) return port;
+  if (await isPortFree("127.0.0.1", port)) return port;
   print(`Port ${port} is in use, so services are disabled. Choose another port with --services-port.`);
   return undefined;
 }
@@ -235,7 +241,7 @@ function clusterOptions(
     agents: flags.agents,
     port: flags.port,
     dataDirectory,
-    masterFlags: [...logFlags, "--store-key", storeKeyIn(dataDirectory)],
+    masterFlags: [...logFlags, "--store-key", storeKeyPath(dataDirectory)],
     agentFlags: [...logFlags, ...runtime.agentFlags],
     ...(servicesPort === undefined ? {} : { services: { port: servicesPort, flags: logFlags } }),
     cpus: Math.max(2, cpus().length),
@@ -244,12 +250,12 @@ function clusterOptions(
   };
 }
 
-function storeKeyIn(dataDirectory: string): string {
+function storeKeyPath(dataDirectory: string): string {
   return join(dataDirectory, "store.key");
 }
 
 /** Creates the store key unless an earlier run did. */
-async function keepStoreKey(path: string): Promise<void> {
+async function ensureStoreKey(path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   await writeFile(path, newStoreKey(), { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== "EEXIST") throw error;

@@ -1,7 +1,7 @@
 // Reads setting values from files, as lines or JSON, for values that are too long for a flag.
 import { InvalidArgumentError } from "commander";
 import { parseLenientJson } from "../host/lenient-json.ts";
-import { type Line, linesOf, pathOf, readText } from "../host/text-files.ts";
+import { contentLines, type Line, readText, toFilePath } from "../host/text-files.ts";
 import { longName, messageOf, type Setting } from "./setting-values.ts";
 
 interface Content {
@@ -14,13 +14,13 @@ interface Content {
  * Resolves a setting whose value may be a file reference. @param raw the value as parsed by the option
  * @throws Error with the file name, and the line number for line-based files
  */
-export async function valueInFile(setting: Setting, given: unknown): Promise<unknown> {
-  if (Array.isArray(given)) {
-    const contents = await Promise.all(given.map((part: unknown) => contentOf(setting, String(part))));
+export async function resolveFileValue(setting: Setting, raw: unknown): Promise<unknown> {
+  if (Array.isArray(raw)) {
+    const contents = await Promise.all(raw.map((part: unknown) => readContent(setting, String(part))));
     return contents.flatMap(({ parts }) => parts);
   }
-  const { parts, path } = await contentOf(setting, String(given));
-  const text = parts.join(setting.joint ?? "");
+  const { parts, path } = await readContent(setting, String(raw));
+  const text = parts.join(setting.joiner ?? "");
   if (setting.parse === undefined) return text;
   try {
     return setting.parse(text, undefined);
@@ -29,21 +29,21 @@ export async function valueInFile(setting: Setting, given: unknown): Promise<unk
   }
 }
 
-async function contentOf(setting: Setting, text: string): Promise<Content> {
-  const path = pathIn(setting, text);
-  const content = path === null ? text : await readNamed(path);
-  if (setting.file === "json" || BEGINS_AS_JSON.test(content)) {
+async function readContent(setting: Setting, text: string): Promise<Content> {
+  const path = referencedPath(setting, text);
+  const content = path === null ? text : await readReferencedFile(path);
+  if (setting.file === "json" || STARTS_AS_JSON.test(content)) {
     const json = await parseLenientJson(content, path ?? `--${longName(setting)}`);
     return { parts: isPlainList(json) ? json.map(String) : [JSON.stringify(json)], path };
   }
   if (path === null) return { parts: [content], path };
-  const parts = linesOf(content).flatMap((line) => partsOfLine(setting, line, path));
+  const parts = contentLines(content).flatMap((line) => splitLine(setting, line, path));
   // An empty file is more likely a mistake than a request for the default.
   if (parts.length === 0) throw new InvalidArgumentError(`${path} is empty`);
   return { parts, path };
 }
 
-async function readNamed(path: string): Promise<string> {
+async function readReferencedFile(path: string): Promise<string> {
   try {
     return await readText(path);
   } catch (error) {
@@ -57,17 +57,17 @@ export function isPlainList(json: unknown): json is readonly unknown[] {
 }
 
 /** Allows leading comments. */
-const BEGINS_AS_JSON = /^(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)*[[{]/;
+const STARTS_AS_JSON = /^(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)*[[{]/;
 
-function pathIn({ file }: Setting, text: string): string | null {
-  const isPath = file === "json" ? !BEGINS_AS_JSON.test(text) : /^\s*(file:\/\/|\.{0,2}\/)/i.test(text);
-  return isPath ? pathOf(text.trim()) : null;
+function referencedPath({ file }: Setting, text: string): string | null {
+  const isPath = file === "json" ? !STARTS_AS_JSON.test(text) : /^\s*(file:\/\/|\.{0,2}\/)/i.test(text);
+  return isPath ? toFilePath(text.trim()) : null;
 }
 
 /** A line may end with a trailing separator. */
-function partsOfLine(setting: Setting, { text, number }: Line, path: string): readonly string[] {
+function splitLine(setting: Setting, { text, number }: Line, path: string): readonly string[] {
   const parts = text
-    .split(setting.separator ?? setting.joint ?? ",")
+    .split(setting.separator ?? setting.joiner ?? ",")
     .map((part) => part.trim())
     .filter((part) => part !== "");
   try {

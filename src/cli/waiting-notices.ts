@@ -2,43 +2,43 @@
 import type { Framework } from "../frameworks/sdk/index.ts";
 import type { Readable, WhyReport } from "../state/why.ts";
 import { requestJson } from "./client/http.ts";
-import { tell } from "./terminal.ts";
-import { waitingFor } from "./waiting-text.ts";
+import { printNotice } from "./terminal.ts";
+import { pendingReason } from "./waiting-text.ts";
 
-const FIRST_MS = 2_000;
+const POLL_MS_MIN = 2_000;
 /** Maximum poll interval. Each query costs the leader as much as an allocation round. */
-const SELDOM_MS = 30_000;
+const POLL_MS_MAX = 30_000;
 
-export class WaitingNotices {
+export class PendingNotices {
   readonly #framework: Framework;
   readonly #needs: string;
   #timer: NodeJS.Timeout | undefined;
-  #said = "";
-  #isOver = false;
+  #lastReason = "";
+  #isStopped = false;
 
   /** @param needs the task's resources, such as `cpus:1;mem:128` */
   constructor(framework: Framework, needs: string) {
     this.#framework = framework;
     this.#needs = needs;
-    this.#lookAfter(FIRST_MS);
+    this.#schedulePoll(POLL_MS_MIN);
   }
 
   end(): void {
-    this.#isOver = true;
+    this.#isStopped = true;
     clearTimeout(this.#timer);
   }
 
-  #lookAfter(ms: number): void {
-    this.#timer = setTimeout(() => void this.#look(ms), ms);
+  #schedulePoll(ms: number): void {
+    this.#timer = setTimeout(() => void this.#poll(ms), ms);
   }
 
-  async #look(waitedMs: number): Promise<void> {
+  async #poll(waitedMs: number): Promise<void> {
     const reason = await this.#reason().catch(() => null);
-    if (this.#isOver) return;
-    const isNews = reason !== null && reason.key !== this.#said;
-    if (isNews) tell(`waiting: ${reason.text}`);
-    this.#said = reason?.key ?? this.#said;
-    this.#lookAfter(isNews ? FIRST_MS : Math.min(SELDOM_MS, waitedMs * 1.5));
+    if (this.#isStopped) return;
+    const hasChanged = reason !== null && reason.key !== this.#lastReason;
+    if (hasChanged) printNotice(`waiting: ${reason.text}`);
+    this.#lastReason = reason?.key ?? this.#lastReason;
+    this.#schedulePoll(hasChanged ? POLL_MS_MIN : Math.min(POLL_MS_MAX, waitedMs * 1.5));
   }
 
   async #reason() {
@@ -46,6 +46,6 @@ export class WaitingNotices {
     if (leader === undefined || subject === undefined) return null;
     const query = new URLSearchParams({ subject, wanted: this.#needs });
     const [report] = (await requestJson(`http://${leader}/tepui/v1/why?${query}`)) as Readable<WhyReport>[];
-    return report === undefined ? null : waitingFor(report);
+    return report === undefined ? null : pendingReason(report);
   }
 }

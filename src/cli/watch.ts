@@ -2,11 +2,11 @@
 // changes.
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf, type Setting } from "./setting-values.ts";
-import { gathered, showAnew, tell } from "./terminal.ts";
+import { captureOutput, printNotice, redraw } from "./terminal.ts";
 
-const LOOK_MS = 1_000;
+const REFRESH_MS = 1_000;
 /** Waits this many times the duration of a refresh, to limit the load on the leader of a large cluster. */
-const REST_PER_LOOK = 5;
+const BACKOFF_FACTOR = 5;
 
 export const watchSetting: Setting = {
   flags: "-w, --watch",
@@ -14,33 +14,33 @@ export const watchSetting: Setting = {
 };
 
 /** Wraps the action of a command that has `watchSetting`. */
-export function watched<Words extends readonly unknown[]>(
-  look: (...words: Words) => Promise<void>,
-): (...words: Words) => Promise<void> {
-  return async (...words) => {
+export function withWatch<Args extends readonly unknown[]>(
+  render: (...args: Args) => Promise<void>,
+): (...args: Args) => Promise<void> {
+  return async (...args) => {
     // Commander passes the flags and the command as the last two arguments.
-    const flags = words.at(-2);
+    const flags = args.at(-2);
     const isWatched = typeof flags === "object" && flags !== null && "watch" in flags && flags.watch === true;
-    if (isWatched) await watch(() => look(...words));
-    else await look(...words);
+    if (isWatched) await watch(() => render(...args));
+    else await render(...args);
   };
 }
 
-async function watch(look: () => Promise<void>): Promise<never> {
-  let before = await gathered(look);
-  showAnew(before);
-  for (let took = 0; ; ) {
-    await sleep(Math.max(LOOK_MS, took * REST_PER_LOOK));
-    const began = performance.now();
+async function watch(render: () => Promise<void>): Promise<never> {
+  let before = await captureOutput(render);
+  redraw(before);
+  for (let durationMs = 0; ; ) {
+    await sleep(Math.max(REFRESH_MS, durationMs * BACKOFF_FACTOR));
+    const startedMs = performance.now();
     try {
-      const now = await gathered(look);
-      if (now !== before) showAnew(now);
+      const now = await captureOutput(render);
+      if (now !== before) redraw(now);
       before = now;
     } catch (error) {
       // Keep watching: a leader election may be in progress.
-      tell(messageOf(error));
+      printNotice(messageOf(error));
       before = "";
     }
-    took = performance.now() - began;
+    durationMs = performance.now() - startedMs;
   }
 }

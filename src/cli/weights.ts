@@ -5,7 +5,7 @@ import { type OperatorFlags, operatorSettings } from "./client/settings.ts";
 import { withSettings } from "./settings.ts";
 import { table } from "./table.ts";
 import { print, printJson } from "./terminal.ts";
-import { watched, watchSetting } from "./watch.ts";
+import { watchSetting, withWatch } from "./watch.ts";
 
 export interface WeightView {
   readonly role: string;
@@ -18,7 +18,7 @@ export function weightsCommand(): Command {
     command
       .command("list")
       .description("list the configured weights; all other roles have weight 1")
-      .action(watched(list)),
+      .action(withWatch(list)),
     [watchSetting, ...operatorSettings],
   );
   withSettings(
@@ -39,7 +39,7 @@ export function weightsCommand(): Command {
 }
 
 /** @throws InvalidArgumentError */
-export function parseWeight(text: string, before: readonly WeightView[] = []): readonly WeightView[] {
+export function parseWeight(text: string, previous: readonly WeightView[] = []): readonly WeightView[] {
   const [, role, number] = /^\s*([^=]+?)\s*=\s*(\d+(?:\.\d{1,3})?)\s*$/.exec(text) ?? [];
   const weight = Number(number);
   if (role === undefined || !(weight > 0)) {
@@ -47,11 +47,11 @@ export function parseWeight(text: string, before: readonly WeightView[] = []): r
       `"${text}" is not of the form role=weight, where the weight is greater than 0 and has at most three decimals.`,
     );
   }
-  return [...before, { role, weight }];
+  return [...previous, { role, weight }];
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const weights = await weightViews(flags);
+  const weights = await fetchWeights(flags);
   if (flags.json === true) printJson(weights);
   else if (weights.length === 0)
     print("All roles have the default weight of 1. Set one with: tepui weights set ROLE=WEIGHT");
@@ -70,9 +70,9 @@ async function set(weights: readonly WeightView[], flags: OperatorFlags): Promis
   await list(flags);
 }
 
-async function weightViews(flags: OperatorFlags): Promise<readonly WeightView[]> {
-  const answer = (await operatorQuery({ type: "GET_WEIGHTS" }, clusterTarget(flags))) as {
+async function fetchWeights(flags: OperatorFlags): Promise<readonly WeightView[]> {
+  const response = (await operatorQuery({ type: "GET_WEIGHTS" }, clusterTarget(flags))) as {
     readonly get_weights?: { readonly weight_infos?: readonly WeightView[] };
   };
-  return answer.get_weights?.weight_infos ?? [];
+  return response.get_weights?.weight_infos ?? [];
 }

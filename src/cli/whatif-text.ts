@@ -1,5 +1,5 @@
 // Formats the report of `tepui whatif`.
-import { mean, type OfferHolder, type Row, settingsText, type WhatifReport } from "../debugger/index.ts";
+import { mean, type OfferHolder, type StatsRow, settingsText, type WhatifReport } from "../debugger/index.ts";
 import type { RoleQuota } from "../state/events.ts";
 import { table } from "./table.ts";
 import type { Line } from "./terminal.ts";
@@ -14,42 +14,42 @@ const ASSUMPTIONS = `Assumptions:
 );
 
 /** The report warns if the simulated baseline's role shares differ from the recorded ones by at least this much. */
-const DISTANCE_NOTED = 0.1;
-const OFFERS_SHOWN_MAX = 5;
+const SHARE_ERROR_WARNING = 0.1;
+const OFFERS_LISTED_MAX = 5;
 
-export function whatifText(report: WhatifReport): readonly Line[] {
+export function formatWhatifReport(report: WhatifReport): readonly Line[] {
   const { recorded, baseline, other } = report;
   const seconds = (report.until - report.from) / 1_000;
   const from = new Date(report.from).toISOString();
   return [
-    `Replayed ${seconds} s from ${from}. Alternative policy: ${policyText(report.policy)}.`,
+    `Replayed ${seconds} s from ${from}. Alternative policy: ${formatPolicy(report.policy)}.`,
     "Each column shows recorded policy → alternative policy (difference). Both are simulated. USED is the mean dominant",
     "share used by tasks; OFFERED is the mean dominant share held in offers.",
     "",
     ...differences(baseline.rows, other.rows),
     "",
-    ...offersText(report),
+    ...formatOfferChanges(report),
     "",
     "Accuracy of the simulation under the recorded policy (actual → simulated):",
     "",
-    ...differences(recorded.rows.filter(isOfRole), baseline.rows.filter(isOfRole)),
-    distanceText(shareDistance(recorded.rows, baseline.rows)),
+    ...differences(recorded.rows.filter(isRoleRow), baseline.rows.filter(isRoleRow)),
+    formatShareError(shareDistance(recorded.rows, baseline.rows)),
     "",
     ...ASSUMPTIONS,
   ];
 }
 
-function policyText({ plain, settings, weights, quotas }: WhatifReport["policy"]): string {
+function formatPolicy({ plain, settings, weights, quotas }: WhatifReport["policy"]): string {
   const parts = [
     ...(plain ? ["equal weights and no quotas"] : []),
     ...weights.map(({ role, weightMillis }) => `weight of ${role} ${weightMillis / 1_000}`),
-    ...quotas.map(quotaText),
+    ...quotas.map(formatQuota),
     ...(Object.keys(settings).length > 0 ? [settingsText(settings)] : []),
   ];
   return parts.length === 0 ? "same as recorded" : parts.join(", ");
 }
 
-function quotaText({ role, quota }: RoleQuota): string {
+function formatQuota({ role, quota }: RoleQuota): string {
   if (quota === null) return `no quota for ${role}`;
   const [guarantees, limits] = [quota.guarantees, quota.limits].map((amounts) =>
     amounts.map(([name, millis]) => `${name}:${millis / 1_000}`).join(";"),
@@ -57,24 +57,24 @@ function quotaText({ role, quota }: RoleQuota): string {
   return `quota of ${role} ${guarantees}/${limits}`;
 }
 
-function differences(before: readonly Row[], after: readonly Row[]): readonly Line[] {
+function differences(before: readonly StatsRow[], after: readonly StatsRow[]): readonly Line[] {
   const others = new Map(after.map((row) => [keyOf(row), row]));
-  const rows = before.map((row) => [row, others.get(keyOf(row)) ?? NOTHING] as const);
+  const rows = before.map((row) => [row, others.get(keyOf(row)) ?? EMPTY_ROW] as const);
   const known = new Set(before.map(keyOf));
-  for (const row of after) if (!known.has(keyOf(row))) rows.push([{ ...row, ...NOTHING }, row]);
-  const hasFrameworks = rows.some(([row]) => !isOfRole(row));
+  for (const row of after) if (!known.has(keyOf(row))) rows.push([{ ...row, ...EMPTY_ROW }, row]);
+  const hasFrameworks = rows.some(([row]) => !isRoleRow(row));
   const headers = ["STARTED", "WAITING", "MEAN WAIT", "P99 WAIT", "USED", "OFFERED", "OFFERS"];
   return table(
     ["ROLE", ...(hasFrameworks ? ["FRAMEWORK"] : []), ...headers],
     rows.map(([a, b]) => [
       a.role,
-      ...(hasFrameworks ? [isOfRole(a) ? "" : frameworkText(a)] : []),
+      ...(hasFrameworks ? [isRoleRow(a) ? "" : formatFramework(a)] : []),
       ...cells(a, b),
     ]),
   );
 }
 
-const NOTHING = {
+const EMPTY_ROW = {
   offers: 0,
   started: 0,
   waiting: 0,
@@ -83,7 +83,7 @@ const NOTHING = {
   meanShare: 0,
   meanOffered: 0,
 };
-type Numbers = typeof NOTHING | Row;
+type Numbers = typeof EMPTY_ROW | StatsRow;
 
 /** Formats one kind of value. */
 interface Unit {
@@ -94,19 +94,19 @@ interface Unit {
 
 const COUNT: Unit = { round: (value) => value, text: String };
 const SECONDS: Unit = { round: Math.round, text: (ms) => `${(ms / 1_000).toFixed(3)} s` };
-const PART: Unit = {
+const PERCENT: Unit = {
   round: (part) => Math.round(part * 1_000),
   text: (mille) => `${(mille / 10).toFixed(1)} %`,
 };
 
-function cells(a: Row, b: Numbers): readonly string[] {
+function cells(a: StatsRow, b: Numbers): readonly string[] {
   return [
     change(a.started, b.started, COUNT),
     change(a.waiting, b.waiting, COUNT),
     change(a.meanWaitMs, b.meanWaitMs, SECONDS),
     change(a.p99WaitMs, b.p99WaitMs, SECONDS),
-    change(a.meanShare, b.meanShare, PART),
-    change(a.meanOffered, b.meanOffered, PART),
+    change(a.meanShare, b.meanShare, PERCENT),
+    change(a.meanOffered, b.meanOffered, PERCENT),
     change(a.offers, b.offers, COUNT),
   ];
 }
@@ -119,49 +119,49 @@ function change(a: number | null, b: number | null, { round, text }: Unit): stri
 }
 
 /** Lists only the first offers that differ, because the two runs diverge after them. */
-function offersText(report: WhatifReport): readonly string[] {
+function formatOfferChanges(report: WhatifReport): readonly string[] {
   const { moments, differing, first } = report.offers;
   if (differing === 0) return [`No offers change: all ${moments} allocations went to the same frameworks.`];
   const names = new Map(
-    [...report.baseline.rows, ...report.other.rows].map((row) => [row.frameworkId, frameworkText(row)]),
+    [...report.baseline.rows, ...report.other.rows].map((row) => [row.frameworkId, formatFramework(row)]),
   );
-  const who = (holders: readonly OfferHolder[]): string =>
+  const formatHolders = (holders: readonly OfferHolder[]): string =>
     holders.length === 0
       ? "none"
       : holders.map(({ frameworkId, role }) => `${names.get(frameworkId)} in ${role}`).join(", ");
-  const shown = first.slice(0, OFFERS_SHOWN_MAX).map(({ at, agentId, before, after }) => {
+  const lines = first.slice(0, OFFERS_LISTED_MAX).map(({ at, agentId, before, after }) => {
     const seconds = ((at - report.from) / 1_000).toFixed(3);
-    return `  after ${seconds} s, agent ${shortId(agentId)}: ${who(before)} → ${who(after)}`;
+    return `  after ${seconds} s, agent ${shortId(agentId)}: ${formatHolders(before)} → ${formatHolders(after)}`;
   });
   const head = `${differing} of ${moments} allocations went to different frameworks. The first differences:`;
-  return [head, ...shown];
+  return [head, ...lines];
 }
 
-function shareDistance(a: readonly Row[], b: readonly Row[]): number {
+function shareDistance(a: readonly StatsRow[], b: readonly StatsRow[]): number {
   const others = new Map(b.map((row) => [keyOf(row), row]));
-  const distances = a.filter(isOfRole).map((row) => {
+  const distances = a.filter(isRoleRow).map((row) => {
     const other = others.get(keyOf(row))?.shares ?? [];
     return mean(row.shares.map((share, at) => Math.abs(share - (other[at] ?? 0))));
   });
   return distances.length === 0 ? 0 : mean(distances);
 }
 
-function distanceText(distance: number): string {
-  const said = `Simulated role shares are off by ${PART.text(PART.round(distance))} of the cluster on average.`;
-  return distance < DISTANCE_NOTED
-    ? said
-    : `${said} This error is large: trust the direction of the differences above, but not their size.`;
+function formatShareError(distance: number): string {
+  const summary = `Simulated role shares are off by ${PERCENT.text(PERCENT.round(distance))} of the cluster on average.`;
+  return distance < SHARE_ERROR_WARNING
+    ? summary
+    : `${summary} This error is large: trust the direction of the differences above, but not their size.`;
 }
 
-function isOfRole({ frameworkId }: Pick<Row, "frameworkId">): boolean {
+function isRoleRow({ frameworkId }: Pick<StatsRow, "frameworkId">): boolean {
   return frameworkId === null;
 }
 
-function keyOf({ role, frameworkId }: Row): string {
+function keyOf({ role, frameworkId }: StatsRow): string {
   return JSON.stringify([role, frameworkId]);
 }
 
-function frameworkText({ name, frameworkId }: Row): string {
+function formatFramework({ name, frameworkId }: StatsRow): string {
   const id = shortId(frameworkId ?? "");
   return name === null ? id : `${name} (${id})`;
 }

@@ -2,32 +2,44 @@
 import { writeFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { Command } from "commander";
-import { parse } from "../allocator/index.ts";
-import { type OtherPolicy, type Progress, sharesSvg, type WhatifReport, whatif } from "../debugger/index.ts";
+import { parseResources } from "../allocator/index.ts";
+import {
+  type PolicyOverride,
+  type Progress,
+  renderSharesSvg,
+  type WhatifReport,
+  whatif,
+} from "../debugger/index.ts";
 import { EXIT } from "../host/exit-codes.ts";
 import { parseInitialWeights } from "../host/initial-weights.ts";
 import { oldestKnownState } from "../host/log-folder.ts";
-import { dataDirectoryOf, readLogPart } from "../host/whatif-log.ts";
+import { findDataDir, readLogRange } from "../host/whatif-log.ts";
 import { asId } from "../kernel/ids.ts";
 import type { QuotaAmounts, RoleQuota } from "../state/events.ts";
-import { lastIndexBy, MOMENT_FORMS, type Moment, parseMoment, stretchOf } from "./moments.ts";
-import { type PolicyFlags, policySettings, settingsOf } from "./policy-flags.ts";
+import {
+  type LogPosition,
+  lastIndexAt,
+  POSITION_FORMATS,
+  parseLogPosition,
+  resolveRange,
+} from "./moments.ts";
+import { loadPolicyOverrides, type PolicyFlags, policySettings } from "./policy-flags.ts";
 import { createProgressBar, type ProgressBar } from "./progress-bar.ts";
 import { type Setting, withSettings } from "./settings.ts";
-import { print, printJson, tell } from "./terminal.ts";
-import { whatifText } from "./whatif-text.ts";
+import { print, printJson, printNotice } from "./terminal.ts";
+import { formatWhatifReport } from "./whatif-text.ts";
 
 const settings: readonly Setting[] = [
   { flags: "--log <dir>", description: "a master's data directory; the master may be running" },
   {
     flags: "--from <position>",
-    description: `apply the alternative policy after this log position: ${MOMENT_FORMS} (default: the start of the log)`,
-    parse: parseMoment,
+    description: `apply the alternative policy after this log position: ${POSITION_FORMATS} (default: the start of the log)`,
+    parse: parseLogPosition,
   },
   {
     flags: "--to <position>",
     description: "last log position to replay (default: the end of the log)",
-    parse: parseMoment,
+    parse: parseLogPosition,
   },
   {
     flags: "--weights <role=weight>",
@@ -56,8 +68,8 @@ const settings: readonly Setting[] = [
 
 interface WhatifFlags extends PolicyFlags {
   readonly log?: string;
-  readonly from?: Moment;
-  readonly to?: Moment;
+  readonly from?: LogPosition;
+  readonly to?: LogPosition;
   readonly weights: readonly string[];
   readonly quota: readonly string[];
   readonly policy: "recorded" | "drf" | "random";
@@ -75,41 +87,42 @@ export function whatifCommand(): Command {
 async function run(flags: WhatifFlags): Promise<void> {
   const { log, from } = flags;
   if (log === undefined) throw new Error("--log is required: specify a master's data directory");
-  const policy = await policyOf(flags);
+  const policy = await toAlternativePolicy(flags);
   const bar = createProgressBar(process.stderr);
   const stop = (): void => {
     bar.end();
-    tell("interrupted; nothing was written");
+    printNotice("interrupted; nothing was written");
     process.exit(EXIT.interrupted);
   };
   process.once("SIGINT", stop);
   const report = await compare(log, from, flags.to, policy, bar);
   process.off("SIGINT", stop);
-  if (flags.svg !== undefined) await writeFile(flags.svg, sharesSvg(report));
+  if (flags.svg !== undefined) await writeFile(flags.svg, renderSharesSvg(report));
   if (flags.json === true) printJson(report);
-  else print(whatifText(report));
+  else print(formatWhatifReport(report));
 }
 
 async function compare(
   log: string,
-  from: Moment | undefined,
-  to: Moment | undefined,
-  policy: OtherPolicy,
+  from: LogPosition | undefined,
+  to: LogPosition | undefined,
+  policy: PolicyOverride,
   bar: ProgressBar,
 ): Promise<WhatifReport> {
   try {
-    const dataDirectory = await dataDirectoryOf(log);
+    const dataDirectory = await findDataDir(log);
     const after = await (from === undefined
       ? oldestKnownState(dataDirectory)
-      : lastIndexBy(dataDirectory, from));
-    const last = to === undefined ? Number.MAX_SAFE_INTEGER : (await stretchOf(dataDirectory, from, to)).last;
+      : lastIndexAt(dataDirectory, from));
+    const last =
+      to === undefined ? Number.MAX_SAFE_INTEGER : (await resolveRange(dataDirectory, from, to)).last;
     if (last <= after) throw new Error(`--to (entry ${last}) must be later than --from (entry ${after})`);
-    const { snapshot, entries } = await readLogPart(dataDirectory, after, last);
+    const { snapshot, entries } = await readLogRange(dataDirectory, after, last);
     const work = whatif(snapshot, entries, policy);
     for (;;) {
       const next = work.next();
       if (next.done !== true) {
-        show(bar, next.value);
+        showProgress(bar, next.value);
         await setImmediate();
         continue;
       }
@@ -123,15 +136,15 @@ async function compare(
 
 const STAGES = ["recording", "recorded policy", "other policy"] as const;
 
-function show(bar: ProgressBar, { stage, done, total }: Progress): void {
+function showProgress(bar: ProgressBar, { stage, done, total }: Progress): void {
   const percent = Math.floor((100 * done) / total);
   if (process.stderr.isTTY)
     bar.update(STAGES.indexOf(stage) * 100 + percent, 300, `% of three runs: ${stage}`);
 }
 
-async function policyOf(flags: WhatifFlags): Promise<OtherPolicy> {
+async function toAlternativePolicy(flags: WhatifFlags): Promise<PolicyOverride> {
   const { policy, weights, quota } = flags;
-  const settings = { ...SORTERS[policy], ...(await settingsOf(flags)) };
+  const settings = { ...SORTERS[policy], ...(await loadPolicyOverrides(flags)) };
   if (policy === "recorded" && weights.length + quota.length + Object.keys(settings).length === 0)
     throw new Error(
       "specify an alternative policy with --policy, --weights, --quota or one of the master's allocation flags",
@@ -159,12 +172,12 @@ function parseQuota(text: string): RoleQuota {
   if (amounts === "none") return { role: asId(role), quota: null };
   const [guarantees = "", limits = ""] = parts;
   const quota = { guarantees: parseAmounts(text, guarantees), limits: parseAmounts(text, limits) };
-  return { role: asId(role), quota: checked(text, quota) };
+  return { role: asId(role), quota: validateQuota(text, quota) };
 }
 
 function parseAmounts(quota: string, text: string): QuotaAmounts["limits"] {
   if (text.trim() === "") return [];
-  const resources = parse(text);
+  const resources = parseResources(text);
   if (!resources.ok) throw new Error(`--quota "${quota}": ${resources.error}`);
   return resources.value.map(({ name, value }) => {
     if (value.kind !== "scalar") throw new Error(`--quota "${quota}": ${name} must be a number`);
@@ -172,12 +185,12 @@ function parseAmounts(quota: string, text: string): QuotaAmounts["limits"] {
   });
 }
 
-function checked(text: string, quota: QuotaAmounts): QuotaAmounts {
+function validateQuota(text: string, quota: QuotaAmounts): QuotaAmounts {
   const limits = new Map(quota.limits);
-  const beyond = quota.guarantees.find(
+  const exceeding = quota.guarantees.find(
     ([name, millis]) => millis > (limits.get(name) ?? Number.POSITIVE_INFINITY),
   );
-  if (beyond !== undefined)
-    throw new Error(`--quota "${text}": the guarantee for ${beyond[0]} exceeds the limit`);
+  if (exceeding !== undefined)
+    throw new Error(`--quota "${text}": the guarantee for ${exceeding[0]} exceeds the limit`);
   return quota;
 }

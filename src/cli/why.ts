@@ -1,37 +1,43 @@
 // `tepui why`: explains why a framework gets no offers or why a task is pending. It can also explain any past log
 // position, because the allocator is deterministic.
 import { Command } from "commander";
-import { parse } from "../allocator/index.ts";
+import { parseResources } from "../allocator/index.ts";
 import { type DiagnosisReport, reportLines } from "../frameworks/diagnosis/text.ts";
-import { historyWords } from "../host/history-words.ts";
+import { historyQueryHelpers } from "../host/history-words.ts";
 import { stateBefore } from "../host/log-folder.ts";
-import { diagnosesCalled, KEEPERS, needsText, type Waiter, waiterCalled } from "../host/waiters.ts";
-import { whyText } from "../host/why-text.ts";
+import {
+  BUILT_IN_FRAMEWORKS,
+  findDiagnoses,
+  findWaiter,
+  formatResourceRequest,
+  type PendingWorkload,
+} from "../host/waiters.ts";
+import { formatWhyReport } from "../host/why-text.ts";
 import { asMillis, type Millis } from "../kernel/ids.ts";
 import type { ClusterState } from "../state/model.ts";
 import { isTerminal } from "../state/statuses.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../state/why.ts";
-import { answerTo } from "./agreement.ts";
-import { parseNeeds } from "./amounts.ts";
+import { promptLine } from "./agreement.ts";
+import { parseRequirements } from "./amounts.ts";
 import { RejectedError } from "./client/http.ts";
 import { queryLeader } from "./client/masters.ts";
 import { mastersSetting } from "./common-settings.ts";
 import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
-import { lastIndexBy, MOMENT_FORMS, type Moment, parseMoment } from "./moments.ts";
+import { type LogPosition, lastIndexAt, POSITION_FORMATS, parseLogPosition } from "./moments.ts";
 import { type Setting, withSettings } from "./settings.ts";
 import { print, printJson } from "./terminal.ts";
 
-const LEADER_PATIENCE_MS = 10_000;
-const KEEPER_NAMES: readonly string[] = Object.values(KEEPERS);
+const LEADER_TIMEOUT_MS = 10_000;
+const BUILT_IN_FRAMEWORK_NAMES: readonly string[] = Object.values(BUILT_IN_FRAMEWORKS);
 
-class NothingCalled extends Error {}
+class SubjectNotFoundError extends Error {}
 
 const settings: readonly Setting[] = [
   mastersSetting,
   {
     flags: "--needs <resources>",
     description: 'resources that a task would need, such as "cpus:1;mem:128"',
-    parse: parseNeeds,
+    parse: parseRequirements,
   },
   {
     flags: "--data-dir <path>",
@@ -39,8 +45,8 @@ const settings: readonly Setting[] = [
   },
   {
     flags: "--at <position>",
-    description: `explain the state at this log position: ${MOMENT_FORMS}`,
-    parse: parseMoment,
+    description: `explain the state at this log position: ${POSITION_FORMATS}`,
+    parse: parseLogPosition,
   },
   { flags: "--json", description: "print the full report as JSON" },
 ];
@@ -49,7 +55,7 @@ interface WhyFlags {
   readonly master: readonly string[];
   readonly needs?: string;
   readonly dataDir?: string;
-  readonly at?: Moment;
+  readonly at?: LogPosition;
   readonly json?: boolean;
 }
 
@@ -66,14 +72,14 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
   if (subject.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
   const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
   const diagnoses = await source.diagnoses(subject);
-  const reports = await reportsOn(subject, flags.needs, source, diagnoses[0]).catch((error: unknown) => {
+  const reports = await fetchReports(subject, flags.needs, source, diagnoses[0]).catch((error: unknown) => {
     // The user may see a service without seeing its scheduler.
-    if (error instanceof NothingCalled && diagnoses.length > 0) return [];
+    if (error instanceof SubjectNotFoundError && diagnoses.length > 0) return [];
     throw error;
   });
   if (diagnoses.length === 0) {
     if (flags.json === true) return printJson(reports);
-    return print(inTurn((await chosenOf(subject, stillOf(reports))).map(whyText)));
+    return print(joinReports((await promptForMatch(subject, preferActive(reports))).map(formatWhyReport)));
   }
   if (flags.json === true)
     return printJson((reports.length === 0 ? [{}] : reports).map((report) => ({ ...report, diagnoses })));
@@ -84,10 +90,10 @@ async function explain(subject: string, flags: WhyFlags): Promise<void> {
   // The allocator's report helps only when the diagnosis finds nothing but a missing offer.
   const wantsOffers =
     flags.needs !== undefined || diagnoses.some(({ causes }) => causes[0]?.kind === "waiting-for-offer");
-  const shown = stillOf(reports).filter(
-    ({ framework }) => wantsOffers || !KEEPER_NAMES.includes(framework.name),
+  const relevant = preferActive(reports).filter(
+    ({ framework }) => wantsOffers || !BUILT_IN_FRAMEWORK_NAMES.includes(framework.name),
   );
-  if (shown.length > 0) print(["", ...inTurn(shown.map(whyText))]);
+  if (relevant.length > 0) print(["", ...joinReports(relevant.map(formatWhyReport))]);
 }
 
 /** The cluster's state at one point in time. */
@@ -96,29 +102,30 @@ interface Source {
   reports(subject: string, needs: string | undefined): Promise<readonly Report[]>;
   diagnoses(name: string): Promise<readonly DiagnosisReport[]>;
   /** Returns null if nothing with this name is pending, or if that cannot be determined. */
-  waiter(name: string): Promise<Waiter | null>;
+  waiter(name: string): Promise<PendingWorkload | null>;
 }
 
 /** A pending instance of a service or job is not a task yet, so the report is requested for its framework. */
-async function reportsOn(
+async function fetchReports(
   subject: string,
   needs: string | undefined,
   source: Source,
   diagnosis: DiagnosisReport | undefined,
 ): Promise<readonly Report[]> {
   const found = await source.reports(subject, needs).catch((error: Error) => error);
-  if (found instanceof Error && !(found instanceof NothingCalled)) throw found;
-  const isKept = ({ framework, task }: Report) =>
-    (task !== null || diagnosis !== undefined) && KEEPER_NAMES.includes(framework.name);
-  const waiter = found instanceof Error || found.every(isKept) ? await source.waiter(subject) : null;
-  if (waiter !== null) return await source.reports(waiter.frameworkId, needs ?? needsText(waiter.needs));
+  if (found instanceof Error && !(found instanceof SubjectNotFoundError)) throw found;
+  const isBuiltIn = ({ framework, task }: Report) =>
+    (task !== null || diagnosis !== undefined) && BUILT_IN_FRAMEWORK_NAMES.includes(framework.name);
+  const waiter = found instanceof Error || found.every(isBuiltIn) ? await source.waiter(subject) : null;
+  if (waiter !== null)
+    return await source.reports(waiter.frameworkId, needs ?? formatResourceRequest(waiter.needs));
   if (!(found instanceof Error)) return found;
   if (diagnosis === undefined) throw found;
-  return await source.reports(KEEPERS[diagnosis.kind], needs);
+  return await source.reports(BUILT_IN_FRAMEWORKS[diagnosis.kind], needs);
 }
 
 /** Joins reports, printing the framework's line only once for consecutive tasks of the same framework. */
-function inTurn(texts: readonly (readonly string[])[]): readonly string[] {
+function joinReports(texts: readonly (readonly string[])[]): readonly string[] {
   return texts.flatMap((lines, i) => {
     if (i === 0) return lines;
     return lines[0] === texts[i - 1]?.[0] ? lines.slice(1) : ["", ...lines];
@@ -126,86 +133,88 @@ function inTurn(texts: readonly (readonly string[])[]): readonly string[] {
 }
 
 /** Prefers active frameworks and tasks, because completed ones are not waiting for anything. */
-function stillOf(reports: readonly Report[]): readonly Report[] {
-  const still = reports.filter(
+function preferActive(reports: readonly Report[]): readonly Report[] {
+  const active = reports.filter(
     ({ roles, task }) => roles !== null && (task === null || !isTerminal(task.state)),
   );
-  return still.length > 0 ? still : reports;
+  return active.length > 0 ? active : reports;
 }
 
 /** Asks the user to choose a match. Returns all matches if the terminal is not interactive. */
-async function chosenOf(subject: string, reports: readonly Report[]): Promise<readonly Report[]> {
+async function promptForMatch(subject: string, reports: readonly Report[]): Promise<readonly Report[]> {
   if (reports.length < 2 || !process.stdin.isTTY || !process.stdout.isTTY) return reports;
   const choice = reports.map(({ framework, task }, i) => {
-    const its = `framework "${framework.name}" (${framework.id})`;
-    return `  ${i + 1}  ${task === null ? its : `task ${task.id} (${task.state}) of ${its}`}`;
+    const frameworkLabel = `framework "${framework.name}" (${framework.id})`;
+    return `  ${i + 1}  ${task === null ? frameworkLabel : `task ${task.id} (${task.state}) of ${frameworkLabel}`}`;
   });
   print([`"${subject}" has several matches:`, ...choice]);
-  const answer = await answerTo(`Which one? 1 to ${reports.length}, or Enter for all: `);
+  const answer = await promptLine(`Which one? 1 to ${reports.length}, or Enter for all: `);
   return answer === "" ? reports : reports.slice(Number(answer) - 1, Number(answer));
 }
 
 /** Also supports past positions, which the master reads from its history. */
 function leaderSource({ master, at }: WhyFlags): Source {
-  const then =
+  const atQuery =
     at === undefined ? {} : { at: at.kind === "index" ? `${at.index}` : new Date(at.ms).toISOString() };
-  const ask = (path: string, query: Readonly<Record<string, string>>) => {
-    const patience = { masters: master, deadlineMs: performance.now() + LEADER_PATIENCE_MS };
-    return queryLeader(`/tepui/v1/${path}?${new URLSearchParams({ ...query, ...then })}`, patience);
+  const get = (path: string, query: Readonly<Record<string, string>>) => {
+    const target = { masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS };
+    return queryLeader(`/tepui/v1/${path}?${new URLSearchParams({ ...query, ...atQuery })}`, target);
   };
   return {
     async reports(subject, needs) {
       // Older masters call the parameter `wanted`.
       const query = { subject, ...(needs === undefined ? {} : { wanted: needs, needs }) };
       try {
-        const reports = (await ask(at === undefined ? "why" : "history/why", query)) as readonly Report[];
+        const reports = (await get(at === undefined ? "why" : "history/why", query)) as readonly Report[];
         // An entry without a framework holds only a diagnosis.
         return reports.filter((report) => "framework" in report);
       } catch (error) {
         if (!(error instanceof RejectedError)) throw error;
-        throw new NothingCalled(`${error.message}; see tepui state`, { cause: error });
+        throw new SubjectNotFoundError(`${error.message}; see tepui state`, { cause: error });
       }
     },
-    diagnoses: (name) => fetchDiagnoses(master, { search: name, ...then }),
+    diagnoses: (name) => fetchDiagnoses(master, { search: name, ...atQuery }),
     waiter: (name) =>
-      ask(`history/waiting/${encodeURIComponent(name)}`, {}).then(
-        (waiter) => waiter as Waiter,
+      get(`history/waiting/${encodeURIComponent(name)}`, {}).then(
+        (waiter) => waiter as PendingWorkload,
         () => null,
       ),
   };
 }
 
-async function logSource(dataDirectory: string, at: Moment | undefined): Promise<Source> {
-  const { state, now } = await moment(dataDirectory, at);
+async function logSource(dataDirectory: string, at: LogPosition | undefined): Promise<Source> {
+  const { state, now } = await stateAt(dataDirectory, at);
   return {
     async reports(subject, needs) {
-      const wanted = needs === undefined ? null : parse(needs);
+      const wanted = needs === undefined ? null : parseResources(needs);
       if (wanted?.ok === false) throw new Error(`--needs: ${wanted.error}`);
-      const found = findSubjects(state, subject, historyWords.namesTask(subject));
+      const found = findSubjects(state, subject, historyQueryHelpers.matchTaskName(subject));
       if (found.length === 0)
-        throw new NothingCalled(`no framework, task or role named "${subject}" existed at that position`);
+        throw new SubjectNotFoundError(
+          `no framework, task or role named "${subject}" existed at that position`,
+        );
       const reports = found.flatMap((each) => why(state, now, each, wanted?.value ?? null) ?? []);
       return reports.map((report) => JSON.parse(whyJson(report)) as Report);
     },
-    diagnoses: async (name) => diagnosesCalled(state, name),
-    waiter: async (name) => waiterCalled(state, name),
+    diagnoses: async (name) => findDiagnoses(state, name),
+    waiter: async (name) => findWaiter(state, name),
   };
 }
 
 /** The leader's state at a log position, and the time against which filters and offers expire. */
-interface Past {
+interface PastState {
   readonly state: ClusterState;
   readonly now: Millis;
 }
 
 /** @param at defaults to the end of the log */
-async function moment(dataDirectory: string, at: Moment | undefined): Promise<Past> {
-  const end: Moment = at ?? { kind: "time", ms: Number.POSITIVE_INFINITY, isOfDay: false };
-  const state = await stateBefore(dataDirectory, (await lastIndexBy(dataDirectory, end)) + 1);
+async function stateAt(dataDirectory: string, at: LogPosition | undefined): Promise<PastState> {
+  const end: LogPosition = at ?? { kind: "time", ms: Number.POSITIVE_INFINITY, isTimeOfDay: false };
+  const state = await stateBefore(dataDirectory, (await lastIndexAt(dataDirectory, end)) + 1);
   if (at?.kind !== "time") return asOf(state);
   return { state, now: asMillis(state.time + Math.max(0, at.ms - state.wall)) };
 }
 
-function asOf(state: ClusterState): Past {
+function asOf(state: ClusterState): PastState {
   return { state, now: state.time };
 }

@@ -1,13 +1,13 @@
 // Builds the fields that apps and jobs share from the flags of `tepui service run` and `tepui job run`.
-import { type ContainerFlags, containerParts } from "./container-flags.ts";
+import { type ContainerFlags, toContainerFields } from "./container-flags.ts";
 
-export interface WorkFlags extends ContainerFlags {
+export interface WorkloadFlags extends ContainerFlags {
   readonly cpus: number;
   readonly mem: number;
   readonly user?: string;
 }
 
-interface WorkParts {
+interface WorkloadFields {
   readonly cmd?: string;
   readonly args?: readonly string[];
   readonly cpus: number;
@@ -23,13 +23,13 @@ interface Mount {
 }
 
 /** @param argv a single argument is a shell command line, unless there is an entrypoint */
-export function workParts(words: readonly string[], flags: WorkFlags): WorkParts {
+export function toWorkloadFields(argv: readonly string[], flags: WorkloadFlags): WorkloadFields {
   const { cpus, mem, entrypoint, user } = flags;
-  const { environment } = containerParts(flags);
-  const [line, ...others] = words;
+  const { environment } = toContainerFields(flags);
+  const [line, ...others] = argv;
   const isLine = others.length === 0 && entrypoint === undefined;
   return {
-    ...(line === undefined ? {} : isLine ? { cmd: line } : { args: words }),
+    ...(line === undefined ? {} : isLine ? { cmd: line } : { args: argv }),
     ...{ cpus, mem },
     ...(environment === undefined ? {} : { env: environment }),
     ...(user === undefined ? {} : { user }),
@@ -37,8 +37,8 @@ export function workParts(words: readonly string[], flags: WorkFlags): WorkParts
 }
 
 /** For tasks without an image. With an image, mounts are passed as Docker parameters. */
-export function mountsOf(flags: ContainerFlags): readonly Mount[] {
-  const volumes = containerParts(flags).container?.volumes ?? [];
+export function toMounts(flags: ContainerFlags): readonly Mount[] {
+  const volumes = toContainerFields(flags).container?.volumes ?? [];
   return volumes.map(({ container_path, host_path = "", mode }) => ({
     containerPath: container_path,
     hostPath: host_path,
@@ -47,12 +47,12 @@ export function mountsOf(flags: ContainerFlags): readonly Mount[] {
 }
 
 /** @param name the value of `--network` */
-export function networkOf(name: string) {
+export function toNetwork(name: string) {
   if (name === "host") return { mode: "host" } as const;
   return name === "bridge" ? ({ mode: "container/bridge" } as const) : ({ mode: "container", name } as const);
 }
 
-export function dockerOf(image: string, flags: ContainerFlags) {
-  const { parameters = [], privileged = false } = containerParts(flags).container?.docker ?? {};
+export function toDockerSpec(image: string, flags: ContainerFlags) {
+  const { parameters = [], privileged = false } = toContainerFields(flags).container?.docker ?? {};
   return { image, parameters, privileged };
 }

@@ -112,9 +112,9 @@ export type ToAgent =
       readonly silenceMsMax: number;
       readonly statusesMax?: number;
       /** As in the `drain` frame. If absent, the agent stops draining. */
-      readonly drain?: DrainOrder;
+      readonly drain?: DrainRequest;
       /** Absent if the master serves no DNS or is an older release. */
-      readonly names?: NamesContact;
+      readonly names?: DnsContact;
     }
   /**
    * The master does not admit the agent and closes the connection. Either it is not the leader (`leader` is the
@@ -135,7 +135,7 @@ export type ToAgent =
   | RunTasks
   | RunGroup
   /** Kill all tasks and accept no new ones, until `order` is null. */
-  | { readonly kind: "drain"; readonly order: DrainOrder | null }
+  | { readonly kind: "drain"; readonly order: DrainRequest | null }
   | {
       readonly kind: "kill";
       readonly frameworkId: string;
@@ -196,7 +196,7 @@ export interface AgentVolume {
 }
 
 /** The DNS servers that resolve task names. */
-export interface NamesContact {
+export interface DnsContact {
   /** The DNS domain of task names. */
   readonly domain: string;
   /** `host:port` of the masters, leader first. */
@@ -204,7 +204,7 @@ export interface NamesContact {
 }
 
 /** Corresponds to Mesos' DrainConfig. */
-export interface DrainOrder {
+export interface DrainRequest {
   /** Upper bound on each task's kill grace period. */
   readonly maxGracePeriod?: DurationInfo;
   /** Mark the agent and its tasks as gone after draining. */

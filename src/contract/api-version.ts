@@ -5,6 +5,6 @@ import type { VersionInfo } from "./types.ts";
 export const MESOS_VERSION = "1.11.0";
 
 /** @param tepuiVersion such as `0.1.0` */
-export function versionInfoOf(own: string): VersionInfo {
-  return { version: MESOS_VERSION, git_tag: `tepui-${own}` };
+export function toVersionInfo(tepuiVersion: string): VersionInfo {
+  return { version: MESOS_VERSION, git_tag: `tepui-${tepuiVersion}` };
 }

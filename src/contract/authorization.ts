@@ -1,20 +1,20 @@
 // Parses and formats the HTTP Authorization header: Basic (RFC 7617) and Bearer (RFC 6750).
 
-export interface BasicProof {
+export interface BasicCredential {
   readonly kind: "basic";
   readonly principal: string;
   readonly secret: string;
 }
 
-export interface BearerProof {
+export interface BearerCredential {
   readonly kind: "bearer";
   readonly token: string;
 }
 
-export type Proof = BasicProof | BearerProof;
+export type HttpCredential = BasicCredential | BearerCredential;
 
 /** Returns null if the header is neither Basic nor Bearer. */
-export function proofIn(header: string): Proof | null {
+export function parseAuthorization(header: string): HttpCredential | null {
   const [, scheme = "", value = ""] = /^\s*(\S+)\s+(\S+)\s*$/.exec(header) ?? [];
   switch (scheme.toLowerCase()) {
     case "basic": {
@@ -31,22 +31,24 @@ export function proofIn(header: string): Proof | null {
   }
 }
 
-export function headerOf(proof: Proof): string {
-  if (proof.kind === "bearer") return `Bearer ${proof.token}`;
-  return `Basic ${Buffer.from(`${proof.principal}:${proof.secret}`).toString("base64")}`;
+export function formatAuthorization(credential: HttpCredential): string {
+  if (credential.kind === "bearer") return `Bearer ${credential.token}`;
+  return `Basic ${Buffer.from(`${credential.principal}:${credential.secret}`).toString("base64")}`;
 }
 
 /** Builds the header from `TEPUI_TOKEN`, or from `TEPUI_PRINCIPAL` and `TEPUI_SECRET`. Undefined if neither is set. */
-export function headerFromEnvironment(environment: NodeJS.ProcessEnv = process.env): string | undefined {
+export function authorizationFromEnvironment(
+  environment: NodeJS.ProcessEnv = process.env,
+): string | undefined {
   const { TEPUI_TOKEN = "", TEPUI_PRINCIPAL: principal = "", TEPUI_SECRET: secret = "" } = environment;
   const token = TEPUI_TOKEN.trim();
-  if (token !== "") return headerOf({ kind: "bearer", token });
-  return principal === "" ? undefined : headerOf({ kind: "basic", principal, secret });
+  if (token !== "") return formatAuthorization({ kind: "bearer", token });
+  return principal === "" ? undefined : formatAuthorization({ kind: "basic", principal, secret });
 }
 
 /** Returns request headers with the Authorization header, if there is one. */
 export function authorizationHeaders(
-  header: string | undefined = headerFromEnvironment(),
+  header: string | undefined = authorizationFromEnvironment(),
 ): Readonly<Record<string, string>> {
   return header === undefined ? {} : { Authorization: header };
 }

@@ -2,7 +2,7 @@
 import { createHash, type X509Certificate } from "node:crypto";
 
 /** The common name is the principal, and the organizational unit is the role. */
-export interface CertificateFacts {
+export interface CertificateInfo {
   /**
    * A hash of the public key and the serial number, both signed by the CA. A hash of the whole certificate would not
    * work, because its holder can re-encode the signature.
@@ -17,7 +17,7 @@ export interface CertificateFacts {
 const ID_LENGTH = 16;
 
 /** Returns null if there is no organizational unit: the CA may also sign certificates that identify no client. */
-export function certificateFacts(certificate: X509Certificate): CertificateFacts | null {
+export function certificateInfo(certificate: X509Certificate): CertificateInfo | null {
   // `certificate.subject` would have backslash escapes.
   const { subject } = certificate.toLegacyObject();
   const name = firstOf(subject?.CN);
@@ -30,10 +30,10 @@ export function certificateFacts(certificate: X509Certificate): CertificateFacts
  * Like `certificateInfo`, but a certificate without an organizational unit gets the role `server`, which identifies no
  * client.
  */
-export function factsOfAny(certificate: X509Certificate): CertificateFacts | null {
+export function anyCertificateInfo(certificate: X509Certificate): CertificateInfo | null {
   const name = firstOf(certificate.toLegacyObject().subject?.CN);
-  const facts = certificateFacts(certificate);
-  if (facts !== null || name === undefined) return facts;
+  const info = certificateInfo(certificate);
+  if (info !== null || name === undefined) return info;
   return { id: certificateId(certificate), name, role: "server", expiresAt: Date.parse(certificate.validTo) };
 }
 

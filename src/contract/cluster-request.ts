@@ -30,13 +30,13 @@ export function trustFromEnvironment(environment: NodeJS.ProcessEnv = process.en
   const { TEPUI_CA = "", TEPUI_CERT = "", TEPUI_KEY = "" } = environment;
   if (TEPUI_CA.trim() === "") return null;
   return {
-    ca: pemOf("TEPUI_CA", TEPUI_CA),
-    ...(TEPUI_CERT === "" ? {} : { cert: pemOf("TEPUI_CERT", TEPUI_CERT) }),
-    ...(TEPUI_KEY === "" ? {} : { key: pemOf("TEPUI_KEY", TEPUI_KEY) }),
+    ca: readPem("TEPUI_CA", TEPUI_CA),
+    ...(TEPUI_CERT === "" ? {} : { cert: readPem("TEPUI_CERT", TEPUI_CERT) }),
+    ...(TEPUI_KEY === "" ? {} : { key: readPem("TEPUI_KEY", TEPUI_KEY) }),
   };
 }
 
-function pemOf(name: string, value: string): string {
+function readPem(name: string, value: string): string {
   if (value.includes("-----BEGIN ")) return value;
   try {
     return readFileSync(value.trim(), "utf8");

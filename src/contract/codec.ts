@@ -2,7 +2,7 @@
 // the body of Mesos' 400 response. Encoding a message that does not match its type throws an InvariantError.
 import { InvariantError } from "../kernel/assert.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
-import type { Given } from "./given.ts";
+import type { MessageInit } from "./given.ts";
 import { messageFromJson } from "./json-decode.ts";
 import { writeJson } from "./json-encode.ts";
 import { parseJson } from "./json-parse.ts";
@@ -36,7 +36,10 @@ export function decodeProtobuf<Message>(
 }
 
 /** JSON text as Mesos writes it. */
-export function encodeJson<Message>(type: MessageType<Message>, message: Message | Given<Message>): string {
+export function encodeJson<Message>(
+  type: MessageType<Message>,
+  message: Message | MessageInit<Message>,
+): string {
   return writeJson(type, message as UntypedMessage);
 }
 

@@ -7,73 +7,74 @@ import { protobufFieldHead, writeProtobufField } from "./protobuf-encode.ts";
 import type { FieldDescriptor, MessageType, UntypedMessage } from "./schema.ts";
 
 /** A sequence of immutable byte chunks. */
-export type Pieces = readonly Uint8Array[];
+export type Chunks = readonly Uint8Array[];
 
 /** For a repeated field, the output of `item` for each item. For a message field, the output of `message`. */
-export type EncodedFields<Message> = { readonly [Name in keyof Message]?: Pieces };
+export type EncodedFields<Message> = { readonly [Name in keyof Message]?: Chunks };
 
 export interface Composer {
   /** Encodes one item of a repeated field, including its separator or tag. */
   item(field: FieldDescriptor, value: unknown): string | Uint8Array;
   /** Like `item`, for a message that is already encoded. */
-  listed(field: FieldDescriptor, message: Pieces): Pieces;
+  encodedItem(field: FieldDescriptor, message: Chunks): Chunks;
   /** @param rest the fields that are not encoded yet */
   message<Message>(
     type: MessageType<Message>,
     rest: Partial<Message>,
     encoded: EncodedFields<Message>,
-  ): Pieces;
+  ): Chunks;
 }
 
 const COMMA = Buffer.from(",");
 
-export function lengthOf(pieces: Pieces): number {
+export function totalLength(chunks: Chunks): number {
   let length = 0;
-  for (const piece of pieces) length += piece.length;
+  for (const chunk of chunks) length += chunk.length;
   return length;
 }
 
 const jsonComposer: Composer = {
   item: (field, value) => `,${writeJsonItem(field, value)}`,
-  listed: (_field, message) => [COMMA, ...message],
+  encodedItem: (_field, message) => [COMMA, ...message],
   message(type, rest, encoded) {
-    const pieces = new TextPieces();
+    const chunks = new JsonChunkBuilder();
     let separator = "{";
     for (const field of type.fields) {
-      const own = (encoded as Readonly<Record<string, Pieces | undefined>>)[field.name];
-      const isThere = own !== undefined && own.length > 0;
-      const text = isThere ? `"${field.name}":` : writeJsonField(field, rest as UntypedMessage);
+      const preEncoded = (encoded as Readonly<Record<string, Chunks | undefined>>)[field.name];
+      const isPreEncoded = preEncoded !== undefined && preEncoded.length > 0;
+      const text = isPreEncoded ? `"${field.name}":` : writeJsonField(field, rest as UntypedMessage);
       if (text === "") continue;
-      pieces.text(separator + text);
+      chunks.text(separator + text);
       separator = ",";
-      if (isThere) pieces.value(own, field.label === "repeated");
+      if (isPreEncoded) chunks.value(preEncoded, field.label === "repeated");
     }
-    pieces.text(separator === "{" ? "{}" : "}");
-    return pieces.finish();
+    chunks.text(separator === "{" ? "{}" : "}");
+    return chunks.finish();
   },
 };
 
 const protobufComposer: Composer = {
   item: (field, value) => writeProtobufField(field, [value]),
-  listed: (field, message) => [protobufFieldHead(field, lengthOf(message)), ...message],
+  encodedItem: (field, message) => [protobufFieldHead(field, totalLength(message)), ...message],
   message(type, rest, encoded) {
-    const pieces: Uint8Array[] = [];
+    const chunks: Uint8Array[] = [];
     for (const field of type.fields) {
-      const own = (encoded as Readonly<Record<string, Pieces | undefined>>)[field.name];
-      if (own === undefined) pieces.push(writeProtobufField(field, (rest as UntypedMessage)[field.name]));
+      const preEncoded = (encoded as Readonly<Record<string, Chunks | undefined>>)[field.name];
+      if (preEncoded === undefined)
+        chunks.push(writeProtobufField(field, (rest as UntypedMessage)[field.name]));
       else {
-        if (field.label !== "repeated") pieces.push(protobufFieldHead(field, lengthOf(own)));
-        pushAll(pieces, own);
+        if (field.label !== "repeated") chunks.push(protobufFieldHead(field, totalLength(preEncoded)));
+        pushAll(chunks, preEncoded);
       }
     }
-    return pieces.filter(({ length }) => length > 0);
+    return chunks.filter(({ length }) => length > 0);
   },
 };
 
 export const COMPOSERS = { json: jsonComposer, protobuf: protobufComposer } as const;
 
 /** Builds JSON from text and pre-encoded chunks. */
-export class TextPieces {
+export class JsonChunkBuilder {
   readonly #pieces: Uint8Array[] = [];
   #text = "";
 
@@ -82,25 +83,25 @@ export class TextPieces {
   }
 
   /** @param isList each item starts with a comma */
-  value(pieces: Pieces, isList: boolean): void {
+  value(chunks: Chunks, isList: boolean): void {
     if (!isList) {
-      this.#take(pieces);
+      this.#take(chunks);
       return;
     }
     this.#text += "[";
-    const [first, ...others] = pieces;
+    const [first, ...others] = chunks;
     if (first !== undefined) this.#take([first.subarray(1), ...others]);
     this.#text += "]";
   }
 
-  finish(): Pieces {
+  finish(): Chunks {
     this.#flush();
     return this.#pieces;
   }
 
-  #take(pieces: Pieces): void {
+  #take(chunks: Chunks): void {
     this.#flush();
-    for (const piece of pieces) this.#pieces.push(piece);
+    for (const chunk of chunks) this.#pieces.push(chunk);
   }
 
   #flush(): void {

@@ -14,19 +14,19 @@ const units = [
 ] as const;
 
 /** Converts to milliseconds. A negative duration becomes 0. */
-export function durationMs(duration: DurationInfo | undefined, otherwiseMs: number): number {
-  if (duration === undefined) return otherwiseMs;
+export function durationMs(duration: DurationInfo | undefined, defaultMs: number): number {
+  if (duration === undefined) return defaultMs;
   return Math.max(0, Number(duration.nanoseconds / NANOSECONDS_PER_MS));
 }
 
 /** Formats like Mesos, in the largest unit that gives at least 1: `15mins`, `1.5secs`. */
-export function durationText(ms: number): string {
+export function formatMesosDuration(ms: number): string {
   for (const [name, size] of units) if (ms >= size) return `${ms / size}${name}`;
   return "0ns";
 }
 
 /** Returns milliseconds, or null if the text is not a Mesos duration. */
-export function readDuration(text: string): number | null {
+export function parseMesosDuration(text: string): number | null {
   const [, amount = "", unit] = /^(\d+(?:\.\d+)?)([a-z]+)$/.exec(text.trim()) ?? [];
   const size = units.find(([name]) => name === unit)?.[1];
   return size === undefined ? null : Number(amount) * size;

@@ -13,7 +13,7 @@ export interface EncodedStatus {
 }
 
 /** The fields of a status that the master reads. */
-export interface StatusFacts {
+export interface StatusSummary {
   readonly taskId: string;
   readonly state: TaskState;
   /** Lower-case hexadecimal. */
@@ -22,8 +22,8 @@ export interface StatusFacts {
   readonly timestamp: number | null;
 }
 
-export interface ReadStatus {
-  readonly facts: StatusFacts;
+export interface ParsedStatus {
+  readonly facts: StatusSummary;
   readonly status: EncodedStatus;
 }
 
@@ -61,21 +61,25 @@ export function decodeStatus({ bytes, data }: EncodedStatus): Result<TaskStatus,
  * Reads the summary of an incoming status. Canonical bytes, which agents send, are used unchanged. Other bytes are
  * decoded and re-encoded, which may fail.
  */
-export function readStatus(bytes: Buffer, data: Uint8Array | null): Result<ReadStatus, string> {
-  const facts = isCanonical(messageTypes.TaskStatus, bytes) ? factsOf(bytes) : null;
-  return facts === null ? readForeign({ bytes, data }) : ok({ facts, status: { bytes, data } });
+export function readStatus(bytes: Buffer, data: Uint8Array | null): Result<ParsedStatus, string> {
+  const summary = isCanonical(messageTypes.TaskStatus, bytes) ? scanSummary(bytes) : null;
+  return summary === null
+    ? readNonCanonical({ bytes, data })
+    : ok({ facts: summary, status: { bytes, data } });
 }
 
-function readForeign(status: EncodedStatus): Result<ReadStatus, string> {
+function readNonCanonical(status: EncodedStatus): Result<ParsedStatus, string> {
   const decoded = decodeStatus(status);
   if (!decoded.ok) return decoded;
-  const anew = encodeStatus(decoded.value);
-  const facts = factsOf(Buffer.from(anew.bytes));
-  return facts === null ? err("the status has no task id or an invalid uuid") : ok({ facts, status: anew });
+  const reencoded = encodeStatus(decoded.value);
+  const summary = scanSummary(Buffer.from(reencoded.bytes));
+  return summary === null
+    ? err("the status has no task id or an invalid uuid")
+    : ok({ facts: summary, status: reencoded });
 }
 
 /** Expects a canonical message. Returns null if it has no task id, has an oversized uuid, or contains `data`. */
-function factsOf(bytes: Buffer): StatusFacts | null {
+function scanSummary(bytes: Buffer): StatusSummary | null {
   let taskId = "";
   let state: TaskState | undefined;
   let uuid: string | null = null;
@@ -86,7 +90,7 @@ function factsOf(bytes: Buffer): StatusFacts | null {
     const start = scan.at;
     switch (tag >>> 3) {
       case TASK_ID:
-        taskId = idWithin(bytes, start, end);
+        taskId = readId(bytes, start, end);
         break;
       case STATE:
         state = stateNames.get(bytes[start] as number);
@@ -94,7 +98,7 @@ function factsOf(bytes: Buffer): StatusFacts | null {
       case DATA:
         return null;
       case TIMESTAMP:
-        timestamp = timeOf(bytes.readDoubleLE(start));
+        timestamp = validTimestamp(bytes.readDoubleLE(start));
         break;
       case UUID:
         if (end - start > UUID_BYTES_MAX) return null;
@@ -108,12 +112,12 @@ function factsOf(bytes: Buffer): StatusFacts | null {
 }
 
 /** Returns null for NaN too. */
-function timeOf(seconds: number): number | null {
+function validTimestamp(seconds: number): number | null {
   return Math.abs(seconds) <= TIMESTAMP_SECONDS_MAX ? seconds : null;
 }
 
 /** Reads the string of a message whose only field is that string. */
-function idWithin(bytes: Buffer, start: number, end: number): string {
+function readId(bytes: Buffer, start: number, end: number): string {
   const scan = new ProtobufScan(bytes, start + 1);
   const length = scan.varint();
   return bytes.toString("utf8", end - length, end);

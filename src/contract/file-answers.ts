@@ -3,8 +3,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { basename } from "node:path";
 import { err, ok, type Result } from "../kernel/result.ts";
-import type { FileFault, FileShelf, ListedFile, OpenedFile } from "./file-shelf.ts";
-import { answerJson, beginAnswer, NO_FILE, type Refusal, refuse } from "./http-replies.ts";
+import type { FileError, FileSource, ListedFile, OpenedFile } from "./file-shelf.ts";
+import {
+  FILE_NOT_FOUND,
+  type Rejection,
+  respondJson,
+  sendRejection,
+  writeResponseHead,
+} from "./http-replies.ts";
 import { READ_BYTES_DEFAULT, READ_BYTES_MAX } from "./limits.ts";
 import type { FileInfo } from "./types.ts";
 
@@ -12,11 +18,11 @@ const NANOSECONDS_PER_MS = 1_000_000n;
 const MS_PER_SECOND = 1_000;
 
 export async function listFiles(
-  shelf: FileShelf,
+  source: FileSource,
   { path }: { readonly path: string },
-): Promise<{ readonly file_infos: readonly FileInfo[] } | Refusal> {
-  const files = await shelf.list(path);
-  return files.ok ? { file_infos: files.value.map(fileInfo) } : refusalOf(files.error, "read");
+): Promise<{ readonly file_infos: readonly FileInfo[] } | Rejection> {
+  const files = await source.list(path);
+  return files.ok ? { file_infos: files.value.map(fileInfo) } : toRejection(files.error, "read");
 }
 
 function fileInfo({ path, stats, user, group }: ListedFile): FileInfo {
@@ -25,58 +31,59 @@ function fileInfo({ path, stats, user, group }: ListedFile): FileInfo {
   return { path, nlink, size, mtime: { nanoseconds }, mode, uid: user, gid: group };
 }
 
-export async function readPiece(
-  shelf: FileShelf,
-  asked: { readonly path: string; readonly offset: number; readonly length?: number },
-): Promise<{ readonly size: number; readonly data: Uint8Array } | Refusal> {
-  const { path, offset, length = READ_BYTES_DEFAULT } = asked;
-  const file = await shelf.open(path);
-  if (!file.ok) return refusalOf(file.error, "read");
+export async function readFileChunk(
+  source: FileSource,
+  call: { readonly path: string; readonly offset: number; readonly length?: number },
+): Promise<{ readonly size: number; readonly data: Uint8Array } | Rejection> {
+  const { path, offset, length = READ_BYTES_DEFAULT } = call;
+  const file = await source.open(path);
+  if (!file.ok) return toRejection(file.error, "read");
   const { handle, size } = file.value;
   try {
-    return { size, data: await piece(file.value, offset, Math.min(length, READ_BYTES_MAX)) };
+    return { size, data: await readChunk(file.value, offset, Math.min(length, READ_BYTES_MAX)) };
   } finally {
     await handle.close();
   }
 }
 
 /** @param path the legacy endpoint */
-export async function filesRoute(
-  shelf: FileShelf,
+export async function handleFilesRequest(
+  source: FileSource,
   path: string,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const query = new URL(request.url ?? "/", "http://server").searchParams;
-  const wanted = query.get("path") ?? "";
-  if (wanted === "") refuse(response, { status: 400, text: "Expecting 'path=value' in query.\n" });
-  else if (path === "/files/browse") await browse(shelf, wanted, response);
+  const filePath = query.get("path") ?? "";
+  if (filePath === "") sendRejection(response, { status: 400, text: "Expecting 'path=value' in query.\n" });
+  else if (path === "/files/browse") await browse(source, filePath, response);
   else {
-    const file = await shelf.open(wanted);
-    if (!file.ok) refuse(response, refusalOf(file.error, path === "/files/read" ? "read" : "download"));
-    else if (path === "/files/download") download(file.value, basename(wanted), request, response);
+    const file = await source.open(filePath);
+    if (!file.ok)
+      sendRejection(response, toRejection(file.error, path === "/files/read" ? "read" : "download"));
+    else if (path === "/files/download") download(file.value, basename(filePath), request, response);
     else await read(file.value, query, response).finally(() => file.value.handle.close());
   }
 }
 
-function refusalOf(fault: FileFault, what: "read" | "download"): Refusal {
-  if (fault === "missing") return NO_FILE;
-  if (fault === "forbidden") return { status: 403, text: FORBIDDEN };
-  const text = fault === "is-folder" ? `Cannot ${what} a directory.\n` : "Cannot browse a file.\n";
+function toRejection(error: FileError, action: "read" | "download"): Rejection {
+  if (error === "missing") return FILE_NOT_FOUND;
+  if (error === "forbidden") return { status: 403, text: FORBIDDEN };
+  const text = error === "is-folder" ? `Cannot ${action} a directory.\n` : "Cannot browse a file.\n";
   return { status: 400, text };
 }
 
 const FORBIDDEN = "No ACL or role grants you access to this file (access_sandboxes, access_mesos_logs).\n";
 
-async function browse(shelf: FileShelf, wanted: string, response: ServerResponse): Promise<void> {
-  const files = await shelf.list(wanted);
-  if (files.ok) answerJson(response, files.value.map(fileJson));
-  else refuse(response, refusalOf(files.error, "read"));
+async function browse(source: FileSource, filePath: string, response: ServerResponse): Promise<void> {
+  const files = await source.list(filePath);
+  if (files.ok) respondJson(response, files.value.map(fileJson));
+  else sendRejection(response, toRejection(files.error, "read"));
 }
 
 function fileJson({ path, stats, user, group }: ListedFile): object {
   const { nlink, size, mode, mtimeMs } = stats;
-  return { gid: group, mode: modeText(mode), mtime: secondsOf(mtimeMs), nlink, path, size, uid: user };
+  return { gid: group, mode: formatMode(mode), mtime: secondsOf(mtimeMs), nlink, path, size, uid: user };
 }
 
 const TYPE_BITS = 0o170_000;
@@ -90,7 +97,7 @@ const TYPE_LETTERS: ReadonlyMap<number, string> = new Map([
 ]);
 
 /** Formats a mode like ls: `-rw-r--r--`. */
-function modeText(mode: number): string {
+function formatMode(mode: number): string {
   const letters = [..."rwxrwxrwx"].map((letter, i) => ((mode & (0o400 >> i)) === 0 ? "-" : letter));
   return `${TYPE_LETTERS.get(mode & TYPE_BITS) ?? "-"}${letters.join("")}`;
 }
@@ -103,8 +110,8 @@ function download(file: OpenedFile, name: string, request: IncomingMessage, resp
   const match = /^bytes=(\d+)-$/.exec(request.headers.range ?? "");
   const start = Math.min(Number(match?.[1] ?? 0), file.size);
   response.setHeader("Content-Length", file.size - start);
-  beginAnswer(response, match === null ? 200 : 206, {
-    "Content-Disposition": attachmentCalled(name),
+  writeResponseHead(response, match === null ? 200 : 206, {
+    "Content-Disposition": contentDisposition(name),
     "Content-Type": "application/octet-stream",
     ...(match === null
       ? {}
@@ -126,7 +133,7 @@ function download(file: OpenedFile, name: string, request: IncomingMessage, resp
 }
 
 /** Uses the RFC 6266 encoding if the name has special characters. */
-function attachmentCalled(name: string): string {
+function contentDisposition(name: string): string {
   if (/^[\w.+-]+$/.test(name)) return `attachment; filename=${name}`;
   const encoded = encodeURIComponent(name).replace(
     /['()*]/g,
@@ -136,24 +143,24 @@ function attachmentCalled(name: string): string {
 }
 
 async function read(file: OpenedFile, query: URLSearchParams, response: ServerResponse): Promise<void> {
-  const range = rangeOf(query);
+  const range = parseRange(query);
   if (!range.ok) {
-    refuse(response, range.error);
+    sendRejection(response, range.error);
     return;
   }
   const { offset, length } = range.value;
   if (offset === -1) {
-    answerJson(response, { data: "", offset: file.size });
+    respondJson(response, { data: "", offset: file.size });
     return;
   }
-  const bytes = await piece(file, offset, length);
-  answerJson(response, { data: bytes.toString("utf8"), offset });
+  const bytes = await readChunk(file, offset, length);
+  respondJson(response, { data: bytes.toString("utf8"), offset });
 }
 
 /** Offset -1 requests the file size, as Mesos' web UI does. The length is capped at READ_BYTES_MAX. */
-function rangeOf(
+function parseRange(
   query: URLSearchParams,
-): Result<{ readonly offset: number; readonly length: number }, Refusal> {
+): Result<{ readonly offset: number; readonly length: number }, Rejection> {
   const offset = Number(query.get("offset") ?? -1);
   const length = Number(query.get("length") ?? READ_BYTES_DEFAULT);
   if (!Number.isSafeInteger(offset) || offset < -1)
@@ -163,7 +170,7 @@ function rangeOf(
   return ok({ offset, length: length === -1 ? READ_BYTES_DEFAULT : Math.min(length, READ_BYTES_MAX) });
 }
 
-async function piece(file: OpenedFile, offset: number, length: number): Promise<Buffer> {
+async function readChunk(file: OpenedFile, offset: number, length: number): Promise<Buffer> {
   const buffer = Buffer.alloc(Math.max(0, Math.min(length, file.size - offset)));
   const { bytesRead } = await file.handle.read(buffer, 0, buffer.length, offset);
   return buffer.subarray(0, bytesRead);

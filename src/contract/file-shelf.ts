@@ -3,10 +3,10 @@ import type { Stats } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { err, ok, type Result } from "../kernel/result.ts";
 
-export interface FileShelf {
-  open(path: string): Promise<Result<OpenedFile, FileFault>>;
+export interface FileSource {
+  open(path: string): Promise<Result<OpenedFile, FileError>>;
   /** Lists a directory. */
-  list(path: string): Promise<Result<readonly ListedFile[], FileFault>>;
+  list(path: string): Promise<Result<readonly ListedFile[], FileError>>;
 }
 
 export interface OpenedFile {
@@ -25,7 +25,7 @@ export interface ListedFile {
   readonly group: string;
 }
 
-export type FileFault =
+export type FileError =
   | "missing"
   | "is-folder"
   | "is-no-folder"
@@ -37,14 +37,14 @@ export type FileFault =
  * @param name the virtual path, such as `/slave/log`
  * @param path the real path; the file may be missing or be replaced at any time
  */
-export function loneFile(name: string, path: string): FileShelf {
+export function singleFileSource(name: string, path: string): FileSource {
   return {
-    open: async (wanted) => (wanted === name ? await openWhole(path) : err("missing")),
-    list: async (wanted) => err(wanted === name ? "is-no-folder" : "missing"),
+    open: async (requested) => (requested === name ? await openRegularFile(path) : err("missing")),
+    list: async (requested) => err(requested === name ? "is-no-folder" : "missing"),
   };
 }
 
-async function openWhole(path: string): Promise<Result<OpenedFile, FileFault>> {
+async function openRegularFile(path: string): Promise<Result<OpenedFile, FileError>> {
   const handle = await open(path).catch(() => null);
   if (handle === null) return err("missing");
   const stats = await handle.stat();
@@ -54,19 +54,19 @@ async function openWhole(path: string): Promise<Result<OpenedFile, FileFault>> {
 }
 
 /** Combines sources. The first source that has the path serves it. */
-export function shelfOf(shelves: readonly FileShelf[]): FileShelf {
+export function combineFileSources(sources: readonly FileSource[]): FileSource {
   return {
-    open: (path) => firstOf(shelves, (shelf) => shelf.open(path)),
-    list: (path) => firstOf(shelves, (shelf) => shelf.list(path)),
+    open: (path) => firstOf(sources, (source) => source.open(path)),
+    list: (path) => firstOf(sources, (source) => source.list(path)),
   };
 }
 
 async function firstOf<Found>(
-  shelves: readonly FileShelf[],
-  look: (shelf: FileShelf) => Promise<Result<Found, FileFault>>,
-): Promise<Result<Found, FileFault>> {
-  for (const shelf of shelves) {
-    const found = await look(shelf);
+  sources: readonly FileSource[],
+  lookup: (source: FileSource) => Promise<Result<Found, FileError>>,
+): Promise<Result<Found, FileError>> {
+  for (const source of sources) {
+    const found = await lookup(source);
     if (found.ok || found.error !== "missing") return found;
   }
   return err("missing");

@@ -1,8 +1,8 @@
 // Response helpers for the agent's HTTP endpoints: media types, and responses with Mesos' texts and header order.
 import type { ServerResponse } from "node:http";
 import { encodeJson, encodeProtobuf } from "./codec.ts";
-import { gzipped, isWorthGzip } from "./gzip.ts";
-import { whenHeard } from "./request-body.ts";
+import { gzipChunks, shouldGzip } from "./gzip.ts";
+import { whenSafeToRespond } from "./request-body.ts";
 import type { MessageType } from "./schema.ts";
 
 export type Encoding = "json" | "protobuf";
@@ -13,7 +13,7 @@ export const mediaTypes: Readonly<Record<Encoding, string>> = {
 };
 
 /** A status code with a plain-text body. Also used for success. */
-export interface Refusal {
+export interface Rejection {
   readonly status: number;
   readonly text: string;
   readonly allow?: string;
@@ -22,65 +22,65 @@ export interface Refusal {
 }
 
 /** A 200 without a body. */
-export const DONE: Refusal = { status: 200, text: "" };
+export const EMPTY_OK: Rejection = { status: 200, text: "" };
 /** During recovery the agent's tasks would appear to be missing. */
-export const RECOVERING: Refusal = { status: 503, text: "Agent has not finished recovery" };
+export const RECOVERING: Rejection = { status: 503, text: "Agent has not finished recovery" };
 /** The 404 responses for a missing file and for an unknown endpoint. */
-export const NO_FILE: Refusal = { status: 404, text: "" };
-export const NO_PATH: Refusal = { status: 404, text: "404 Not Found." };
+export const FILE_NOT_FOUND: Rejection = { status: 404, text: "" };
+export const PATH_NOT_FOUND: Rejection = { status: 404, text: "404 Not Found." };
 
-export function refuse(response: ServerResponse, refusal: Refusal): void {
-  whenHeard(response.req, () => refuseAtOnce(response, refusal));
+export function sendRejection(response: ServerResponse, rejection: Rejection): void {
+  whenSafeToRespond(response.req, () => sendRejectionNow(response, rejection));
 }
 
 /** Responds without waiting for the end of the request body, which may be unbounded. */
-export function refuseAtOnce(response: ServerResponse, refusal: Refusal): void {
-  const body = Buffer.from(refusal.text);
-  beginAnswer(response, refusal.status, {
-    ...(refusal.allow === undefined ? {} : { Allow: refusal.allow }),
-    ...(refusal.challenge === undefined ? {} : { "WWW-Authenticate": refusal.challenge }),
-    ...(body.length === 0 && refusal.status < 400 ? {} : { "Content-Type": "text/plain; charset=utf-8" }),
+export function sendRejectionNow(response: ServerResponse, rejection: Rejection): void {
+  const body = Buffer.from(rejection.text);
+  writeResponseHead(response, rejection.status, {
+    ...(rejection.allow === undefined ? {} : { Allow: rejection.allow }),
+    ...(rejection.challenge === undefined ? {} : { "WWW-Authenticate": rejection.challenge }),
+    ...(body.length === 0 && rejection.status < 400 ? {} : { "Content-Type": "text/plain; charset=utf-8" }),
     "Content-Length": body.length,
   });
   response.end(body);
 }
 
 /** For the legacy endpoints. */
-export function answerJson(response: ServerResponse, value: unknown): void {
-  answerWhole(response, Buffer.from(JSON.stringify(value)), (length) => ({
+export function respondJson(response: ServerResponse, value: unknown): void {
+  respondBody(response, Buffer.from(JSON.stringify(value)), (length) => ({
     "Content-Length": length,
     "Content-Type": mediaTypes.json,
   }));
 }
 
-export function answerMessage<Message>(
+export function respondMessage<Message>(
   response: ServerResponse,
   type: MessageType<Message>,
   message: Message,
   encoding: Encoding,
 ): void {
-  answerWhole(response, encodeMessage(type, message, encoding), (length) => ({
+  respondBody(response, encodeMessage(type, message, encoding), (length) => ({
     "Content-Type": mediaTypes[encoding],
     "Content-Length": length,
   }));
 }
 
 /** Compresses the body if the client accepts gzip and the body is large enough. */
-function answerWhole(
+function respondBody(
   response: ServerResponse,
   body: Uint8Array,
   headers: (length: number) => Readonly<Record<string, string | number>>,
 ): void {
   const { req: request } = response;
-  if (request.method === "HEAD" || !isWorthGzip(body.length, request.headers["accept-encoding"])) {
-    beginAnswer(response, 200, headers(body.length));
+  if (request.method === "HEAD" || !shouldGzip(body.length, request.headers["accept-encoding"])) {
+    writeResponseHead(response, 200, headers(body.length));
     response.end(body);
     return;
   }
-  gzipped([body])
+  gzipChunks([body])
     .then((pieces) => {
       const compressed = Buffer.concat(pieces);
-      beginAnswer(response, 200, { "Content-Encoding": "gzip", ...headers(compressed.length) });
+      writeResponseHead(response, 200, { "Content-Encoding": "gzip", ...headers(compressed.length) });
       response.end(compressed);
     })
     .catch(() => response.destroy());
@@ -94,13 +94,13 @@ export function encodeMessage<Message>(
   return encoding === "json" ? Buffer.from(encodeJson(type, message)) : encodeProtobuf(type, message);
 }
 
-export function wrongMethod(expected: string, received: string): Refusal {
+export function methodNotAllowed(expected: string, received: string): Rejection {
   const text = `405 Method Not Allowed. Expecting one of { '${expected}' }, but received '${received}'.`;
   return { status: 405, text, allow: expected };
 }
 
 /** Writes the status line and headers, with Date first. */
-export function beginAnswer(
+export function writeResponseHead(
   response: ServerResponse,
   status: number,
   headers: Readonly<Record<string, string | number>>,

@@ -19,7 +19,7 @@ export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCal
   /** Replaces both request timeouts, for tests. Milliseconds. */
   readonly timeoutMs?: number;
   /** Whether the connection's current request is exempt from the request timeout. By default none is. */
-  readonly lasts?: (socket: Socket) => boolean;
+  readonly isLongLived?: (socket: Socket) => boolean;
   /** Plain HTTP if omitted. */
   readonly tls?: TlsPort | undefined;
 }
@@ -33,13 +33,13 @@ interface ConnectionLimit {
 /** How often requests are checked for timeouts; with Node's default a 408 would be up to 30 s late. Milliseconds. */
 const TIMEOUT_CHECK_MS = 1_000;
 /** Connections over the limit that may be receiving their 503 at once. Further ones are closed without a response. */
-const REFUSED_AT_ONCE_MAX = 1_000;
+const REJECTED_CONNECTIONS_MAX = 1_000;
 /** How long to keep reading from a rejected client, so that it sees the response. Milliseconds. */
-const REFUSED_MS = 1_000;
+const REJECTED_LINGER_MS = 1_000;
 /** On a TLS port, the handshake timeout of a rejected connection. The handshake must precede the 503. Milliseconds. */
-const REFUSED_HANDSHAKE_MS = 10_000;
+const REJECTED_HANDSHAKE_MS = 10_000;
 
-export interface TlsDoor {
+export interface TlsAcceptor {
   /** Called for each incoming connection. */
   accept(socket: Socket): void;
   /** Closes all connections, including those that have sent nothing. */
@@ -49,16 +49,16 @@ export interface TlsDoor {
 /** One port for both TLS and plain HTTP, distinguished by the first byte. */
 export interface TlsPort {
   /** @param serve receives each connection, after the TLS handshake if there is one */
-  open(serve: (socket: Socket) => void): TlsDoor;
+  open(serve: (socket: Socket) => void): TlsAcceptor;
   /** Whether an unencrypted request is served. */
   allowsPlain(request: IncomingMessage): boolean;
 }
 
-export function newHttpServer(
-  { connections, lasts = () => false, tls, timeoutMs, ...options }: HttpServerOptions,
+export function createHttpServer(
+  { connections, isLongLived = () => false, tls, timeoutMs, ...options }: HttpServerOptions,
   handle: (request: IncomingMessage, response: ServerResponse) => void,
 ): Server {
-  const server = new PatientServer(
+  const server = new HttpServer(
     {
       ...options,
       maxHeaderSize: REQUEST_HEAD_BYTES_MAX,
@@ -74,8 +74,8 @@ export function newHttpServer(
     },
     handle,
   );
-  server.maxConnections = connections.max + REFUSED_AT_ONCE_MAX;
-  server.lasts = lasts;
+  server.maxConnections = connections.max + REJECTED_CONNECTIONS_MAX;
+  server.isLongLived = isLongLived;
   server.limit = connections;
   if (tls !== undefined) server.secure(tls);
   return server;
@@ -86,46 +86,47 @@ export function newHttpServer(
  * has arrived, so the connection stays open and its first request is timed from its first byte, like any other. It also
  * enforces the connection limit and accepts TLS.
  */
-class PatientServer extends Server {
-  lasts: (socket: Socket) => boolean = () => false;
+class HttpServer extends Server {
+  isLongLived: (socket: Socket) => boolean = () => false;
   limit: ConnectionLimit = { name: "", max: Number.POSITIVE_INFINITY };
-  readonly #refused = new WeakSet<Socket>();
+  readonly #rejected = new WeakSet<Socket>();
   #open = 0;
-  #tls: { readonly port: TlsPort; readonly door: TlsDoor; readonly overflow: TlsDoor } | null = null;
+  #tls: { readonly port: TlsPort; readonly acceptor: TlsAcceptor; readonly overflow: TlsAcceptor } | null =
+    null;
 
   secure(port: TlsPort): void {
-    const door = port.open((socket) => void super.emit("connection", socket));
-    this.#tls = { port, door, overflow: port.open((socket) => this.#refuseOverflow(socket)) };
+    const acceptor = port.open((socket) => void super.emit("connection", socket));
+    this.#tls = { port, acceptor, overflow: port.open((socket) => this.#rejectOverflow(socket)) };
   }
 
   override closeAllConnections(): void {
-    this.#tls?.door.close();
+    this.#tls?.acceptor.close();
     this.#tls?.overflow.close();
     super.closeAllConnections();
   }
 
   override emit(event: string | symbol, ...details: unknown[]): boolean {
     if (event === "clientError") {
-      if (!this.#mayGoOn(details)) this.#refuse(details);
+      if (!this.#ignoresTimeout(details)) this.#reject(details);
       return true;
     }
-    if (event === "connection" && details[0] instanceof Socket && !this.#hasRoomFor(details[0])) return true;
-    if (this.#tls !== null && this.#isTakenBy(this.#tls, event, details)) return true;
+    if (event === "connection" && details[0] instanceof Socket && !this.#admit(details[0])) return true;
+    if (this.#tls !== null && this.#interceptForTls(this.#tls, event, details)) return true;
     return super.emit(event as string, ...details);
   }
 
-  #isTakenBy(
-    { port, door }: { readonly port: TlsPort; readonly door: TlsDoor },
+  #interceptForTls(
+    { port, acceptor }: { readonly port: TlsPort; readonly acceptor: TlsAcceptor },
     event: string | symbol,
     [first, second]: readonly unknown[],
   ): boolean {
-    if (event === "connection" && first instanceof Socket) door.accept(first);
-    else if (first instanceof IncomingMessage && isRefused(port, first)) refusePlain(second);
+    if (event === "connection" && first instanceof Socket) acceptor.accept(first);
+    else if (first instanceof IncomingMessage && requiresTls(port, first)) rejectPlain(second);
     else return false;
     return true;
   }
 
-  #hasRoomFor(socket: Socket): boolean {
+  #admit(socket: Socket): boolean {
     if (this.#open < this.limit.max) {
       this.#open += 1;
       socket.once("close", () => {
@@ -133,49 +134,49 @@ class PatientServer extends Server {
       });
       return true;
     }
-    if (this.#tls === null) this.#refuseOverflow(socket);
+    if (this.#tls === null) this.#rejectOverflow(socket);
     else {
-      destroyAfter(socket, REFUSED_HANDSHAKE_MS);
+      destroyAfter(socket, REJECTED_HANDSHAKE_MS);
       this.#tls.overflow.accept(socket);
     }
     return false;
   }
 
-  #refuseOverflow(socket: Socket): void {
+  #rejectOverflow(socket: Socket): void {
     endWith(socket, 503, `Connection limit of ${this.limit.max} reached (${this.limit.name})`);
   }
 
-  #refuse([error, socket]: readonly unknown[]): void {
+  #reject([error, socket]: readonly unknown[]): void {
     // Further data from a rejected request causes more parse errors.
-    if (!(socket instanceof Socket) || this.#refused.has(socket)) return;
-    this.#refused.add(socket);
+    if (!(socket instanceof Socket) || this.#rejected.has(socket)) return;
+    this.#rejected.add(socket);
     const code = error instanceof Error && "code" in error ? error.code : undefined;
-    if (!socket.writable || isBeingAnswered(socket)) socket.destroy();
+    if (!socket.writable || isResponding(socket)) socket.destroy();
     else if (code === "HPE_HEADER_OVERFLOW")
       endWith(
         socket,
         431,
         `Request line and headers exceed ${REQUEST_HEAD_BYTES_MAX} bytes (REQUEST_HEAD_BYTES_MAX)`,
       );
-    else if (code === "ERR_HTTP_REQUEST_TIMEOUT") endWith(socket, 408, this.#lateText());
+    else if (code === "ERR_HTTP_REQUEST_TIMEOUT") endWith(socket, 408, this.#timeoutMessage());
     else endWith(socket, 400, "Malformed HTTP request");
   }
 
-  #lateText(): string {
+  #timeoutMessage(): string {
     const [head, whole] = [this.headersTimeout / 1_000, this.requestTimeout / 1_000];
     return `Request timed out: the limits are ${head} s for the headers (REQUEST_HEAD_TIMEOUT_MS) and ${whole} s for the whole request (REQUEST_TIMEOUT_MS)`;
   }
 
-  #mayGoOn([error, socket]: readonly unknown[]): boolean {
-    const late = error instanceof Error && "code" in error && error.code === "ERR_HTTP_REQUEST_TIMEOUT";
-    return late && socket instanceof Socket && (socket.bytesRead === 0 || this.lasts(socket));
+  #ignoresTimeout([error, socket]: readonly unknown[]): boolean {
+    const timedOut = error instanceof Error && "code" in error && error.code === "ERR_HTTP_REQUEST_TIMEOUT";
+    return timedOut && socket instanceof Socket && (socket.bytesRead === 0 || this.isLongLived(socket));
   }
 }
 
 /** If so, an error response would be written into the middle of the current response. */
-function isBeingAnswered(socket: Socket): boolean {
-  const answer = "_httpMessage" in socket ? socket._httpMessage : null;
-  return answer instanceof ServerResponse && answer.headersSent;
+function isResponding(socket: Socket): boolean {
+  const response = "_httpMessage" in socket ? socket._httpMessage : null;
+  return response instanceof ServerResponse && response.headersSent;
 }
 
 function endWith(socket: Socket, status: number, text: string): void {
@@ -187,7 +188,7 @@ function endWith(socket: Socket, status: number, text: string): void {
   ];
   socket.on("error", () => socket.destroy());
   socket.resume().end(`${head.join("\r\n")}\r\n\r\n${text}`);
-  destroyAfter(socket, REFUSED_MS);
+  destroyAfter(socket, REJECTED_LINGER_MS);
 }
 
 function destroyAfter(socket: Socket, delayMs: number): void {
@@ -195,19 +196,19 @@ function destroyAfter(socket: Socket, delayMs: number): void {
   socket.once("close", () => clearTimeout(end));
 }
 
-function isRefused(tls: TlsPort, request: IncomingMessage): boolean {
+function requiresTls(tls: TlsPort, request: IncomingMessage): boolean {
   const isEncrypted = "encrypted" in request.socket && request.socket.encrypted === true;
   return !isEncrypted && !tls.allowsPlain(request);
 }
 
 /** @param target the response, or the socket of an upgrade request */
-function refusePlain(answer: unknown): void {
-  if (answer instanceof ServerResponse) {
-    answer
+function rejectPlain(target: unknown): void {
+  if (target instanceof ServerResponse) {
+    target
       .writeHead(400, { "Content-Type": "text/plain; charset=utf-8", Connection: "close" })
       .end(HTTPS_ONLY);
-  } else if (answer instanceof Socket) {
-    answer.end(
+  } else if (target instanceof Socket) {
+    target.end(
       `HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: ${HTTPS_ONLY.length}\r\n\r\n${HTTPS_ONLY}`,
     );
   }

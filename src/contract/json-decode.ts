@@ -1,12 +1,12 @@
 // Converts a parsed JSON value to a message, as leniently as Mesos: unknown fields are ignored, null means unset,
 // numbers and booleans may be strings, a single value may stand for a list, and unknown values of optional enums are
 // dropped. The error texts are Mesos'. Required fields are checked in missing-fields.ts.
-import { present } from "../kernel/assert.ts";
+import { assertDefined } from "../kernel/assert.ts";
 import { type JsonValue, parseJson } from "./json-parse.ts";
 import { ERROR_EXCERPT_CHARS_MAX } from "./limits.ts";
 import { isScalarOf } from "./scalar-check.ts";
 import type { EnumType, FieldDescriptor, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
-import { emptyMapValue, setOwn, store } from "./store.ts";
+import { emptyMapValue, setField, setOwn } from "./store.ts";
 import { fail, WireError } from "./wire-error.ts";
 
 const SURROGATE = /[\ud800-\udfff]/;
@@ -39,14 +39,14 @@ function readField(field: FieldDescriptor, value: JsonValue, message: UntypedMes
   } else if (field.label === "map") {
     readMap(field, value, message);
   } else {
-    store(message, field, readValue(field, value));
+    setField(message, field, readValue(field, value));
   }
 }
 
 /** An error in a map value names the field `value`, as in protobuf's map entry. */
 function readMap(field: FieldDescriptor, value: JsonValue, message: UntypedMessage): void {
   if (!isObject(value)) fail(notExpecting(value, field));
-  const valueField = present(field.entry?.byName.get("value"), "map entry value");
+  const valueField = assertDefined(field.entry?.byName.get("value"), "map entry value");
   const map: UntypedMessage = {};
   for (const key of Object.keys(value)) {
     const entry: UntypedMessage = {};
@@ -116,7 +116,7 @@ function readInteger(field: FieldDescriptor, value: JsonValue, kind: ScalarKind)
 function readNumber(field: FieldDescriptor, value: JsonValue): number | bigint {
   if (typeof value === "number" || typeof value === "bigint") return value;
   if (typeof value !== "string") return fail(notExpecting(value, field));
-  const parsed = parseWithin(field, value, "number");
+  const parsed = parseQuoted(field, value, "number");
   return typeof parsed === "number" || typeof parsed === "bigint"
     ? parsed
     : wrongType(field, value, "number");
@@ -125,25 +125,25 @@ function readNumber(field: FieldDescriptor, value: JsonValue): number | bigint {
 function readBoolean(field: FieldDescriptor, value: JsonValue): boolean {
   if (typeof value === "boolean") return value;
   if (typeof value !== "string") return fail(notExpecting(value, field));
-  const parsed = parseWithin(field, value, "boolean");
+  const parsed = parseQuoted(field, value, "boolean");
   return typeof parsed === "boolean" ? parsed : wrongType(field, value, "boolean");
 }
 
-function parseWithin(field: FieldDescriptor, text: string, wanted: string): JsonValue {
+function parseQuoted(field: FieldDescriptor, text: string, expectedType: string): JsonValue {
   try {
     return parseJson(text);
   } catch (error) {
-    if (error instanceof WireError) return fail(`${notParsed(field, text, wanted)}: ${error.message}`);
+    if (error instanceof WireError) return fail(`${notParsed(field, text, expectedType)}: ${error.message}`);
     throw error;
   }
 }
 
-function wrongType(field: FieldDescriptor, text: string, wanted: string): never {
-  return fail(`${notParsed(field, text, wanted)}: Unexpected JSON type parsed`);
+function wrongType(field: FieldDescriptor, text: string, expectedType: string): never {
+  return fail(`${notParsed(field, text, expectedType)}: Unexpected JSON type parsed`);
 }
 
-function notParsed(field: FieldDescriptor, text: string, wanted: string): string {
-  return `Failed to parse '${excerpt(text)}' as a JSON ${wanted} for field '${field.name}'`;
+function notParsed(field: FieldDescriptor, text: string, expectedType: string): string {
+  return `Failed to parse '${excerpt(text)}' as a JSON ${expectedType} for field '${field.name}'`;
 }
 
 /** Decodes base64: whitespace is skipped, padding is optional, and the first padding character ends the input. */
@@ -151,9 +151,9 @@ function readBytes(field: FieldDescriptor, value: JsonValue): Uint8Array {
   if (typeof value !== "string") return fail(notExpecting(value, field));
   const padding = value.indexOf("=");
   const text = padding === -1 ? value : value.slice(0, padding);
-  const wrong = /[^A-Za-z0-9+/\s]/u.exec(text)?.[0];
-  if (wrong !== undefined) {
-    fail(`Failed to base64 decode bytes field '${field.name}': Invalid character '${wrong}'`);
+  const invalidChar = /[^A-Za-z0-9+/\s]/u.exec(text)?.[0];
+  if (invalidChar !== undefined) {
+    fail(`Failed to base64 decode bytes field '${field.name}': Invalid character '${invalidChar}'`);
   }
   return new Uint8Array(Buffer.from(text, "base64"));
 }

@@ -1,7 +1,7 @@
 // Encodes a message as JSON the way Mesos does: explicit defaults are written even when unset, doubles have a decimal
 // point, 64-bit integers are bare numbers, bytes are base64, and empty lists are omitted. A message that does not match
 // its type is a programmer error.
-import { checkScalar, refuseEnumValue, refuseMissing } from "./scalar-check.ts";
+import { checkScalar, throwInvalidEnum, throwMissingField } from "./scalar-check.ts";
 import type { FieldDescriptor, FieldType, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
 
 /** Throws InvariantError if the message is not of the type. */
@@ -10,7 +10,7 @@ export function writeJson(type: MessageDescriptor, message: UntypedMessage): str
   for (const field of type.fields) {
     const value = valueOrDefault(field, message[field.name]);
     if (value !== undefined) text += `${text === "" ? "" : ","}"${field.name}":${fieldText(field, value)}`;
-    else if (field.label === "required") refuseMissing(type, field);
+    else if (field.label === "required") throwMissingField(type, field);
   }
   return `{${text}}`;
 }
@@ -62,7 +62,7 @@ function mapText(type: FieldType, map: UntypedMessage): string {
 function valueText(type: FieldType, value: unknown): string {
   if (type.kind === "message") return writeJson(type.message, value as UntypedMessage);
   if (type.kind === "enum") {
-    if (type.enum.numbers[value as string] === undefined) refuseEnumValue(type.enum, value);
+    if (type.enum.numbers[value as string] === undefined) throwInvalidEnum(type.enum, value);
     return `"${value as string}"`;
   }
   checkScalar(type.scalar, value);

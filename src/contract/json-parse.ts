@@ -24,7 +24,7 @@ const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 
 /** Throws WireError with the text of Mesos' parser: `syntax error at line 1 near: …`. */
 export function parseJson(text: string): JsonValue {
-  const { deep, longNumber } = survey(text);
+  const { deep, longNumber } = prescan(text);
   if (deep) fail(`Nested deeper than ${JSON_DEPTH_MAX} levels (JSON_DEPTH_MAX)`);
   if (!longNumber) {
     try {
@@ -37,7 +37,7 @@ export function parseJson(text: string): JsonValue {
 }
 
 /** Scans the text outside of strings for deep nesting and long numbers. */
-function survey(text: string): { readonly deep: boolean; readonly longNumber: boolean } {
+function prescan(text: string): { readonly deep: boolean; readonly longNumber: boolean } {
   let depth = 0;
   let digits = 0;
   let longNumber = false;

@@ -5,7 +5,7 @@ import type { FieldDescriptor, MessageDescriptor, UntypedMessage } from "./schem
 
 /** Paths such as `accept.operations[0].launch.task_infos[0].agent_id`, at most MISSING_FIELDS_NAMED_MAX of them. */
 export function missingFields(type: MessageDescriptor, message: UntypedMessage): readonly string[] {
-  if (isWhole(type, message)) return NONE;
+  if (isComplete(type, message)) return NONE;
   const missing: string[] = [];
   collect(type, message, "", missing);
   return missing;
@@ -14,40 +14,41 @@ export function missingFields(type: MessageDescriptor, message: UntypedMessage):
 const NONE: readonly string[] = [];
 
 /** A fast path that builds no field paths, since nearly every message is complete. */
-function isWhole(type: MessageDescriptor, message: UntypedMessage): boolean {
-  for (const field of type.requiring) {
+function isComplete(type: MessageDescriptor, message: UntypedMessage): boolean {
+  for (const field of type.fieldsToCheck) {
     const value = message[field.name];
     if (value === undefined) {
       if (field.label === "required") return false;
-    } else if (field.type.kind === "message" && !areWhole(field.label, field.type.message, value))
+    } else if (field.type.kind === "message" && !areComplete(field.label, field.type.message, value))
       return false;
   }
   return true;
 }
 
-function areWhole(label: FieldDescriptor["label"], type: MessageDescriptor, value: unknown): boolean {
-  if (!type.requires) return true;
-  if (label === "repeated") return (value as readonly UntypedMessage[]).every((item) => isWhole(type, item));
-  if (label !== "map") return isWhole(type, value as UntypedMessage);
+function areComplete(label: FieldDescriptor["label"], type: MessageDescriptor, value: unknown): boolean {
+  if (!type.hasRequired) return true;
+  if (label === "repeated")
+    return (value as readonly UntypedMessage[]).every((item) => isComplete(type, item));
+  if (label !== "map") return isComplete(type, value as UntypedMessage);
   return Object.values(value as Readonly<Record<string, UntypedMessage>>).every((item) =>
-    isWhole(type, item),
+    isComplete(type, item),
   );
 }
 
 function collect(type: MessageDescriptor, message: UntypedMessage, path: string, missing: string[]): void {
-  if (!type.requires) return;
-  for (const field of type.requiring) {
+  if (!type.hasRequired) return;
+  for (const field of type.fieldsToCheck) {
     if (field.label !== "required" || message[field.name] !== undefined) continue;
     if (missing.length < MISSING_FIELDS_NAMED_MAX) missing.push(path + field.name);
   }
-  for (const field of type.requiring) {
+  for (const field of type.fieldsToCheck) {
     const value = message[field.name];
-    if (value !== undefined) collectWithin(field, value, path, missing);
+    if (value !== undefined) collectNested(field, value, path, missing);
   }
 }
 
-function collectWithin(field: FieldDescriptor, value: unknown, path: string, missing: string[]): void {
-  if (field.type.kind !== "message" || !field.type.message.requires) return;
+function collectNested(field: FieldDescriptor, value: unknown, path: string, missing: string[]): void {
+  if (field.type.kind !== "message" || !field.type.message.hasRequired) return;
   const type = field.type.message;
   if (field.label === "repeated") {
     const items = value as readonly UntypedMessage[];

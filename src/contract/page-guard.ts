@@ -17,14 +17,14 @@ const NAME_CHARACTERS_MAX = 255;
  * Suffixes that do not exist in public DNS. An attacker who controls such a name is on the private network and needs no
  * browser. From RFC 6761, 6762 (appendix G) and 8375, plus Mesos-DNS and Consul.
  */
-const OWN_NETWORK = [
+const PRIVATE_SUFFIXES = [
   ...["localhost", "local", "internal", "intranet", "private", "corp", "home", "lan", "localdomain"],
   ...["home.arpa", "mesos", "consul"],
 ];
 
-export type PageHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
+export type RequestHeaders = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-export interface PageGuardOptions {
+export interface OriginGuardOptions {
   /** `host` or `host:port` of this server and its peers. The peers are also allowed as origins. */
   own(): readonly string[];
   /** Additional hosts that the operator allows. */
@@ -32,7 +32,7 @@ export interface PageGuardOptions {
 }
 
 /** Returns the reason to reject a request, or null. */
-export type PageGuard = (headers: PageHeaders) => string | null;
+export type OriginGuard = (headers: RequestHeaders) => string | null;
 
 /** A host as browsers normalize it: lower case, punycode, brackets around IPv6, no trailing dot. */
 export interface AllowedHost {
@@ -41,23 +41,23 @@ export interface AllowedHost {
   readonly port: string;
 }
 
-export function pageGuard({ own, allowed }: PageGuardOptions): PageGuard {
+export function createOriginGuard({ own, allowed }: OriginGuardOptions): OriginGuard {
   return (headers) => {
     const { origin, host } = headers;
-    if (!mayBeForeign(headers)) return null;
-    const fellows = own().flatMap((address) => placeOf(address) ?? []);
-    const asked = typeof host === "string" ? placeOf(host) : null;
-    if (host !== undefined && !isOwnName(asked, [...fellows, ...allowed]))
-      return strangeName(asked?.name ?? String(host));
+    if (!mayBeCrossSite(headers)) return null;
+    const peers = own().flatMap((address) => parseHostPort(address) ?? []);
+    const requested = typeof host === "string" ? parseHostPort(host) : null;
+    if (host !== undefined && !isTrustedHost(requested, [...peers, ...allowed]))
+      return unknownHostMessage(requested?.name ?? String(host));
     if (origin === undefined) return null;
-    const page = pageOf(String(origin));
+    const page = parseOrigin(String(origin));
     if (page === null)
       return "Requests from an opaque origin (local files, sandboxed frames) are not allowed";
     const mayCall =
-      (page.name === asked?.name && isPort(asked.port, page.port)) ||
-      fellows.some((fellow) => fellow.port === page.port && fellow.name === page.name) ||
-      allowed.some((place) => matches(place, page.name) && isPort(place.port, page.port));
-    return mayCall ? null : strangePage(String(origin), page);
+      (page.name === requested?.name && portMatches(requested.port, page.port)) ||
+      peers.some((peer) => peer.port === page.port && peer.name === page.name) ||
+      allowed.some((entry) => matches(entry, page.name) && portMatches(entry.port, page.port));
+    return mayCall ? null : forbiddenOriginMessage(String(origin), page);
   };
 }
 
@@ -65,57 +65,58 @@ export function pageGuard({ own, allowed }: PageGuardOptions): PageGuard {
  * Whether the request could come from another site's page. Browsers always send `Accept-Language`. Node's fetch() does
  * too, but unlike a browser it sends `Sec-Fetch-Mode` without `Sec-Fetch-Site`.
  */
-function mayBeForeign(headers: PageHeaders): boolean {
+function mayBeCrossSite(headers: RequestHeaders): boolean {
   const site = headers["sec-fetch-site"];
   if (site === "same-origin" || site === "none") return false;
   if (headers.origin !== undefined || site !== undefined) return true;
   return headers["accept-language"] !== undefined && headers["sec-fetch-mode"] === undefined;
 }
 
-function isOwnName(asked: AllowedHost | null, known: readonly AllowedHost[]): boolean {
-  if (asked === null) return false;
-  const { name } = asked;
+function isTrustedHost(requested: AllowedHost | null, known: readonly AllowedHost[]): boolean {
+  if (requested === null) return false;
+  const { name } = requested;
   const isAddress = name.startsWith("[") || /^[\d.]+$/.test(name);
   if (isAddress || !name.includes(".")) return true;
   return (
-    OWN_NETWORK.some((ending) => name.endsWith(`.${ending}`)) || known.some((place) => matches(place, name))
+    PRIVATE_SUFFIXES.some((suffix) => name.endsWith(`.${suffix}`)) ||
+    known.some((entry) => matches(entry, name))
   );
 }
 
 /** `*.example.com` matches all its subdomains, and `*` matches any name. */
-function matches(place: AllowedHost, name: string): boolean {
-  if (place.name === "*") return true;
-  return place.name.startsWith("*.") ? name.endsWith(place.name.slice(1)) : name === place.name;
+function matches(entry: AllowedHost, name: string): boolean {
+  if (entry.name === "*") return true;
+  return entry.name.startsWith("*.") ? name.endsWith(entry.name.slice(1)) : name === entry.name;
 }
 
 /** An unspecified port matches any port, because some proxies omit it from `Host`. */
-function isPort(given: string, port: string): boolean {
-  return given === "" || given === port;
+function portMatches(expected: string, port: string): boolean {
+  return expected === "" || expected === port;
 }
 
 /**
  * Accepts a host, a URL, `*.example.com` or `.example.com` for subdomains, and `*` for any host.
  * @throws Error that names the invalid entry
  */
-export function readAllowedHosts(texts: readonly string[]): readonly AllowedHost[] {
-  return texts.map(readAllowedHost);
+export function parseAllowedHosts(texts: readonly string[]): readonly AllowedHost[] {
+  return texts.map(parseAllowedHost);
 }
 
-function readAllowedHost(text: string): AllowedHost {
+function parseAllowedHost(text: string): AllowedHost {
   const bare = text
     .trim()
     .replace(/^[a-z][a-z0-9+.-]*:\/\//i, "")
     .replace(/\/.*$/, "")
     .replace(/^\./, "*.");
-  const place = placeOf(bare);
-  if (place !== null) return place;
+  const entry = parseHostPort(bare);
+  if (entry !== null) return entry;
   throw new Error(
     `${ALLOWED_HOSTS_FLAG}: "${text}" is not a valid host; use tepui.example.com, host:port or *.example.com`,
   );
 }
 
 /** `host`, `host:port`, or an IPv6 address with or without brackets. */
-function placeOf(text: string): AllowedHost | null {
+function parseHostPort(text: string): AllowedHost | null {
   const bareIpv6 = /^[^[]*:.*:/.test(text);
   const [, host = "", port = ""] =
     /^(\[[^\]]*\]|[^:]*)(?::(\d*))?$/.exec(bareIpv6 ? `[${text}]` : text) ?? [];
@@ -124,7 +125,7 @@ function placeOf(text: string): AllowedHost | null {
   return url === null ? null : { name: withoutDot(url.hostname), port };
 }
 
-function pageOf(origin: string): AllowedHost | null {
+function parseOrigin(origin: string): AllowedHost | null {
   const url = urlOf(origin);
   if (url === null) return null;
   const port = url.port === "" ? { "http:": "80", "https:": "443" }[url.protocol] : url.port;
@@ -139,7 +140,7 @@ function withoutDot(name: string): string {
   return name.replace(/\.$/, "");
 }
 
-function strangeName(host: string): string {
+function unknownHostMessage(host: string): string {
   const name = host.slice(0, NAME_CHARACTERS_MAX);
   return (
     `Unknown host '${name}': the request was rejected to prevent DNS rebinding. ` +
@@ -147,7 +148,7 @@ function strangeName(host: string): string {
   );
 }
 
-function strangePage(origin: string, { name }: AllowedHost): string {
+function forbiddenOriginMessage(origin: string, { name }: AllowedHost): string {
   return (
     `Requests from origin ${origin.slice(0, NAME_CHARACTERS_MAX)} are not allowed. ` +
     `To allow them, start the server with ${ALLOWED_HOSTS_FLAG} ${name.slice(0, NAME_CHARACTERS_MAX)}`

@@ -1,12 +1,12 @@
 // The permission types that the API tables use. src/access defines and evaluates them.
-import type { Permission, Subject } from "../access/actions.ts";
+import type { AclObject, Permission } from "../access/actions.ts";
 
-export type { Permission, Subject } from "../access/actions.ts";
-export type { Caller } from "../access/callers.ts";
-export type { Verdict } from "../access/verdicts.ts";
+export type { AclObject, Permission } from "../access/actions.ts";
+export type { Principal } from "../access/callers.ts";
+export type { Decision } from "../access/verdicts.ts";
 
 /** One permission on one object. */
-export interface Need {
+export interface RequiredPermission {
   readonly permission: Permission;
-  readonly subject: Subject;
+  readonly object: AclObject;
 }

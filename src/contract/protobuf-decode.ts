@@ -2,11 +2,11 @@
 // are skipped, and repeated occurrences of a message field are merged. Required fields are checked in
 // missing-fields.ts.
 import protobuf from "protobufjs/minimal.js";
-import { present } from "../kernel/assert.ts";
+import { assertDefined } from "../kernel/assert.ts";
 import type { EncodedMessage } from "../kernel/encoded.ts";
 import { PROTOBUF_DEPTH_MAX } from "./limits.ts";
 import type { FieldDescriptor, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
-import { emptyMapValue, setOwn, store } from "./store.ts";
+import { emptyMapValue, setField, setOwn } from "./store.ts";
 import { fail } from "./wire-error.ts";
 
 const WIRE_TYPES: Readonly<Record<ScalarKind, number>> = {
@@ -102,7 +102,7 @@ function readField(
     return true;
   }
   const expected = field.type.kind === "enum" ? 0 : WIRE_TYPES[field.type.scalar];
-  if (wireType === expected) store(message, field, readValue(reader, field));
+  if (wireType === expected) setField(message, field, readValue(reader, field));
   else if (wireType === LENGTH_DELIMITED && field.label === "repeated") readPacked(reader, field, message);
   else return false;
   return true;
@@ -116,9 +116,10 @@ function readNested(
   depth: number,
 ): void {
   const end = nestedEnd(reader);
-  const begun = field.label === "repeated" ? undefined : (message[field.name] as UntypedMessage | undefined);
-  const nested = begun ?? {};
-  if (begun === undefined) store(message, field, nested);
+  const existing =
+    field.label === "repeated" ? undefined : (message[field.name] as UntypedMessage | undefined);
+  const nested = existing ?? {};
+  if (existing === undefined) setField(message, field, nested);
   if (reader.forms !== null && reader.forms.of === type && field.label === "repeated") {
     reader.forms.found ??= new Map();
     reader.forms.found.set(nested, reader.encoded(reader.pos, end));
@@ -135,7 +136,7 @@ function nestedEnd(reader: Reader): number {
 
 function readPacked(reader: Reader, field: FieldDescriptor, message: UntypedMessage): void {
   const end = nestedEnd(reader);
-  while (reader.pos < end) store(message, field, readValue(reader, field));
+  while (reader.pos < end) setField(message, field, readValue(reader, field));
   if (reader.pos !== end) fail("a packed field does not match its length");
 }
 
@@ -157,7 +158,7 @@ function readMapEntry(
   if (wireType !== LENGTH_DELIMITED) return false;
   const end = nestedEnd(reader);
   const entry: UntypedMessage = {};
-  readFields(reader, end, present(field.entry, "map entry"), entry, depth + 1);
+  readFields(reader, end, assertDefined(field.entry, "map entry"), entry, depth + 1);
   const map = (message[field.name] ?? {}) as UntypedMessage;
   message[field.name] = map;
   const value = entry.value ?? emptyMapValue(field);

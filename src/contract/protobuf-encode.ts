@@ -1,8 +1,8 @@
 // Encodes a message as protobuf, with fields in ascending order. A message that does not match its type is a programmer
 // error.
-import { present } from "../kernel/assert.ts";
+import { assertDefined } from "../kernel/assert.ts";
 import { ProtobufWriter } from "./protobuf-writer.ts";
-import { checkScalar, refuseEnumValue, refuseMissing } from "./scalar-check.ts";
+import { checkScalar, throwInvalidEnum, throwMissingField } from "./scalar-check.ts";
 import type { FieldDescriptor, FieldType, MessageDescriptor, ScalarKind, UntypedMessage } from "./schema.ts";
 
 /** @throws InvariantError if the message does not match the type */
@@ -31,7 +31,7 @@ function writeFields(writer: ProtobufWriter, type: MessageDescriptor, message: U
   for (const field of type.fields) {
     const value = message[field.name];
     if (value !== undefined) writeField(writer, field, value);
-    else if (field.label === "required") refuseMissing(type, field);
+    else if (field.label === "required") throwMissingField(type, field);
   }
 }
 
@@ -49,7 +49,7 @@ function writeField(writer: ProtobufWriter, field: FieldDescriptor, value: unkno
 function writeMapEntry(writer: ProtobufWriter, field: FieldDescriptor, key: string, value: unknown): void {
   writer.uint((field.number << 3) | 2);
   const lengthAt = writer.beginMessage();
-  writeFields(writer, present(field.entry, "map entry", { field: field.name }), { key, value });
+  writeFields(writer, assertDefined(field.entry, "map entry", { field: field.name }), { key, value });
   writer.endMessage(lengthAt);
 }
 
@@ -60,7 +60,7 @@ function writeValue(writer: ProtobufWriter, number: number, type: FieldType, val
     writeFields(writer, type.message, value as UntypedMessage);
     writer.endMessage(lengthAt);
   } else if (type.kind === "enum") {
-    const code = type.enum.numbers[value as string] ?? refuseEnumValue(type.enum, value);
+    const code = type.enum.numbers[value as string] ?? throwInvalidEnum(type.enum, value);
     writer.uint(number << 3);
     writer.int(code);
   } else {

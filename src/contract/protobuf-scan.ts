@@ -103,7 +103,7 @@ function isMessage(scan: ProtobufScan, end: number, type: MessageDescriptor, dep
     if (field.label === "required" && number < FIELD_NUMBER_BITS) required |= 1 << number;
     last = number;
   }
-  return scan.ok && scan.at === end && (!type.requires || hasRequired(type, required));
+  return scan.ok && scan.at === end && (!type.hasRequired || hasRequired(type, required));
 }
 
 function hasRequired(type: MessageDescriptor, seen: number): boolean {
@@ -129,12 +129,12 @@ function isField(
     return nestedEnd <= end && isMessage(scan, nestedEnd, type.message, depth + 1);
   }
   if (wireType !== scalarWireTypes[type.scalar]) return false;
-  if (type.scalar === "string") return isText(scan, end);
+  if (type.scalar === "string") return isUtf8String(scan, end);
   return isScalar(scan, end, wireType, scalarsMax[type.scalar]);
 }
 
 /** Our decoder replaces invalid UTF-8, but other decoders reject the message. */
-function isText(scan: ProtobufScan, end: number): boolean {
+function isUtf8String(scan: ProtobufScan, end: number): boolean {
   const textEnd = scan.varint() + scan.at;
   if (!scan.ok || textEnd > end) return false;
   const start = scan.at;

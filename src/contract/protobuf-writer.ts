@@ -2,7 +2,7 @@
 // afterwards. Written by hand because status updates are the master's most frequent encoding work; it takes half the
 // time of protobufjs' writer.
 
-const FIRST_BYTES = 2048;
+const INITIAL_CAPACITY = 2048;
 const VARINT_BYTES_MAX = 10;
 /** Shorter strings are first tried as ASCII, byte by byte, which is cheaper than calling Node's encoder. */
 const SHORT_TEXT_UNITS_MAX = 64;
@@ -10,7 +10,7 @@ const ONE_BYTE_LENGTH_MAX = 0x7f;
 const UINT32_SPAN = 2 ** 32;
 
 export class ProtobufWriter {
-  #bytes: Buffer = Buffer.allocUnsafe(FIRST_BYTES);
+  #bytes: Buffer = Buffer.allocUnsafe(INITIAL_CAPACITY);
   #at = 0;
 
   /** Returns the written bytes. The writer must not be used afterwards. */
@@ -110,9 +110,9 @@ export class ProtobufWriter {
   }
 
   #reserve(bytes: number): void {
-    const wanted = this.#at + bytes;
-    if (wanted <= this.#bytes.length) return;
-    const grown = Buffer.allocUnsafe(Math.max(wanted, 2 * this.#bytes.length));
+    const needed = this.#at + bytes;
+    if (needed <= this.#bytes.length) return;
+    const grown = Buffer.allocUnsafe(Math.max(needed, 2 * this.#bytes.length));
     this.#bytes.copy(grown, 0, 0, this.#at);
     this.#bytes = grown;
   }

@@ -38,11 +38,11 @@ export class RecordDecoder {
    * Returns copies of the records that the chunk completes. After an error, every call returns that error, and earlier
    * records of the same chunk are discarded.
    */
-  push(piece: Uint8Array): Result<readonly Uint8Array[], string> {
+  push(chunk: Uint8Array): Result<readonly Uint8Array[], string> {
     const records: Uint8Array[] = [];
     let at = 0;
-    while (at < piece.length && this.#failure === undefined) {
-      at = this.#open ? this.#fill(piece, at, records) : this.#readLength(piece, at);
+    while (at < chunk.length && this.#failure === undefined) {
+      at = this.#open ? this.#fill(chunk, at, records) : this.#readLength(chunk, at);
     }
     return this.#failure === undefined ? ok(records) : err(this.#failure);
   }
@@ -52,23 +52,23 @@ export class RecordDecoder {
     return !this.#open && this.#digits === 0;
   }
 
-  #readLength(piece: Uint8Array, start: number): number {
-    for (let at = start; at < piece.length; at++) {
-      const byte = piece[at] as number;
+  #readLength(chunk: Uint8Array, start: number): number {
+    for (let at = start; at < chunk.length; at++) {
+      const byte = chunk[at] as number;
       if (byte === NEWLINE) {
-        this.#begin();
+        this.#startRecord();
         return at + 1;
       }
       if (byte < DIGIT_ZERO || byte > DIGIT_NINE)
-        return this.#fail("the record length is not a number", piece);
+        return this.#fail("the record length is not a number", chunk);
       if (++this.#digits > RECORD_LENGTH_DIGITS_MAX)
-        return this.#fail("the record length has too many digits", piece);
+        return this.#fail("the record length has too many digits", chunk);
       this.#length = this.#length * 10 + byte - DIGIT_ZERO;
     }
-    return piece.length;
+    return chunk.length;
   }
 
-  #begin(): void {
+  #startRecord(): void {
     if (this.#digits === 0) this.#failure = "the record length is missing";
     else if (this.#length === 0) this.#failure = "the record length is 0";
     else if (this.#length > this.#recordBytesMax) {
@@ -77,8 +77,8 @@ export class RecordDecoder {
     this.#open = true;
   }
 
-  #fill(piece: Uint8Array, at: number, records: Uint8Array[]): number {
-    const part = piece.subarray(at, at + this.#length - this.#filled);
+  #fill(chunk: Uint8Array, at: number, records: Uint8Array[]): number {
+    const part = chunk.subarray(at, at + this.#length - this.#filled);
     this.#reserve(this.#filled + part.length);
     this.#buffer.set(part, this.#filled);
     this.#filled += part.length;
@@ -104,8 +104,8 @@ export class RecordDecoder {
     return record;
   }
 
-  #fail(reason: string, piece: Uint8Array): number {
+  #fail(reason: string, chunk: Uint8Array): number {
     this.#failure = reason;
-    return piece.length;
+    return chunk.length;
   }
 }

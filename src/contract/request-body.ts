@@ -10,7 +10,7 @@ export type Body =
 
 /** Never rejects. */
 export function readBody(request: IncomingMessage, bytesMax: number): Promise<Body> {
-  return new Promise((resolve) => takeBody(request, bytesMax, resolve));
+  return new Promise((resolve) => collectBody(request, bytesMax, resolve));
 }
 
 /**
@@ -18,23 +18,23 @@ export function readBody(request: IncomingMessage, bytesMax: number): Promise<Bo
  * discarded: many clients read the response only after sending everything, and closing the connection earlier would
  * lose the response.
  */
-export function takeBody(request: IncomingMessage, bytesMax: number, done: (body: Body) => void): void {
-  let bytes: Uint8Array = NOTHING;
+export function collectBody(request: IncomingMessage, bytesMax: number, done: (body: Body) => void): void {
+  let bytes: Uint8Array = EMPTY;
   let chunks: Uint8Array[] | null = null;
   let length = 0;
-  let over = false;
+  let finished = false;
   const end = (body: Body): void => {
-    if (over) return;
-    over = true;
+    if (finished) return;
+    finished = true;
     done(body);
   };
   if (Number(request.headers["content-length"] ?? 0) > bytesMax) end(TOO_LARGE);
   request.on("data", (chunk: Uint8Array) => {
     length += chunk.byteLength;
     if (length > REFUSED_BODY_BYTES_MAX) request.destroy();
-    else if (over) return;
+    else if (finished) return;
     else if (length > bytesMax) {
-      bytes = NOTHING;
+      bytes = EMPTY;
       chunks = null;
       end(TOO_LARGE);
     } else if (length === chunk.byteLength) bytes = chunk;
@@ -42,7 +42,7 @@ export function takeBody(request: IncomingMessage, bytesMax: number, done: (body
     else chunks.push(chunk);
   });
   request.on("end", () => end({ kind: "whole", bytes: chunks === null ? bytes : Buffer.concat(chunks) }));
-  request.on("error", closeFollows);
+  request.on("error", ignoreError);
   request.on("close", () => end(ABORTED));
 }
 
@@ -50,20 +50,20 @@ export function takeBody(request: IncomingMessage, bytesMax: number, done: (body
  * Calls `respond` immediately, unless the response will close the connection. In that case it drains the body first,
  * because unread data would reset the connection and lose the response.
  */
-export function whenHeard(request: IncomingMessage, answer: () => void): void {
-  if (request.complete || !endsConnection(request) || !hasBody(request)) {
-    answer();
+export function whenSafeToRespond(request: IncomingMessage, respond: () => void): void {
+  if (request.complete || !closesConnection(request) || !hasBody(request)) {
+    respond();
     return;
   }
-  let answered = false;
+  let responded = false;
   const once = (): void => {
-    if (!answered) answer();
-    answered = true;
+    if (!responded) respond();
+    responded = true;
   };
-  request.on("end", once).on("close", once).on("error", closeFollows).resume();
+  request.on("end", once).on("close", once).on("error", ignoreError).resume();
 }
 
-function endsConnection({ httpVersion, headers }: IncomingMessage): boolean {
+function closesConnection({ httpVersion, headers }: IncomingMessage): boolean {
   return httpVersion === "1.0" || /\bclose\b/i.test(headers.connection ?? "");
 }
 
@@ -71,9 +71,9 @@ function hasBody({ headers }: IncomingMessage): boolean {
   return (headers["content-length"] ?? "0") !== "0" || headers["transfer-encoding"] !== undefined;
 }
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 const TOO_LARGE: Body = { kind: "too-large" };
 const ABORTED: Body = { kind: "aborted" };
 
 /** An `error` event without a listener would crash the process. `close` always follows it. */
-function closeFollows(): void {}
+function ignoreError(): void {}

@@ -3,10 +3,10 @@ import { ROLE_CHARACTERS_MAX, ROLE_LEVELS_MAX } from "./limits.ts";
 
 /** Backspace, the ASCII white space, and delete. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the rule is about these very characters.
-const BAD_IN_ROLE = /[\x08-\x0d\x20\x7f]/;
+const INVALID_CHARACTERS = /[\x08-\x0d\x20\x7f]/;
 
 /** Returns the validation error of a role's path, or null. */
-export function problemOfRole(role: string): string | null {
+export function validateRole(role: string): string | null {
   if (role === "*") return null;
   if (role.length > ROLE_CHARACTERS_MAX)
     return `Role must not be greater than ${ROLE_CHARACTERS_MAX} characters (ROLE_CHARACTERS_MAX)`;
@@ -16,13 +16,13 @@ export function problemOfRole(role: string): string | null {
   if (components.length > ROLE_LEVELS_MAX)
     return `Role '${role}' has more than ${ROLE_LEVELS_MAX} components (ROLE_LEVELS_MAX)`;
   for (const component of components) {
-    const problem = problemOfComponent(component, role);
-    if (problem !== null) return problem;
+    const error = validateComponent(component, role);
+    if (error !== null) return error;
   }
   return null;
 }
 
-function problemOfComponent(component: string, role: string): string | null {
+function validateComponent(component: string, role: string): string | null {
   if (component === "") return role === "" ? "Role is empty" : `Role '${role}' has an empty component`;
   if (component === "." || component === ".." || component === "*") {
     return `Role '${role}' cannot have '${component}' as a component`;
@@ -30,7 +30,7 @@ function problemOfComponent(component: string, role: string): string | null {
   if (component.startsWith("-")) {
     return `Role component '${component}' is invalid because it begins with a dash`;
   }
-  return BAD_IN_ROLE.test(component)
+  return INVALID_CHARACTERS.test(component)
     ? `Role component '${component}' is invalid because it contains backspace or whitespace`
     : null;
 }

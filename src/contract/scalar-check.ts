@@ -30,11 +30,11 @@ export function checkScalar(kind: ScalarKind, value: unknown): void {
   if (!checks[kind](value)) throw new InvariantError("invalid scalar value", { kind, value });
 }
 
-export function refuseEnumValue(type: EnumType, value: unknown): never {
+export function throwInvalidEnum(type: EnumType, value: unknown): never {
   throw new InvariantError("invalid enum value", { enum: type.name, value });
 }
 
-export function refuseMissing(type: MessageDescriptor, field: FieldDescriptor): never {
+export function throwMissingField(type: MessageDescriptor, field: FieldDescriptor): never {
   throw new InvariantError("a required field is missing", { message: type.fullName, field: field.name });
 }
 

@@ -1,5 +1,5 @@
 // The message descriptors that drive the codecs. They are built once, at module load, from the generated rows.
-import { assert, present } from "../kernel/assert.ts";
+import { assert, assertDefined } from "../kernel/assert.ts";
 
 /**
  * The schema's scalar types. `nanoseconds` is an int64 represented as a bigint; other 64-bit integers are numbers
@@ -22,9 +22,9 @@ export type FieldLabel = "required" | "optional" | "repeated" | "map";
  * `[name, number, label, type, options]`. The type is a scalar, or the name of an enum or message. Maps have string
  * keys.
  */
-export type FieldRow = readonly [string, number, FieldLabel, string, FieldFacts?];
+export type FieldRow = readonly [string, number, FieldLabel, string, FieldOptions?];
 
-export interface FieldFacts {
+export interface FieldOptions {
   readonly default?: string | number | boolean;
   readonly deprecated?: true;
   /** Name of the oneof that the field belongs to: at most one of its fields is set. */
@@ -55,7 +55,7 @@ export interface FieldDescriptor {
   /** The default that Mesos writes in JSON for an unset field. Only explicit defaults of non-deprecated fields. */
   readonly jsonDefault: string | number | boolean | undefined;
   /** The other fields of its oneof. */
-  readonly rivals: readonly string[];
+  readonly oneofSiblings: readonly string[];
   /** For a map: the protobuf entry message, with the fields `key` and `value`. */
   readonly entry: MessageDescriptor | undefined;
   /** For a repeated field: Mesos writes it in JSON even when it is empty. */
@@ -71,9 +71,9 @@ export interface MessageDescriptor {
   readonly byName: ReadonlyMap<string, FieldDescriptor>;
   readonly byNumber: readonly (FieldDescriptor | undefined)[];
   /** Whether this message or a nested message has a required field. */
-  readonly requires: boolean;
+  readonly hasRequired: boolean;
   /** The fields that are required or contain required fields. */
-  readonly requiring: readonly FieldDescriptor[];
+  readonly fieldsToCheck: readonly FieldDescriptor[];
 }
 
 declare const shape: unique symbol;
@@ -104,8 +104,8 @@ interface Draft {
   fields: FieldDescriptor[];
   byName: Map<string, FieldDescriptor>;
   byNumber: (FieldDescriptor | undefined)[];
-  requires: boolean;
-  requiring: readonly FieldDescriptor[];
+  hasRequired: boolean;
+  fieldsToCheck: readonly FieldDescriptor[];
 }
 
 /**
@@ -121,14 +121,14 @@ export function linkSchema(
   const enumTypes = new Map(Object.entries(enums).map(([name, numbers]) => [name, enumType(name, numbers)]));
   const drafts = new Map(Object.entries(messages).map(([name, [fullName]]) => [name, draft(name, fullName)]));
   for (const [name, [, rows]] of Object.entries(messages)) {
-    const message = present(drafts.get(name), "schema message", { name });
+    const message = assertDefined(drafts.get(name), "schema message", { name });
     for (const row of rows) {
       const listed = listedWhenEmpty.has(`${name}.${row[0]}`);
       addField(message, { ...linkField(row, rows, drafts, enumTypes), listedWhenEmpty: listed });
     }
   }
-  markRequires([...drafts.values()]);
-  gatherRequiring([...drafts.values()]);
+  markHasRequired([...drafts.values()]);
+  collectFieldsToCheck([...drafts.values()]);
   return Object.fromEntries(drafts);
 }
 
@@ -139,7 +139,15 @@ function enumType(name: string, numbers: EnumNumbers): EnumType {
 }
 
 function draft(name: string, fullName: string): Draft {
-  return { name, fullName, fields: [], byName: new Map(), byNumber: [], requires: false, requiring: [] };
+  return {
+    name,
+    fullName,
+    fields: [],
+    byName: new Map(),
+    byNumber: [],
+    hasRequired: false,
+    fieldsToCheck: [],
+  };
 }
 
 function addField(message: Draft, field: FieldDescriptor): void {
@@ -150,21 +158,23 @@ function addField(message: Draft, field: FieldDescriptor): void {
 }
 
 function linkField(
-  [name, number, label, type, facts]: FieldRow,
+  [name, number, label, type, options]: FieldRow,
   rows: readonly FieldRow[],
   drafts: ReadonlyMap<string, Draft>,
   enums: ReadonlyMap<string, EnumType>,
 ): Omit<FieldDescriptor, "listedWhenEmpty"> {
-  const written = label === "optional" && facts?.deprecated !== true;
-  const rivals = rows.filter(([other, , , , its]) => other !== name && its?.oneof !== undefined);
+  const written = label === "optional" && options?.deprecated !== true;
+  const oneofSiblings = rows.filter(
+    ([other, , , , otherOptions]) => other !== name && otherOptions?.oneof !== undefined,
+  );
   const linked = linkType(type, drafts, enums);
   return {
     name,
     number,
     label,
     type: linked,
-    jsonDefault: written ? facts?.default : undefined,
-    rivals: rivals.filter((row) => row[4]?.oneof === facts?.oneof).map(([other]) => other),
+    jsonDefault: written ? options?.default : undefined,
+    oneofSiblings: oneofSiblings.filter((row) => row[4]?.oneof === options?.oneof).map(([other]) => other),
     entry: label === "map" ? entryOf(name, linked) : undefined,
   };
 }
@@ -174,7 +184,7 @@ function entryOf(name: string, type: FieldType): MessageDescriptor {
   const shared = {
     label: "optional",
     jsonDefault: undefined,
-    rivals: [],
+    oneofSiblings: [],
     entry: undefined,
     listedWhenEmpty: false,
   } as const;
@@ -201,23 +211,23 @@ function isScalar(type: string): type is ScalarKind {
 }
 
 /** Message types can be recursive, so this iterates to a fixed point. */
-function markRequires(messages: readonly Draft[]): void {
+function markHasRequired(messages: readonly Draft[]): void {
   let changed = true;
   while (changed) {
     changed = false;
-    for (const message of messages.filter((each) => !each.requires)) {
-      if (!message.fields.some(bringsRequirement)) continue;
-      message.requires = true;
+    for (const message of messages.filter((each) => !each.hasRequired)) {
+      if (!message.fields.some(needsRequiredCheck)) continue;
+      message.hasRequired = true;
       changed = true;
     }
   }
 }
 
 /** Must run after `markHasRequired`. */
-function gatherRequiring(messages: readonly Draft[]): void {
-  for (const message of messages) message.requiring = message.fields.filter(bringsRequirement);
+function collectFieldsToCheck(messages: readonly Draft[]): void {
+  for (const message of messages) message.fieldsToCheck = message.fields.filter(needsRequiredCheck);
 }
 
-function bringsRequirement(field: FieldDescriptor): boolean {
-  return field.label === "required" || (field.type.kind === "message" && field.type.message.requires);
+function needsRequiredCheck(field: FieldDescriptor): boolean {
+  return field.label === "required" || (field.type.kind === "message" && field.type.message.hasRequired);
 }

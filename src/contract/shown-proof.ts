@@ -2,46 +2,46 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { type Proof, proofIn } from "./authorization.ts";
-import { type CertificateFacts, certificateFacts } from "./certificate-facts.ts";
+import { type HttpCredential, parseAuthorization } from "./authorization.ts";
+import { type CertificateInfo, certificateInfo } from "./certificate-facts.ts";
 
 /** A client certificate signed by the cluster's CA. */
-export interface CertificateProof extends CertificateFacts {
+export interface CertificateCredential extends CertificateInfo {
   readonly kind: "certificate";
 }
 
 /** The header in which an agent sends its id when it asks a master to verify a token. */
-export const ASKING_AGENT = "tepui-agent";
+export const AGENT_ID_HEADER = "tepui-agent";
 
-const known: WeakMap<Socket, CertificateProof | null> = new WeakMap();
+const credentialsBySocket: WeakMap<Socket, CertificateCredential | null> = new WeakMap();
 
-export function shownBy({
+export function requestCredential({
   headers,
   socket,
-}: IncomingMessage): Proof | CertificateProof | "nothing" | "nonsense" {
+}: IncomingMessage): HttpCredential | CertificateCredential | "nothing" | "nonsense" {
   const { authorization } = headers;
-  if (authorization !== undefined) return proofIn(authorization) ?? "nonsense";
-  return certificateOf(socket) ?? "nothing";
+  if (authorization !== undefined) return parseAuthorization(authorization) ?? "nonsense";
+  return certificateCredential(socket) ?? "nothing";
 }
 
 /** The certificate that was used as a credential on this connection, if any. */
-export function shownOn(socket: Socket): CertificateProof | undefined {
-  return known.get(socket) ?? undefined;
+export function usedCertificate(socket: Socket): CertificateCredential | undefined {
+  return credentialsBySocket.get(socket) ?? undefined;
 }
 
 /** The connection's verified client certificate, whether or not it was used as a credential. Null if there is none. */
-export function certificateOn(socket: Socket): CertificateFacts | null {
+export function peerCertificate(socket: Socket): CertificateInfo | null {
   const certificate = isTls(socket) && socket.authorized ? socket.getPeerX509Certificate() : undefined;
-  return certificate === undefined ? null : certificateFacts(certificate);
+  return certificate === undefined ? null : certificateInfo(certificate);
 }
 
-function certificateOf(socket: Socket): CertificateProof | null {
-  const before = known.get(socket);
-  if (before !== undefined) return before;
-  const facts = certificateOn(socket);
-  const proof = facts === null ? null : ({ kind: "certificate", ...facts } as const);
-  known.set(socket, proof);
-  return proof;
+function certificateCredential(socket: Socket): CertificateCredential | null {
+  const cached = credentialsBySocket.get(socket);
+  if (cached !== undefined) return cached;
+  const info = peerCertificate(socket);
+  const credential = info === null ? null : ({ kind: "certificate", ...info } as const);
+  credentialsBySocket.set(socket, credential);
+  return credential;
 }
 
 function isTls(socket: Socket): socket is TLSSocket {

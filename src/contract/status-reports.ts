@@ -8,14 +8,14 @@ import { STATUSES_PER_FRAME_MAX } from "./agent-protocol.ts";
 import {
   type EncodedStatus,
   encodeStatus,
-  type ReadStatus,
+  type ParsedStatus,
   readStatus,
   taskStateOf,
 } from "./encoded-status.ts";
 import type { TaskState } from "./types.ts";
 import { enumNumbers } from "./types.ts";
 
-export interface ReceivedReport extends ReadStatus {
+export interface ReceivedReport extends ParsedStatus {
   readonly frameworkId: string;
   readonly latestState: TaskState;
 }

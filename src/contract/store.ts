@@ -2,7 +2,7 @@
 import type { FieldDescriptor, UntypedMessage } from "./schema.ts";
 
 /** Appends to a repeated field, or sets a field and clears the rest of its oneof. Ignores undefined. */
-export function store(message: UntypedMessage, field: FieldDescriptor, value: unknown): void {
+export function setField(message: UntypedMessage, field: FieldDescriptor, value: unknown): void {
   if (value === undefined) return;
   if (field.label === "repeated") {
     const items = message[field.name];
@@ -10,7 +10,7 @@ export function store(message: UntypedMessage, field: FieldDescriptor, value: un
     else message[field.name] = [value];
     return;
   }
-  for (const rival of field.rivals) delete message[rival];
+  for (const sibling of field.oneofSiblings) delete message[sibling];
   message[field.name] = value;
 }
 

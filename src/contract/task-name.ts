@@ -4,10 +4,10 @@ import type { StoredTaskInfo } from "../kernel/encoded.ts";
 /** Field 1, length-delimited. Encoders write fields in ascending order, so the name comes first. */
 const NAME_TAG = 0x0a;
 
-export function isTaskCalled(name: string): (wire: StoredTaskInfo) => boolean {
+export function taskNameMatcher(name: string): (wire: StoredTaskInfo) => boolean {
   const bytes = Buffer.from(name, "utf8");
-  const begin = Buffer.concat([Buffer.from([NAME_TAG, ...varint(bytes.length)]), bytes]).toString("latin1");
-  return (wire) => (typeof wire === "string" ? wire.startsWith(begin) : wire.name === name);
+  const prefix = Buffer.concat([Buffer.from([NAME_TAG, ...varint(bytes.length)]), bytes]).toString("latin1");
+  return (wire) => (typeof wire === "string" ? wire.startsWith(prefix) : wire.name === name);
 }
 
 function varint(value: number): number[] {

@@ -1,6 +1,6 @@
 // Temporary changes of a master's or agent's log level, through SET_LOGGING_LEVEL and `/logging/toggle`.
-import { durationMs, readDuration } from "./durations.ts";
-import { DONE, type Refusal } from "./http-replies.ts";
+import { durationMs, parseMesosDuration } from "./durations.ts";
+import { EMPTY_OK, type Rejection } from "./http-replies.ts";
 import type { DurationInfo } from "./types.ts";
 
 /** Log verbosity relative to the level configured at startup. */
@@ -15,7 +15,7 @@ export interface Verbosity {
 }
 
 /** For a logger whose level cannot be changed. */
-export const UNCHANGING: Verbosity = { level: () => 0, set: () => undefined };
+export const FIXED_VERBOSITY: Verbosity = { level: () => 0, set: () => undefined };
 
 export function setVerbosity(
   verbosity: Verbosity,
@@ -25,14 +25,14 @@ export function setVerbosity(
 }
 
 /** Handles `/logging/toggle?level=1&duration=10mins`. Without `level`, responds with the current level. */
-export function toggled(verbosity: Verbosity, query: URLSearchParams): Refusal {
+export function handleLoggingToggle(verbosity: Verbosity, query: URLSearchParams): Rejection {
   const level = query.get("level");
   if (level === null) return { status: 200, text: `${verbosity.level()}\n` };
-  const durationMs = readDuration(query.get("duration") ?? "");
+  const durationMs = parseMesosDuration(query.get("duration") ?? "");
   if (!/^\d{1,9}$/.test(level)) return { status: 400, text: `Invalid level '${level}'.\n` };
   if (durationMs === null) {
     return { status: 400, text: "Expecting 'duration=value' in query, such as 10mins.\n" };
   }
   verbosity.set(Number(level), durationMs);
-  return DONE;
+  return EMPTY_OK;
 }

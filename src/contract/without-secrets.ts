@@ -2,12 +2,12 @@
 import type { Secret } from "./types.ts";
 
 /** Whether the message is a Secret with an inline value. `type` is optional on the wire, so this checks the shape. */
-export function isOpenSecret(message: unknown): boolean {
+export function isInlineSecret(message: unknown): boolean {
   return fieldOf(fieldOf(message, "value"), "data") instanceof Uint8Array;
 }
 
 function isSecret(message: object): message is Secret {
-  return isOpenSecret(message) || typeof fieldOf(fieldOf(message, "reference"), "name") === "string";
+  return isInlineSecret(message) || typeof fieldOf(fieldOf(message, "reference"), "name") === "string";
 }
 
 function fieldOf(message: unknown, name: string): unknown {
@@ -28,11 +28,11 @@ export function mapSecrets<Message>(message: Message, replace: (secret: Secret) 
   return (copy ?? message) as Message;
 }
 
-const NOTHING = { data: new Uint8Array() };
+const EMPTY_VALUE = { data: new Uint8Array() };
 
 /** Returns the same object if the message has no secret values. */
 export function withoutSecrets<Message>(message: Message): Message {
   return mapSecrets(message, (secret) =>
-    secret.value === undefined ? secret : { ...secret, value: NOTHING },
+    secret.value === undefined ? secret : { ...secret, value: EMPTY_VALUE },
   );
 }

@@ -2,7 +2,7 @@
 // `evolve`: replay on the plain state, inspection on an Immer draft. The caller reads the log.
 import { enableMapSet, enablePatches, Immer, type Patch } from "immer";
 import { ok, type Result } from "../kernel/result.ts";
-import { isOwn } from "../raft/index.ts";
+import { isInternalEntry } from "../raft/index.ts";
 import { type DecodeError, decodeEntry, type Entry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
@@ -36,26 +36,26 @@ export function replay(
   snapshot: Uint8Array | undefined,
   entries: Iterable<Entry>,
 ): Result<ClusterState, DecodeError> {
-  const start = stateOf(snapshot);
+  const start = stateFromSnapshot(snapshot);
   if (!start.ok) return start;
-  for (const entry of entries) evolveBy(start.value, entry);
+  for (const entry of entries) applyEntry(start.value, entry);
   return start;
 }
 
 /** Applies an entry's events to the state, in place. */
-export function evolveBy(state: ClusterState, { time, wall, events }: Entry): void {
+export function applyEntry(state: ClusterState, { time, wall, events }: Entry): void {
   for (const event of events) evolve(state, event, time, wall);
 }
 
 /** Decodes a log entry; null for Raft's internal entries. @throws Error if a newer version wrote it */
-export function contentOf({
+export function decodeLogEntry({
   index,
   payload,
 }: {
   readonly index: number;
   readonly payload: Uint8Array;
 }): Entry | null {
-  if (isOwn({ payload })) return null;
+  if (isInternalEntry({ payload })) return null;
   const entry = decodeEntry(payload);
   if (!entry.ok) throw new Error(`entry ${index}: ${entry.error.message}`);
   return entry.value;
@@ -79,6 +79,6 @@ export function* inspect(start: ClusterState, entries: Iterable<Entry>): Generat
 }
 
 /** Decodes a snapshot, or returns the empty state if there is none. */
-export function stateOf(snapshot: Uint8Array | undefined): Result<ClusterState, DecodeError> {
+export function stateFromSnapshot(snapshot: Uint8Array | undefined): Result<ClusterState, DecodeError> {
   return snapshot === undefined ? ok(createClusterState()) : decodeSnapshot(snapshot);
 }

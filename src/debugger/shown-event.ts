@@ -3,13 +3,13 @@ import type { Millis } from "../kernel/ids.ts";
 import type { Entry } from "../state/codec.ts";
 import { EVENT_KINDS } from "../state/event-kinds/index.ts";
 import type { Event } from "../state/events.ts";
-import { shownAt } from "../state/shown-times.ts";
+import { toWallTime } from "../state/shown-times.ts";
 
 /** @param entry the entry that contains the event */
-export function shownEvent(event: Event, entry: Pick<Entry, "time" | "wall">): Event {
+export function toWallClockEvent(event: Event, entry: Pick<Entry, "time" | "wall">): Event {
   if (entry.time === (entry.wall as Millis)) return event;
-  const shown = (moment: Millis): Millis => shownAt(entry, moment);
+  const shown = (time: Millis): Millis => toWallTime(entry, time);
   const { onWallClock } = EVENT_KINDS[event.kind];
-  const convert = onWallClock as ((event: Event, shown: (moment: Millis) => Millis) => Event) | undefined;
+  const convert = onWallClock as ((event: Event, toWallTime: (time: Millis) => Millis) => Event) | undefined;
   return convert === undefined ? event : convert(event, shown);
 }

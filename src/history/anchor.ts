@@ -10,7 +10,7 @@ import { unitsOf } from "../state/checkpoint/units.ts";
 import { packValue, unpackValue } from "../state/codec/packing.ts";
 import { FORMAT_VERSION } from "../state/migrations/index.ts";
 import type { ClusterState, Task } from "../state/model.ts";
-import { recordsOf, type Table, tableOf } from "./table.ts";
+import { type ColumnarTable, decodeTable, encodeTable } from "./table.ts";
 
 type Packed = readonly [
   version: number,
@@ -20,9 +20,9 @@ type Packed = readonly [
   units: readonly unknown[],
 ];
 
-const IN_TABLES: ReadonlySet<unknown> = new Set([TAGS.task, TAGS.unreachableTask, TAGS.completedTask]);
+const COLUMNAR_TAGS: ReadonlySet<unknown> = new Set([TAGS.task, TAGS.unreachableTask, TAGS.completedTask]);
 /** Task fields whose objects are never mutated. */
-const CONSTANT: ReadonlySet<string> = new Set(["resources", "group"] satisfies (keyof Task)[]);
+const IMMUTABLE_FIELDS: ReadonlySet<string> = new Set(["resources", "group"] satisfies (keyof Task)[]);
 /** The total unit weight of one table, about 100 MB. Strings have a maximum length. */
 const TABLE_WEIGHT_MAX = 100_000;
 
@@ -31,21 +31,21 @@ export function encodeAnchor(state: ClusterState): Uint8Array {
   let run: object[] = [];
   let runTag: number | null = null;
   let runWeight = 0;
-  const endRun = (): void => {
-    if (runTag !== null) units.push(runTag, tableOf(run, CONSTANT));
+  const flushRun = (): void => {
+    if (runTag !== null) units.push(runTag, encodeTable(run, IMMUTABLE_FIELDS));
     runTag = null;
     runWeight = 0;
     run = [];
   };
   for (const { tag, value, weight } of unitsOf(state, new BeforeImages())) {
-    if (tag !== runTag || runWeight > TABLE_WEIGHT_MAX) endRun();
-    if (IN_TABLES.has(tag)) {
+    if (tag !== runTag || runWeight > TABLE_WEIGHT_MAX) flushRun();
+    if (COLUMNAR_TAGS.has(tag)) {
       runTag = tag;
       runWeight += weight;
       run.push(value as object);
     } else units.push(tag, value);
   }
-  endRun();
+  flushRun();
   return packValue([FORMAT_VERSION, state.format, state.wall, units] satisfies Packed);
 }
 
@@ -54,10 +54,11 @@ export function decodeAnchor(bytes: Uint8Array): ClusterState {
   const [version, format, wall, units] = unpackValue(bytes) as Packed;
   if (version !== FORMAT_VERSION)
     throw new Error(`the history cache contains a state of unsupported format ${version}`);
-  const draft = createDraft({ addTo: () => undefined });
+  const draft = createDraft({ intern: () => undefined });
   for (let at = 0; at < units.length; at += 2) {
     const [tag, value] = [units[at], units[at + 1]];
-    if (IN_TABLES.has(tag)) for (const record of recordsOf(value as Table)) addUnit(draft, tag, record);
+    if (COLUMNAR_TAGS.has(tag))
+      for (const record of decodeTable(value as ColumnarTable)) addUnit(draft, tag, record);
     else addUnit(draft, tag, value);
   }
   return Object.assign(draft.state, { format, wall });

@@ -3,30 +3,30 @@
 import type { ClusterState } from "../state/model.ts";
 
 /** Fields whose objects are replaced, never mutated. */
-const REPLACED: ReadonlySet<string> = new Set(["free", "resources", "spec", "total", "wire"]);
+const IMMUTABLE_FIELDS: ReadonlySet<string> = new Set(["free", "resources", "spec", "total", "wire"]);
 /** Fields that hold arrays of such objects. */
-const LISTS_OF_REPLACED: ReadonlySet<string> = new Set(["statuses"]);
+const IMMUTABLE_ITEM_LISTS: ReadonlySet<string> = new Set(["statuses"]);
 
 export function copyState(state: ClusterState): ClusterState {
-  return copied(state) as ClusterState;
+  return clone(state) as ClusterState;
 }
 
-function copied(value: unknown): unknown {
+function clone(value: unknown): unknown {
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return value;
-  if (value instanceof Map) return copiedMap(value);
+  if (value instanceof Map) return cloneMap(value);
   if (value instanceof Set) return new Set(value);
-  if (Array.isArray(value)) return value.map(copied);
+  if (Array.isArray(value)) return value.map(clone);
   const copy: Record<string, unknown> = { ...value };
   for (const name in copy) {
-    const part = copy[name];
-    if (typeof part !== "object" || part === null || REPLACED.has(name)) continue;
-    copy[name] = LISTS_OF_REPLACED.has(name) && Array.isArray(part) ? part.slice() : copied(part);
+    const field = copy[name];
+    if (typeof field !== "object" || field === null || IMMUTABLE_FIELDS.has(name)) continue;
+    copy[name] = IMMUTABLE_ITEM_LISTS.has(name) && Array.isArray(field) ? field.slice() : clone(field);
   }
   return copy;
 }
 
-function copiedMap(map: ReadonlyMap<unknown, unknown>): ReadonlyMap<unknown, unknown> {
+function cloneMap(map: ReadonlyMap<unknown, unknown>): ReadonlyMap<unknown, unknown> {
   const copy = new Map(map);
-  for (const [key, value] of map) if (typeof value === "object") copy.set(key, copied(value));
+  for (const [key, value] of map) if (typeof value === "object") copy.set(key, clone(value));
   return copy;
 }

@@ -1,17 +1,17 @@
 // Applies the log entry by entry, holds the latest state, and splits the applied entries into history segments.
-import { contentOf } from "../debugger/index.ts";
+import { decodeLogEntry } from "../debugger/index.ts";
 import { assert } from "../kernel/assert.ts";
 import type { Entry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
 import type { ClusterState } from "../state/model.ts";
 import { decodeAnchor, encodeAnchor } from "./anchor.ts";
-import { MARKS_PER_STRETCH_MAX, STRETCH_EVENTS_MIN, STRETCH_EVENTS_PER_OBJECT } from "./limits.ts";
-import { type Mark, markOf, thinned } from "./marks.ts";
-import type { LoggedEntry, Stretch } from "./stretch.ts";
+import { MARKS_PER_SEGMENT_MAX, SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
+import { downsampleMarks, type Mark, toMark } from "./marks.ts";
+import type { LoggedEntry, Segment } from "./stretch.ts";
 
-export interface CutStretch {
-  readonly stretch: Stretch;
+export interface MemorySegment {
+  readonly segment: Segment;
   readonly first: number;
   readonly last: number;
   readonly wallMin: number;
@@ -20,7 +20,7 @@ export interface CutStretch {
 }
 
 /** The segment to which new entries are appended. */
-interface OpenStretch {
+interface OpenSegment {
   readonly anchor: Uint8Array;
   readonly first: number;
   readonly entries: LoggedEntry[];
@@ -30,14 +30,14 @@ interface OpenStretch {
   wallMax: number;
 }
 
-export class Follower {
+export class LogFollower {
   readonly state: ClusterState;
   /** The index of the last applied entry. */
   index: number;
   readonly #watchers = new Set<(event: Event) => void>();
-  readonly #afterwards: ((event: Event) => void)[] = [];
+  readonly #afterWatchers: ((event: Event) => void)[] = [];
   /** Null until history is requested. */
-  #open: OpenStretch | null = null;
+  #currentSegment: OpenSegment | null = null;
 
   /** @param state the state after the entry at `index`; the follower takes ownership of it */
   constructor(state: ClusterState, index: number) {
@@ -46,8 +46,8 @@ export class Follower {
   }
 
   /** Starts collecting entries into segments. */
-  keep(): this {
-    this.#open ??= this.#newStretch();
+  startCollecting(): this {
+    this.#currentSegment ??= this.#newSegment();
     return this;
   }
 
@@ -59,30 +59,30 @@ export class Follower {
 
   /** @param after called after each event is applied */
   watchAfter(after: (event: Event) => void): void {
-    this.#afterwards.push(after);
+    this.#afterWatchers.push(after);
   }
 
   /** @throws Error if a newer version wrote the entry */
-  take(entry: LoggedEntry): void {
+  apply(entry: LoggedEntry): void {
     this.index = entry.index;
-    const content = contentOf(entry);
+    const content = decodeLogEntry(entry);
     if (content === null) return;
     const at = { index: entry.index, wall: content.wall };
     for (const event of content.events) {
       for (const before of this.#watchers) before(event);
-      const mark = this.#open === null ? null : markOf(event, at, this.state);
-      if (mark !== null) this.#open?.marks.push(mark);
+      const mark = this.#currentSegment === null ? null : toMark(event, at, this.state);
+      if (mark !== null) this.#currentSegment?.marks.push(mark);
       evolve(this.state, event, content.time, content.wall);
-      for (const after of this.#afterwards) after(event);
+      for (const after of this.#afterWatchers) after(event);
     }
-    if (this.#open !== null) note(this.#open, entry, content);
+    if (this.#currentSegment !== null) appendEntry(this.#currentSegment, entry, content);
   }
 
   /** Returns the entries since the last cut. */
-  open(): CutStretch {
-    const { anchor, first, entries, marks, wallMin, wallMax } = this.#kept();
+  currentSegment(): MemorySegment {
+    const { anchor, first, entries, marks, wallMin, wallMax } = this.#requireOpenSegment();
     return {
-      stretch: { anchor, entries },
+      segment: { anchor, entries },
       first,
       last: this.index,
       wallMin: Math.min(wallMin, this.state.wall),
@@ -91,27 +91,27 @@ export class Follower {
     };
   }
 
-  isLong(): boolean {
-    const events = this.#open?.events ?? 0;
-    if (events < STRETCH_EVENTS_MIN) return false;
+  isSegmentFull(): boolean {
+    const events = this.#currentSegment?.events ?? 0;
+    if (events < SEGMENT_EVENTS_MIN) return false;
     const { agents, frameworks } = this.state;
     const objects = [...frameworks.values()].reduce((sum, { tasks }) => sum + tasks.size, agents.size);
-    return events >= objects * STRETCH_EVENTS_PER_OBJECT;
+    return events >= objects * SEGMENT_EVENTS_PER_OBJECT;
   }
 
   /** Closes the current segment and starts the next one. */
-  cut(): CutStretch {
-    const open = this.open();
-    this.#open = this.#newStretch();
-    return { ...open, marks: thinned(open.marks, MARKS_PER_STRETCH_MAX) };
+  cut(): MemorySegment {
+    const open = this.currentSegment();
+    this.#currentSegment = this.#newSegment();
+    return { ...open, marks: downsampleMarks(open.marks, MARKS_PER_SEGMENT_MAX) };
   }
 
-  #kept(): OpenStretch {
-    assert(this.#open !== null, "the follower is not collecting history");
-    return this.#open;
+  #requireOpenSegment(): OpenSegment {
+    assert(this.#currentSegment !== null, "the follower is not collecting history");
+    return this.#currentSegment;
   }
 
-  #newStretch(): OpenStretch {
+  #newSegment(): OpenSegment {
     return {
       anchor: encodeAnchor(this.state),
       first: this.index + 1,
@@ -124,7 +124,7 @@ export class Follower {
   }
 }
 
-function note(open: OpenStretch, entry: LoggedEntry, { wall, events }: Entry): void {
+function appendEntry(open: OpenSegment, entry: LoggedEntry, { wall, events }: Entry): void {
   open.entries.push(entry);
   open.events += events.length;
   open.wallMin = Math.min(open.wallMin, wall);
@@ -132,6 +132,6 @@ function note(open: OpenStretch, entry: LoggedEntry, { wall, events }: Entry): v
 }
 
 /** Decodes the state before the segment's first entry. */
-export function anchorOf({ anchor }: Stretch): ClusterState {
+export function decodeSegmentAnchor({ anchor }: Segment): ClusterState {
   return decodeAnchor(anchor);
 }

@@ -1,9 +1,19 @@
 // Indexed access to the cluster's state at any point in its log, for the web UI, the CLI and other tools.
-export { type Answer, answer, type Question, type Words } from "./answers.ts";
-export { anchorOf, Follower } from "./follower.ts";
-export { Historian } from "./historian.ts";
-export { type News, NewsDesk } from "./news.ts";
-export { Shelf, type ShelvedStretch } from "./shelf.ts";
+export {
+  type HistoryDependencies,
+  type HistoryRequest,
+  type HistoryResponse,
+  handleHistoryRequest,
+} from "./answers.ts";
+export { decodeSegmentAnchor, LogFollower } from "./follower.ts";
+export { HistoryReader } from "./historian.ts";
+export { type ChangeNotification, ChangeTracker } from "./news.ts";
+export { type CachedSegment, SegmentCache } from "./shelf.ts";
 export type { LoggedEntry } from "./stretch.ts";
-export { diagnosesOf } from "./views/diagnoses.ts";
-export { KEEPERS, keptWaiter, needsText, type Waiter } from "./views/waiting.ts";
+export { diagnoseByName } from "./views/diagnoses.ts";
+export {
+  BUILT_IN_FRAMEWORKS,
+  findPendingWorkload,
+  formatResourceRequest,
+  type PendingWorkload,
+} from "./views/waiting.ts";

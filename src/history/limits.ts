@@ -3,20 +3,20 @@
 /**
  * The minimum size of a segment. Replaying this many events takes about as long as decoding a state with 10,000 tasks.
  */
-export const STRETCH_EVENTS_MIN = 12_000;
+export const SEGMENT_EVENTS_MIN = 12_000;
 /** A segment also needs this many events per task and agent, because decoding a large state dominates the seek time. */
-export const STRETCH_EVENTS_PER_OBJECT = 0.5;
+export const SEGMENT_EVENTS_PER_OBJECT = 0.5;
 /** The compressed size of the cache. The oldest segments are evicted first; the log's own retention is not affected. */
-export const STRETCHES_BYTES_MAX = 1_073_741_824;
+export const CACHE_BYTES_MAX = 1_073_741_824;
 /** The uncompressed size of one segment. */
-export const STRETCH_BYTES_MAX = 1_073_741_824;
+export const SEGMENT_BYTES_MAX = 1_073_741_824;
 /** A segment with more marks is downsampled. */
-export const MARKS_PER_STRETCH_MAX = 200;
-export const MARKS_ANSWERED_MAX = 500;
-export const EVENTS_ANSWERED_MAX = 1_000;
+export const MARKS_PER_SEGMENT_MAX = 200;
+export const MARKS_PER_RESPONSE_MAX = 500;
+export const EVENTS_PER_RESPONSE_MAX = 1_000;
 /** The number of segments that one query searches, newest first. The response says how far back the search went. */
-export const STRETCHES_SEARCHED_MAX = 10;
-export const ROWS_ANSWERED_MAX = 1_000;
-export const ROWS_ANSWERED_DEFAULT = 100;
+export const SEGMENTS_SEARCHED_MAX = 10;
+export const ROWS_PER_RESPONSE_MAX = 1_000;
+export const ROWS_PER_RESPONSE_DEFAULT = 100;
 /** A what-if request simulates at most this many of the newest events, which takes a few seconds. */
 export const WHATIF_EVENTS_MAX = 100_000;

@@ -2,9 +2,9 @@
 
 import { describeEvent } from "../debugger/index.ts";
 import { isTerminal } from "../kernel/task-states.ts";
-import { userRequestText } from "../kernel/user-request.ts";
+import { formatUserRequest } from "../kernel/user-request.ts";
 import type { Event, EventOf } from "../state/events.ts";
-import { orderedAbout } from "../state/evolve/orders.ts";
+import { auditSubjects } from "../state/evolve/orders.ts";
 import type { AgentSpec, ClusterState } from "../state/model.ts";
 import { storeIdOf } from "../state/stores.ts";
 
@@ -18,60 +18,66 @@ export interface Mark {
   readonly text: string;
 }
 
-interface Told {
+interface MarkContent {
   readonly kind: MarkKind;
   readonly text: string;
 }
 
 /** @param state the state before the event @returns null if the event is not notable */
-export function markOf(
+export function toMark(
   event: Event,
   at: { readonly index: number; readonly wall: number },
   state: ClusterState,
 ): Mark | null {
-  const told = toldOf(event, state);
-  return told === null ? null : { ...at, ...told };
+  const content = describeMark(event, state);
+  return content === null ? null : { ...at, ...content };
 }
 
-function toldOf(event: Event, state: ClusterState): Told | null {
+function describeMark(event: Event, state: ClusterState): MarkContent | null {
   switch (event.kind) {
     case "LeaderElected":
       return { kind: "election", text: electionText(event, state) };
     case "AgentRegistered":
-      return { kind: "agent", text: `Agent ${placeOf(event.spec)} registered` };
+      return { kind: "agent", text: `Agent ${formatAddress(event.spec)} registered` };
     case "AgentUnreachable":
       return { kind: "agent", text: `Agent ${hostOf(event, state)} became unreachable` };
     case "AgentRemoved":
       return { kind: "agent", text: `Agent ${hostOf(event, state)} was removed` };
     case "AgentDrainStarted":
-      return { kind: "agent", text: `Agent ${hostOf(event, state)} started draining${byWhom(event)}` };
+      return {
+        kind: "agent",
+        text: `Agent ${hostOf(event, state)} started draining${formatPrincipal(event)}`,
+      };
     case "FrameworkRemoved":
-      return { kind: "framework", text: `Framework ${nameOf(event, state)} was removed${byWhom(event)}` };
+      return {
+        kind: "framework",
+        text: `Framework ${nameOf(event, state)} was removed${formatPrincipal(event)}`,
+      };
     case "TaskStatusUpdated": {
       const name = event.status.state;
-      return isFailure(name) ? { kind: "failure", text: `Task ${event.taskId}: ${wordsOf(name)}` } : null;
+      return isFailure(name) ? { kind: "failure", text: `Task ${event.taskId}: ${formatState(name)}` } : null;
     }
     case "StoreChanged":
       return withRequests(deploymentMark(event, state), event);
     default:
-      return event.askedBy === undefined || orderedAbout(event) === undefined
+      return event.askedBy === undefined || auditSubjects(event) === undefined
         ? null
         : { kind: "order", text: describeEvent(event) };
   }
 }
 
 function electionText({ memberId, term }: EventOf<"LeaderElected">, { leader }: ClusterState): string {
-  const isOther = leader !== null && leader.memberId !== memberId;
-  return `Master ${memberId} was elected leader${isOther ? `, replacing ${leader.memberId}` : ""} (term ${term})`;
+  const isNewLeader = leader !== null && leader.memberId !== memberId;
+  return `Master ${memberId} was elected leader${isNewLeader ? `, replacing ${leader.memberId}` : ""} (term ${term})`;
 }
 
 function hostOf({ agentId }: { readonly agentId: EventOf<"AgentRemoved">["agentId"] }, state: ClusterState) {
   const spec = state.agents.get(agentId)?.spec;
-  return spec === undefined ? agentId : placeOf(spec);
+  return spec === undefined ? agentId : formatAddress(spec);
 }
 
 /** Includes the port, because several agents can run on one host. */
-function placeOf({ hostname, port }: AgentSpec): string {
+function formatAddress({ hostname, port }: AgentSpec): string {
   return `${hostname}:${port}`;
 }
 
@@ -79,7 +85,7 @@ function nameOf({ frameworkId }: EventOf<"FrameworkRemoved">, { frameworks }: Cl
   return frameworks.get(frameworkId)?.spec.name ?? frameworkId;
 }
 
-function byWhom({ askedBy }: Event): string {
+function formatPrincipal({ askedBy }: Event): string {
   return askedBy === undefined ? "" : ` (by ${askedBy})`;
 }
 
@@ -88,30 +94,33 @@ function isFailure(state: string): boolean {
 }
 
 /** Turns `TASK_GONE_BY_OPERATOR` into "gone by operator". */
-function wordsOf(state: string): string {
+function formatState(state: string): string {
   return state.replace("TASK_", "").replaceAll("_", " ").toLowerCase();
 }
 
 function withRequests(
-  mark: Told | null,
+  mark: MarkContent | null,
   { onBehalfOf, askedBy }: EventOf<"StoreChanged"> & Event,
-): Told | null {
+): MarkContent | null {
   if (onBehalfOf === undefined || askedBy === undefined) return mark;
   return {
     kind: mark?.kind ?? "order",
-    text: `${onBehalfOf.map(userRequestText).join("; ")} (via ${askedBy})`,
+    text: `${onBehalfOf.map(formatUserRequest).join("; ")} (via ${askedBy})`,
   };
 }
 
 /** The services framework stores one key with this prefix for each deployment. */
 const DEPLOYMENTS = "deployment/";
 
-function deploymentMark({ store, put }: EventOf<"StoreChanged">, { stores }: ClusterState): Told | null {
+function deploymentMark(
+  { store, put }: EventOf<"StoreChanged">,
+  { stores }: ClusterState,
+): MarkContent | null {
   if (store.name !== "marathon") return null;
   const known = stores.all.get(storeIdOf(store))?.entries;
-  const begun = put.find(({ key }) => key.startsWith(DEPLOYMENTS) && known?.has(key) !== true);
-  if (begun === undefined) return null;
-  const ids = new Set([...begun.value.matchAll(/"specId":"([^"\\]+)"/g)].map(([, id = ""]) => id));
+  const created = put.find(({ key }) => key.startsWith(DEPLOYMENTS) && known?.has(key) !== true);
+  if (created === undefined) return null;
+  const ids = new Set([...created.value.matchAll(/"specId":"([^"\\]+)"/g)].map(([, id = ""]) => id));
   return { kind: "deployment", text: `Deployment${ids.size > 0 ? ` of ${[...ids].join(", ")}` : ""}` };
 }
 
@@ -119,7 +128,7 @@ function deploymentMark({ store, put }: EventOf<"StoreChanged">, { stores }: Clu
  * Downsamples evenly to at most `count` marks. Task failures and framework removals are dropped if the other marks fill
  * the limit.
  */
-export function thinned(marks: readonly Mark[], count: number): readonly Mark[] {
+export function downsampleMarks(marks: readonly Mark[], count: number): readonly Mark[] {
   if (marks.length <= count) return marks;
   const rare = marks.filter(({ kind }) => kind !== "failure" && kind !== "framework");
   const chosen = rare.length >= count ? rare : marks;

@@ -1,9 +1,9 @@
 // Tracks which parts of the cluster state have changed, so that the web UI refetches only the affected views.
 import type { Event } from "../state/events.ts";
-import type { Follower } from "./follower.ts";
-import { markOf } from "./marks.ts";
+import type { LogFollower } from "./follower.ts";
+import { toMark } from "./marks.ts";
 
-type Part =
+type StatePart =
   | "cluster"
   | "frameworks"
   | "agents"
@@ -15,30 +15,30 @@ type Part =
   | "marks";
 
 /** The changes that were committed since the previous notification. */
-export interface News {
+export interface ChangeNotification {
   readonly index: number;
   /** The time of the latest entry, in milliseconds since the epoch. */
   readonly time: number;
-  readonly touched: readonly Part[];
+  readonly touched: readonly StatePart[];
 }
 
 /** The rate limit for each part: a burst of this many notifications, then one per interval. */
-const AT_ONCE_MAX = 3;
-const STRETCH_MS = 1_000;
+const BURST_MAX = 3;
+const INTERVAL_MS = 1_000;
 
-export class NewsDesk {
-  readonly #follower: Follower;
-  readonly #touched = new Set<Part>();
+export class ChangeTracker {
+  readonly #follower: LogFollower;
+  readonly #touched = new Set<StatePart>();
   /** A leaky bucket per part: its notifications, minus one for each elapsed interval. */
-  readonly #told = new Map<Part, number>();
-  #stretch = 0;
+  readonly #notificationCounts = new Map<StatePart, number>();
+  #interval = 0;
 
-  constructor(follower: Follower) {
+  constructor(follower: LogFollower) {
     this.#follower = follower;
     follower.watch((event) => {
-      const part = PART_OF[event.kind];
+      const part = PART_BY_EVENT[event.kind];
       if (part !== null) this.#touched.add(part);
-      const isMark = !this.#touched.has("marks") && markOf(event, NOWHERE, follower.state) !== null;
+      const isMark = !this.#touched.has("marks") && toMark(event, NO_POSITION, follower.state) !== null;
       if (isMark) this.#touched.add("marks");
     });
   }
@@ -48,28 +48,30 @@ export class NewsDesk {
    * same queries at the same time and can share responses.
    * @param nowMs any monotonic clock
    */
-  take(nowMs: number): News {
-    this.#forgive(Math.floor(nowMs / STRETCH_MS));
-    const touched = [...this.#touched].filter((part) => (this.#told.get(part) ?? 0) < AT_ONCE_MAX);
+  take(nowMs: number): ChangeNotification {
+    this.#leak(Math.floor(nowMs / INTERVAL_MS));
+    const touched = [...this.#touched].filter(
+      (part) => (this.#notificationCounts.get(part) ?? 0) < BURST_MAX,
+    );
     for (const part of touched) {
       this.#touched.delete(part);
-      this.#told.set(part, (this.#told.get(part) ?? 0) + 1);
+      this.#notificationCounts.set(part, (this.#notificationCounts.get(part) ?? 0) + 1);
     }
     return { index: this.#follower.index, time: this.#follower.state.wall, touched };
   }
 
-  #forgive(stretch: number): void {
-    for (const [part, times] of this.#told)
-      this.#told.set(part, Math.max(0, times - (stretch - this.#stretch)));
-    this.#stretch = stretch;
+  #leak(interval: number): void {
+    for (const [part, count] of this.#notificationCounts)
+      this.#notificationCounts.set(part, Math.max(0, count - (interval - this.#interval)));
+    this.#interval = interval;
   }
 }
 
 /** A placeholder: only the existence of a mark matters here. */
-const NOWHERE = { index: 0, wall: 0 };
+const NO_POSITION = { index: 0, wall: 0 };
 
 /** Null for events that affect no view. */
-const PART_OF: { readonly [Kind in Event["kind"]]: Part | null } = {
+const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   ClusterFounded: "cluster",
   FormatRaised: null,
   LeaderElected: "cluster",

@@ -6,45 +6,45 @@ export interface LoggedEntry {
   readonly payload: Uint8Array;
 }
 
-export interface Stretch {
+export interface Segment {
   /** The encoded state before the first entry. */
   readonly anchor: Uint8Array;
   readonly entries: readonly LoggedEntry[];
 }
 
 const MAGIC = 0x54504831;
-const HEAD_BYTES = 8;
-const ENTRY_HEAD_BYTES = 12;
+const HEADER_BYTES = 8;
+const ENTRY_HEADER_BYTES = 12;
 
-export function packStretch({ anchor, entries }: Stretch): Uint8Array {
-  const size = entries.reduce((sum, { payload }) => sum + ENTRY_HEAD_BYTES + payload.length, anchor.length);
-  const bytes = new Uint8Array(HEAD_BYTES + size);
+export function encodeSegment({ anchor, entries }: Segment): Uint8Array {
+  const size = entries.reduce((sum, { payload }) => sum + ENTRY_HEADER_BYTES + payload.length, anchor.length);
+  const bytes = new Uint8Array(HEADER_BYTES + size);
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   view.setUint32(0, MAGIC);
   view.setUint32(4, anchor.length);
-  bytes.set(anchor, HEAD_BYTES);
-  let at = HEAD_BYTES + anchor.length;
+  bytes.set(anchor, HEADER_BYTES);
+  let offset = HEADER_BYTES + anchor.length;
   for (const { index, payload } of entries) {
-    view.setFloat64(at, index);
-    view.setUint32(at + 8, payload.length);
-    bytes.set(payload, at + ENTRY_HEAD_BYTES);
-    at += ENTRY_HEAD_BYTES + payload.length;
+    view.setFloat64(offset, index);
+    view.setUint32(offset + 8, payload.length);
+    bytes.set(payload, offset + ENTRY_HEADER_BYTES);
+    offset += ENTRY_HEADER_BYTES + payload.length;
   }
   return bytes;
 }
 
 /** Returns null for invalid input. The result shares memory with `bytes`. */
-export function unpackStretch(bytes: Uint8Array): Stretch | null {
+export function decodeSegment(bytes: Uint8Array): Segment | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  if (bytes.length < HEAD_BYTES || view.getUint32(0) !== MAGIC) return null;
-  let at = HEAD_BYTES + view.getUint32(4);
-  const anchor = bytes.subarray(HEAD_BYTES, at);
+  if (bytes.length < HEADER_BYTES || view.getUint32(0) !== MAGIC) return null;
+  let offset = HEADER_BYTES + view.getUint32(4);
+  const anchor = bytes.subarray(HEADER_BYTES, offset);
   const entries: LoggedEntry[] = [];
-  while (at + ENTRY_HEAD_BYTES <= bytes.length) {
-    const payloadAt = at + ENTRY_HEAD_BYTES;
-    const end = payloadAt + view.getUint32(at + 8);
-    entries.push({ index: view.getFloat64(at), payload: bytes.subarray(payloadAt, end) });
-    at = end;
+  while (offset + ENTRY_HEADER_BYTES <= bytes.length) {
+    const payloadAt = offset + ENTRY_HEADER_BYTES;
+    const end = payloadAt + view.getUint32(offset + 8);
+    entries.push({ index: view.getFloat64(offset), payload: bytes.subarray(payloadAt, end) });
+    offset = end;
   }
-  return at === bytes.length ? { anchor, entries } : null;
+  return offset === bytes.length ? { anchor, entries } : null;
 }

@@ -1,7 +1,7 @@
 // A columnar encoding for many similar records. It decodes much faster than separate records, because repeated values
 // are stored once and strings are sliced from one long string. Field order is preserved.
 
-export interface Table {
+export interface ColumnarTable {
   readonly shapes: readonly Shape[];
   /** The index of each record's shape; null if there is only one shape. */
   readonly order: readonly number[] | null;
@@ -20,7 +20,7 @@ type Column =
   /** A length of -1 is null. */
   | { readonly kind: "texts"; readonly text: string; readonly lengths: readonly number[] }
   /** Each value is an array of records. */
-  | { readonly kind: "lists"; readonly table: Table; readonly lengths: readonly number[] }
+  | { readonly kind: "lists"; readonly table: ColumnarTable; readonly lengths: readonly number[] }
   | { readonly kind: "any"; readonly values: readonly unknown[] };
 
 type Row = Record<string, unknown>;
@@ -34,19 +34,19 @@ const FIRST_VALUES = 64;
 /** An object is compared with at most this many of the most recent distinct values. */
 const OBJECTS_COMPARED_MAX = 16;
 
-const NOTHING_CONSTANT: ReadonlySet<string> = new Set();
+const NO_FIELDS: ReadonlySet<string> = new Set();
 
 /** @param constant fields whose objects are never mutated, so that equal objects can be shared */
-export function tableOf(records: readonly object[], constant = NOTHING_CONSTANT): Table {
+export function encodeTable(records: readonly object[], constant = NO_FIELDS): ColumnarTable {
   const groups: Group[] = [];
   const order: number[] = [];
   let last: Group | undefined;
   for (const record of records) {
-    if (last === undefined || !hasFields(record, last.names)) last = groupOf(record, groups);
+    if (last === undefined || !hasFields(record, last.names)) last = findOrCreateGroup(record, groups);
     last.rows.push(record as Row);
     order.push(last.number);
   }
-  const shapes = groups.map((group) => shapeOf(group, constant));
+  const shapes = groups.map((group) => encodeShape(group, constant));
   return { shapes, order: shapes.length > 1 ? order : null };
 }
 
@@ -56,7 +56,7 @@ interface Group {
   readonly rows: Row[];
 }
 
-function groupOf(record: object, groups: Group[]): Group {
+function findOrCreateGroup(record: object, groups: Group[]): Group {
   const known = groups.find(({ names }) => hasFields(record, names));
   if (known !== undefined) return known;
   const group = { number: groups.length, names: Object.keys(record), rows: [] };
@@ -74,20 +74,20 @@ function hasFields(record: object, names: readonly string[]): boolean {
   return count === names.length;
 }
 
-function shapeOf({ names, rows }: Group, constant: ReadonlySet<string>): Shape {
+function encodeShape({ names, rows }: Group, constant: ReadonlySet<string>): Shape {
   const columns = names.map((name) => {
     const values = rows.map((row) => row[name]);
-    return columnOf(values, constant.has(name));
+    return encodeColumn(values, constant.has(name));
   });
   return { names, count: rows.length, columns };
 }
 
-function columnOf(values: readonly unknown[], isConstant: boolean): Column {
+function encodeColumn(values: readonly unknown[], isConstant: boolean): Column {
   if (!isConstant && values.every(isListOfRecords)) {
-    return { kind: "lists", table: tableOf(values.flat()), lengths: values.map(({ length }) => length) };
+    return { kind: "lists", table: encodeTable(values.flat()), lengths: values.map(({ length }) => length) };
   }
-  const few = isConstant || values.every(isPlain) ? fewOf(values) : null;
-  if (few !== null) return few;
+  const dictionary = isConstant || values.every(isPrimitive) ? encodeDictionary(values) : null;
+  if (dictionary !== null) return dictionary;
   if (!values.every(isTextOrNull)) return { kind: "any", values };
   return { kind: "texts", text: values.join(""), lengths: values.map((text) => text?.length ?? -1) };
 }
@@ -101,7 +101,7 @@ function isRecord(value: unknown): value is object {
   return typeof value === "object" && value !== null && Object.getPrototypeOf(value) === Object.prototype;
 }
 
-function isPlain(value: unknown): boolean {
+function isPrimitive(value: unknown): boolean {
   return typeof value !== "object" || value === null;
 }
 
@@ -110,35 +110,35 @@ function isTextOrNull(value: unknown): value is string | null {
 }
 
 /** Returns null if there are too many distinct values. */
-function fewOf(values: readonly unknown[]): Column | null {
+function encodeDictionary(values: readonly unknown[]): Column | null {
   const known = new Map<unknown, number>();
-  const different: unknown[] = [];
+  const distinct: unknown[] = [];
   const numbers: number[] = [];
   for (const value of values) {
     let number = known.get(value);
     if (number === undefined) {
-      number = equalOf(value, different) ?? different.push(value) - 1;
+      number = findEqual(value, distinct) ?? distinct.push(value) - 1;
       // Gives up early, because looking up a long string costs more than writing it.
-      if (different.length > FIRST_VALUES + numbers.length / RECORDS_PER_VALUE_MIN) return null;
+      if (distinct.length > FIRST_VALUES + numbers.length / RECORDS_PER_VALUE_MIN) return null;
       known.set(value, number);
     }
     numbers.push(number);
   }
-  return different.length === 1
-    ? { kind: "one", value: different[0] }
-    : { kind: "few", values: different, numbers };
+  return distinct.length === 1
+    ? { kind: "one", value: distinct[0] }
+    : { kind: "few", values: distinct, numbers };
 }
 
 /** Returns the index of an equal object among the most recent distinct values. */
-function equalOf(value: unknown, different: readonly unknown[]): number | undefined {
-  if (isPlain(value)) return undefined;
-  const end = Math.max(0, different.length - OBJECTS_COMPARED_MAX);
-  for (let at = different.length - 1; at >= end; at--) if (isSame(value, different[at])) return at;
+function findEqual(value: unknown, distinct: readonly unknown[]): number | undefined {
+  if (isPrimitive(value)) return undefined;
+  const end = Math.max(0, distinct.length - OBJECTS_COMPARED_MAX);
+  for (let at = distinct.length - 1; at >= end; at--) if (isDeepEqual(value, distinct[at])) return at;
   return undefined;
 }
 
 /** Deep equality, including key order. Maps and other class instances are compared by identity. */
-function isSame(a: unknown, b: unknown): boolean {
+function isDeepEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (typeof a !== "object" || typeof b !== "object" || a === null || b === null) return false;
   const prototype = Object.getPrototypeOf(a);
@@ -147,55 +147,58 @@ function isSame(a: unknown, b: unknown): boolean {
   const [names, others] = [Object.keys(a), Object.keys(b)];
   return (
     names.length === others.length &&
-    names.every((name, i) => name === others[i] && isSame((a as Row)[name], (b as Row)[name]))
+    names.every((name, i) => name === others[i] && isDeepEqual((a as Row)[name], (b as Row)[name]))
   );
 }
 
-export function recordsOf({ shapes, order }: Table): readonly object[] {
-  const [first = []] = shapes.map(rowsOf);
+export function decodeTable({ shapes, order }: ColumnarTable): readonly object[] {
+  const [first = []] = shapes.map(decodeShape);
   if (order === null) return first;
-  const rows = shapes.map((shape) => rowsOf(shape).values());
+  const rows = shapes.map((shape) => decodeShape(shape).values());
   return order.map((number) => rows[number]?.next().value ?? {});
 }
 
-function rowsOf({ names, count, columns }: Shape): readonly Row[] {
+function decodeShape({ names, count, columns }: Shape): readonly Row[] {
   // Cloning a template that has all fields is faster than adding the fields one by one.
-  const model: Row = {};
-  const changing: { readonly name: string; readonly values: readonly unknown[] }[] = [];
+  const template: Row = {};
+  const varying: { readonly name: string; readonly values: readonly unknown[] }[] = [];
   for (const [i, name] of names.entries()) {
     const column = columns[i] ?? { kind: "one", value: undefined };
-    model[name] = column.kind === "one" ? column.value : null;
-    if (column.kind !== "one") changing.push({ name, values: valuesOf(column) });
+    template[name] = column.kind === "one" ? column.value : null;
+    if (column.kind !== "one") varying.push({ name, values: decodeColumn(column) });
   }
   const rows: Row[] = [];
   for (let at = 0; at < count; at++) {
-    const row = { ...model };
-    for (const { name, values } of changing) row[name] = values[at];
+    const row = { ...template };
+    for (const { name, values } of varying) row[name] = values[at];
     rows.push(row);
   }
   return rows;
 }
 
-function valuesOf(column: Exclude<Column, { kind: "one" }>): readonly unknown[] {
+function decodeColumn(column: Exclude<Column, { kind: "one" }>): readonly unknown[] {
   switch (column.kind) {
     case "few":
       return column.numbers.map((number) => column.values[number]);
     case "texts":
-      return cut(column.lengths, (from, to) => column.text.slice(from, to));
+      return splitByLengths(column.lengths, (from, to) => column.text.slice(from, to));
     case "lists": {
-      const records = recordsOf(column.table);
-      return cut(column.lengths, (from, to) => records.slice(from, to));
+      const records = decodeTable(column.table);
+      return splitByLengths(column.lengths, (from, to) => records.slice(from, to));
     }
     case "any":
       return column.values;
   }
 }
 
-function cut(lengths: readonly number[], part: (from: number, to: number) => unknown): readonly unknown[] {
+function splitByLengths(
+  lengths: readonly number[],
+  slice: (from: number, to: number) => unknown,
+): readonly unknown[] {
   let at = 0;
   return lengths.map((length) => {
     if (length < 0) return null;
     at += length;
-    return part(at - length, at);
+    return slice(at - length, at);
   });
 }

@@ -1,14 +1,14 @@
 // The what-if view: simulates the most recent part of the log with other weights and quotas, and returns the series
 // that the web UI plots.
 import { parseMillis, WEIGHT_MILLIS_MAX } from "../allocator/index.ts";
-import { type Row, type WhatifReport, whatif } from "../debugger/index.ts";
+import { type StatsRow, type WhatifReport, whatif } from "../debugger/index.ts";
 import { asId } from "../kernel/ids.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import type { QuotaAmounts, RoleQuota, RoleWeight } from "../state/events.ts";
-import type { LogPart } from "./historian.ts";
+import type { LogSlice } from "./historian.ts";
 
 /** Weights and quotas by role. A null quota removes the role's quota. */
-export interface OtherRules {
+export interface RolePolicies {
   readonly weights: readonly RoleWeight[];
   readonly quotas: readonly RoleQuota[];
 }
@@ -18,20 +18,20 @@ const POINTS = 100;
 
 /** @param rest yields to the event loop */
 export async function whatifView(
-  part: LogPart,
-  rules: OtherRules,
-  rest: () => Promise<void>,
+  slice: LogSlice,
+  policies: RolePolicies,
+  yieldToEventLoop: () => Promise<void>,
 ): Promise<Result<object, string>> {
-  const work = whatif(part.snapshot, part.entries, { plain: false, settings: {}, ...rules });
+  const work = whatif(slice.snapshot, slice.entries, { plain: false, settings: {}, ...policies });
   for (;;) {
     const next = work.next();
-    if (next.done === true) return next.value.ok ? ok(viewOf(next.value.value)) : next.value;
-    await rest();
+    if (next.done === true) return next.value.ok ? ok(toView(next.value.value)) : next.value;
+    await yieldToEventLoop();
   }
 }
 
-function viewOf({ from, until, baseline, other }: WhatifReport): object {
-  const isRole = ({ frameworkId }: Row): boolean => frameworkId === null;
+function toView({ from, until, baseline, other }: WhatifReport): object {
+  const isRole = ({ frameworkId }: StatsRow): boolean => frameworkId === null;
   const before = baseline.rows.filter(isRole);
   const after = new Map(other.rows.filter(isRole).map((row) => [row.role, row]));
   return {
@@ -39,24 +39,24 @@ function viewOf({ from, until, baseline, other }: WhatifReport): object {
     until,
     roles: before.map((row) => ({
       role: row.role,
-      before: curvesOf(row),
-      after: curvesOf(after.get(row.role) ?? row),
+      before: toSeries(row),
+      after: toSeries(after.get(row.role) ?? row),
     })),
   };
 }
 
-function curvesOf({ started, waiting, meanWaitMs, meanShare, shares, waitingTasks }: Row) {
+function toSeries({ started, waiting, meanWaitMs, meanShare, shares, waitingTasks }: StatsRow) {
   return {
     started,
     waiting,
     meanWaitMs,
     meanShare,
-    shares: thinned(shares),
-    waitingTasks: thinned(waitingTasks),
+    shares: downsample(shares),
+    waitingTasks: downsample(waitingTasks),
   };
 }
 
-function thinned(values: readonly number[]): readonly number[] {
+function downsample(values: readonly number[]): readonly number[] {
   const step = Math.max(1, values.length / POINTS);
   return values.filter((_, i) => Math.floor(i / step) !== Math.floor((i - 1) / step));
 }
@@ -65,41 +65,42 @@ function thinned(values: readonly number[]): readonly number[] {
  * Parses `weights=eng:2,ops:1` and `quotas=eng cpus:2/8,ops none`. `2/8` is the guarantee and the limit; either can be
  * omitted.
  */
-export function readRules(weights = "", quotas = ""): Result<OtherRules, string> {
-  const rules = { weights: [] as RoleWeight[], quotas: [] as RoleQuota[] };
-  for (const text of partsOf(weights)) {
+export function parseRolePolicies(weights = "", quotas = ""): Result<RolePolicies, string> {
+  const policies = { weights: [] as RoleWeight[], quotas: [] as RoleQuota[] };
+  for (const text of splitList(weights)) {
     const [, role = "", amount = ""] = /^(.+):([\d.]+)$/.exec(text) ?? [];
     const millis = parseMillis(amount);
     if (!millis.ok || millis.value < 1 || millis.value > WEIGHT_MILLIS_MAX)
       return err(`Invalid weight "${text}": expected the form role:2`);
-    rules.weights.push({ role: asId(role), weightMillis: millis.value });
+    policies.weights.push({ role: asId(role), weightMillis: millis.value });
   }
-  for (const text of partsOf(quotas)) {
-    const quota = readQuota(text);
+  for (const text of splitList(quotas)) {
+    const quota = parseQuota(text);
     if (quota === null)
       return err(`Invalid quota "${text}": expected the form "role cpus:2/8" or "role none"`);
-    rules.quotas.push(quota);
+    policies.quotas.push(quota);
   }
-  return rules.weights.length + rules.quotas.length === 0
+  return policies.weights.length + policies.quotas.length === 0
     ? err("Specify at least one weight or quota")
-    : ok(rules);
+    : ok(policies);
 }
 
-function partsOf(text: string): readonly string[] {
+function splitList(text: string): readonly string[] {
   return text
     .split(",")
-    .map((part) => part.trim())
-    .filter((part) => part !== "");
+    .map((item) => item.trim())
+    .filter((item) => item !== "");
 }
 
-function readQuota(text: string): RoleQuota | null {
+function parseQuota(text: string): RoleQuota | null {
   const [role = "", ...amounts] = text.split(/\s+/);
   if (amounts.length === 1 && amounts[0] === "none") return { role: asId(role), quota: null };
   const guarantees: [string, number][] = [];
   const limits: [string, number][] = [];
   for (const amount of amounts) {
-    const [, name = "", least = "", most = ""] = /^([a-z]+):([\d.]*)(?:\/([\d.]*))?$/.exec(amount) ?? [];
-    const [guarantee, limit] = [parseMillis(least), parseMillis(most)];
+    const [, name = "", guaranteeText = "", limitText = ""] =
+      /^([a-z]+):([\d.]*)(?:\/([\d.]*))?$/.exec(amount) ?? [];
+    const [guarantee, limit] = [parseMillis(guaranteeText), parseMillis(limitText)];
     if (name === "" || !(guarantee.ok || limit.ok)) return null;
     if (guarantee.ok) guarantees.push([name, guarantee.value]);
     if (limit.ok) limits.push([name, limit.value]);

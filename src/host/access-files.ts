@@ -1,14 +1,14 @@
 // Loads the credentials, JWT key, ACL and rate limit files, and reloads them when they change.
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
-import { type Acls, readAcls } from "../access/acls.ts";
-import { type Credentials, credentialsOfJson, credentialsOfLines } from "../access/credentials.ts";
-import { type RateLimits, readRateLimits } from "../access/rates.ts";
-import type { Tracer } from "../kernel/ports.ts";
+import { type Acls, parseAcls as readAcls } from "../access/acls.ts";
+import { type Credentials, parseCredentialLines, parseCredentialsJson } from "../access/credentials.ts";
+import { type RateLimits, parseRateLimits as readRateLimits } from "../access/rates.ts";
+import type { Logger } from "../kernel/ports.ts";
 import type { Result } from "../kernel/result.ts";
-import { type JwtKey, readJwtKey } from "./jwt.ts";
+import { type JwtKey, parseJwtKey } from "./jwt.ts";
 import { parseLenientJson } from "./lenient-json.ts";
-import { linesOf, pathOf } from "./text-files.ts";
+import { contentLines, toFilePath } from "./text-files.ts";
 import { type WatchedFile, watchFile } from "./watched-file.ts";
 
 /** Each is an optional path or file:// URL. */
@@ -34,15 +34,15 @@ export function digest(text: string): string {
 }
 
 /** @throws Error that names the invalid file and the problem */
-export async function watchAccessFiles(paths: AccessPaths, tracer: Tracer): Promise<AccessFiles> {
+export async function watchAccessFiles(paths: AccessPaths, logger: Logger): Promise<AccessFiles> {
   const watched: WatchedFile<unknown>[] = [];
   async function watch<Content>(
     path: string | undefined,
     parse: (text: string, file: string) => Promise<Content> | Content,
   ): Promise<() => Content | null> {
     if (path === undefined) return () => null;
-    const file = pathOf(path.trim());
-    const found = await watchFile(file, (text) => parse(text, file), tracer).catch((error: unknown) => {
+    const file = toFilePath(path.trim());
+    const found = await watchFile(file, (text) => parse(text, file), logger).catch((error: unknown) => {
       const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
       throw isMissing ? new Error(`file not found: ${file}`) : error;
     });
@@ -64,56 +64,59 @@ export async function watchAccessFiles(paths: AccessPaths, tracer: Tracer): Prom
   };
   try {
     for (const path of [paths.credentials, paths.jwtKey])
-      if (path !== undefined) await warnIfOpen(path, tracer);
+      if (path !== undefined) await warnIfWorldReadable(path, logger);
     const credentials = await watch(paths.credentials, parseCredentials);
     const jwtKey = await watch(paths.jwtKey, readKey);
     const acls = await watchOrRead(paths.acls, parseAcls, "--acls");
     const rateLimits = await watchOrRead(paths.rateLimits, parseRateLimits, "--rate-limits");
-    return { credentials: () => credentials() ?? NOBODY, jwtKey, acls, rateLimits, stop };
+    return { credentials: () => credentials() ?? NO_CREDENTIALS, jwtKey, acls, rateLimits, stop };
   } catch (error) {
     stop();
     throw error;
   }
 }
 
-const NOBODY: Credentials = new Map();
+const NO_CREDENTIALS: Credentials = new Map();
 
 async function parseCredentials(text: string, file: string): Promise<Credentials> {
   const isJson = /^\s*(?:\/\/.*\s*|\/\*[\s\S]*?\*\/\s*)*[{[]/.test(text);
   // The parser's error is dropped, because it could quote a secret.
   const json = isJson ? await parseLenientJson(text, file).catch(() => null) : null;
   if (isJson && json === null) throw new Error(`${file}: invalid JSON`);
-  return valueIn(isJson ? credentialsOfJson(json, digest) : credentialsOfLines(linesOf(text), digest), file);
+  return unwrap(
+    isJson ? parseCredentialsJson(json, digest) : parseCredentialLines(contentLines(text), digest),
+    file,
+  );
 }
 
 async function parseAcls(text: string, file: string): Promise<Acls> {
-  return valueIn(readAcls(await parseLenientJson(text, file)), file);
+  return unwrap(readAcls(await parseLenientJson(text, file)), file);
 }
 
 async function parseRateLimits(text: string, file: string): Promise<RateLimits> {
-  return valueIn(readRateLimits(await parseLenientJson(text, file)), file);
+  return unwrap(readRateLimits(await parseLenientJson(text, file)), file);
 }
 
 function readKey(text: string, file: string): JwtKey {
   try {
-    return readJwtKey(text);
+    return parseJwtKey(text);
   } catch {
     throw new Error(`${file} contains no key: expected a shared secret or a PEM public key`);
   }
 }
 
-function valueIn<Value>(read: Result<Value, string>, file: string): Value {
+function unwrap<Value>(read: Result<Value, string>, file: string): Value {
   if (read.ok) return read.value;
   throw new Error(`${file}: ${read.error}`);
 }
 
-async function warnIfOpen(path: string, tracer: Tracer): Promise<void> {
-  const file = pathOf(path.trim());
+async function warnIfWorldReadable(path: string, logger: Logger): Promise<void> {
+  const file = toFilePath(path.trim());
   // A missing file is reported when it is read.
   const mode = await stat(file).then(
     (found) => found.mode,
     () => 0,
   );
   if ((mode & 0o007) !== 0)
-    tracer.warn("secret file is world-readable", { path: file, fix: `chmod o= ${file}` });
+    logger.warn("secret file is world-readable", { path: file, fix: `chmod o= ${file}` });
 }

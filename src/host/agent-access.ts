@@ -4,22 +4,22 @@
 import { readFile, writeFile } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import { join } from "node:path";
-import { type Caller, callerWith } from "../access/callers.ts";
-import { callerOfClaims, claimsOfExecutor } from "../access/claims.ts";
-import { admit } from "../access/gate.ts";
-import type { Register } from "../access/identify.ts";
+import { type Principal, parsePrincipal } from "../access/callers.ts";
+import { executorClaims, principalFromClaims } from "../access/claims.ts";
+import { authenticateRequest } from "../access/gate.ts";
+import type { Authenticator } from "../access/identify.ts";
 import type { AgentOptions } from "../agents/agent-types.ts";
 import type { AgentAccess } from "../agents/edge/entrance.ts";
-import { headerOf } from "../contract/authorization.ts";
+import { formatAuthorization } from "../contract/authorization.ts";
 import { requestCluster, type Trust } from "../contract/cluster-request.ts";
-import { ASKING_AGENT } from "../contract/shown-proof.ts";
-import type { Tracer } from "../kernel/ports.ts";
+import { AGENT_ID_HEADER } from "../contract/shown-proof.ts";
+import type { Logger } from "../kernel/ports.ts";
 import { type AccessPaths, digest, watchAccessFiles } from "./access-files.ts";
-import { remembering } from "./caller-memory.ts";
-import { claimsOf, type JwtKey, newJwtKey, signedToken } from "./jwt.ts";
-import { readOwnProof } from "./own-proof.ts";
-import type { EndingTlsPort } from "./tls/port.ts";
-import { refusingRevoked } from "./tls/revoked-servers.ts";
+import { withPrincipalCache } from "./caller-memory.ts";
+import { type JwtKey, newJwtKey, signJwt, verifyJwt } from "./jwt.ts";
+import { parseCredentialFile } from "./own-proof.ts";
+import type { RevocableTlsPort } from "./tls/port.ts";
+import { rejectRevokedServers } from "./tls/revoked-servers.ts";
 import { watchFile } from "./watched-file.ts";
 
 export interface AgentAccessConfig {
@@ -52,8 +52,8 @@ export interface MastersContact {
   readonly trust: () => Trust | null;
 }
 
-const WHO_PATH = "/tepui/v1/whoami";
-const WHO_TIMEOUT_MS = 5_000;
+const WHOAMI_PATH = "/tepui/v1/whoami";
+const WHOAMI_TIMEOUT_MS = 5_000;
 
 /**
  * @param endRevoked closes the connections that use revoked certificates
@@ -63,42 +63,47 @@ export async function openAgentAccess(
   { paths, credential, asks }: AgentAccessConfig,
   masters: MastersContact,
   workDirectory: string,
-  tracer: Tracer,
-  endRevoked: EndingTlsPort["endRevoked"] = () => undefined,
+  logger: Logger,
+  endRevoked: RevocableTlsPort["closeRevoked"] = () => undefined,
 ): Promise<OpenedAgentAccess> {
-  const files = await watchAccessFiles(paths, tracer);
-  const own = credential === undefined ? null : await watchFile(credential, readOwnProof, tracer);
-  const ownKey = await keptKey(join(workDirectory, "executor-token-key"));
+  const files = await watchAccessFiles(paths, logger);
+  const credentialFile =
+    credential === undefined ? null : await watchFile(credential, parseCredentialFile, logger);
+  const executorKey = await loadOrCreateKey(join(workDirectory, "executor-token-key"));
   const revoked = new Set<string>();
-  const checkServerIdentity = refusingRevoked((id) => revoked.has(id));
+  const checkServerIdentity = rejectRevokedServers((id) => revoked.has(id));
   const trust = (): Trust | null => {
     const trusted = masters.trust();
     return trusted === null ? null : { ...trusted, checkServerIdentity };
   };
-  const askMasters = remembering((authorization) => callerByMasters({ ...masters, trust }, authorization));
-  const register: Register = {
+  const authenticateRemotely = withPrincipalCache((authorization) =>
+    authenticateWithMasters({ ...masters, trust }, authorization),
+  );
+  const authenticator: Authenticator = {
     digest,
     credentials: files.credentials,
-    tokenCalled: () => null,
-    certificateHolds: ({ id }) => !revoked.has(id),
-    holderOf: remembering(async (token) => {
+    findToken: () => null,
+    isCertificateValid: ({ id }) => !revoked.has(id),
+    verifyJwt: withPrincipalCache(async (token) => {
       const key = files.jwtKey();
-      const claims = (await claimsOf(token, ownKey)) ?? (key === null ? null : await claimsOf(token, key));
-      return claims === null ? null : callerOfClaims(claims);
+      const claims =
+        (await verifyJwt(token, executorKey)) ?? (key === null ? null : await verifyJwt(token, key));
+      return claims === null ? null : principalFromClaims(claims);
     }),
-    askOthers: (proof) => askMasters(headerOf(proof)),
+    authenticateRemotely: (presented) => authenticateRemotely(formatAuthorization(presented)),
   };
-  const isSet = Object.keys(paths).length > 0 || Object.values(asks).includes(true);
+  const isConfigured = Object.keys(paths).length > 0 || Object.values(asks).includes(true);
   const access: AgentAccess = {
     asks,
-    admit: (shown, isAsked) => admit(register, shown, isAsked),
+    admit: (presented, isRequired) => authenticateRequest(authenticator, presented, isRequired),
     acls: files.acls,
   };
   return {
-    access: isSet ? access : null,
+    access: isConfigured ? access : null,
     tokenOf: ({ frameworkId, executorId, containerId }) =>
-      signedToken(claimsOfExecutor(frameworkId, executorId, containerId), ownKey),
-    authorization: () => (own === null ? undefined : headerOf(own.content())),
+      signJwt(executorClaims(frameworkId, executorId, containerId), executorKey),
+    authorization: () =>
+      credentialFile === null ? undefined : formatAuthorization(credentialFile.content()),
     onRevoked(certificates) {
       for (const id of certificates) revoked.add(id);
       endRevoked((id) => revoked.has(id));
@@ -106,67 +111,70 @@ export async function openAgentAccess(
     isRevoked: (id) => revoked.has(id),
     stop() {
       files.stop();
-      own?.stop();
+      credentialFile?.stop();
     },
   };
 }
 
 /** The key that signs executor tokens is persisted, because executors outlive the agent process. */
-async function keptKey(path: string): Promise<JwtKey> {
-  const kept = await readFile(path).catch((error: NodeJS.ErrnoException) => {
+async function loadOrCreateKey(path: string): Promise<JwtKey> {
+  const stored = await readFile(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === "ENOENT") return null;
     throw error;
   });
-  if (kept !== null && kept.length > 0) return { kind: "secret", bytes: kept };
+  if (stored !== null && stored.length > 0) return { kind: "secret", bytes: stored };
   const key = newJwtKey();
   if (key.kind === "secret") await writeFile(path, key.bytes, { mode: 0o600 });
   return key;
 }
 
 /** Rejects if no master responds. */
-async function callerByMasters(masters: MastersContact, authorization: string): Promise<Caller | null> {
-  let last: unknown = new Error("no masters are configured");
+async function authenticateWithMasters(
+  masters: MastersContact,
+  authorization: string,
+): Promise<Principal | null> {
+  let lastError: unknown = new Error("no masters are configured");
   const leader = masters.leader();
   for (const master of new Set([...(leader === null ? [] : [leader]), ...masters.addresses])) {
     try {
-      return await callerByMaster(master, authorization, masters);
+      return await authenticateWithMaster(master, authorization, masters);
     } catch (error) {
-      last = error;
+      lastError = error;
     }
   }
-  throw last;
+  throw lastError;
 }
 
-function callerByMaster(
+function authenticateWithMaster(
   master: string,
   authorization: string,
   { agentId, trust }: MastersContact,
-): Promise<Caller | null> {
+): Promise<Principal | null> {
   return new Promise((resolve, reject) => {
     // An empty id, before registration, matches no ticket.
-    const headers = { Authorization: authorization, [ASKING_AGENT]: agentId() ?? "" };
-    const options = { headers, agent: false, timeout: WHO_TIMEOUT_MS };
+    const headers = { Authorization: authorization, [AGENT_ID_HEADER]: agentId() ?? "" };
+    const options = { headers, agent: false, timeout: WHOAMI_TIMEOUT_MS };
     const onResponse = (response: IncomingMessage): void => {
       response
         .toArray()
         .then((parts: readonly Buffer[]) => {
           const { statusCode } = response;
-          if (statusCode === 200) resolve(callerIn(Buffer.concat(parts).toString("utf8")));
+          if (statusCode === 200) resolve(principalFromResponse(Buffer.concat(parts).toString("utf8")));
           else if (statusCode === 401) resolve(null);
           else reject(new Error(`${master} failed to authenticate the client: HTTP ${statusCode}`));
         })
         .catch(reject);
     };
-    const asked = requestCluster(`http://${master}${WHO_PATH}`, options, onResponse, trust());
-    asked.once("timeout", () => asked.destroy(new Error(`request to ${master} timed out`)));
-    asked.once("error", reject);
-    asked.end();
+    const request = requestCluster(`http://${master}${WHOAMI_PATH}`, options, onResponse, trust());
+    request.once("timeout", () => request.destroy(new Error(`request to ${master} timed out`)));
+    request.once("error", reject);
+    request.end();
   });
 }
 
 /** Parses the response from WHOAMI_PATH. */
-function callerIn(text: string): Caller | null {
-  const { name, role, serviceRules } = JSON.parse(text) as Partial<Caller>;
-  const caller = typeof name === "string" ? callerWith(name, role) : null;
-  return caller === null || serviceRules === undefined ? caller : { ...caller, serviceRules };
+function principalFromResponse(text: string): Principal | null {
+  const { name, role, serviceRules } = JSON.parse(text) as Partial<Principal>;
+  const principal = typeof name === "string" ? parsePrincipal(name, role) : null;
+  return principal === null || serviceRules === undefined ? principal : { ...principal, serviceRules };
 }

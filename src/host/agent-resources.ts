@@ -1,31 +1,31 @@
 // The resources and attributes that an agent advertises. Configured resources override detected ones.
 import type { DetectedMachine } from "../agents/edge/detect.ts";
 import { detectedResources } from "../agents/edge/detect.ts";
-import { parse, type Resources } from "../allocator/index.ts";
+import { parseResources, type Resources } from "../allocator/index.ts";
 import { resourcesFromWire, resourcesToWire } from "../api/convert/resources.ts";
 import { decodeJson } from "../contract/codec.ts";
 import { messageTypes } from "../contract/message-types.ts";
 import type { Attribute, Resource } from "../contract/types.ts";
 import type { Result } from "../kernel/result.ts";
-import { slipIn } from "./resource-names.ts";
+import { findResourceMistake } from "./resource-names.ts";
 
 /** @throws Error if `--resources` is invalid */
 export function agentResources(machine: DetectedMachine, configured: string | null): readonly Resource[] {
   const detected = detectedResources(machine);
   if (configured === null) return detected;
-  const given = configuredResources(configured);
-  const names = new Set(given.map(({ name }) => name));
-  return [...given, ...detected.filter(({ name }) => !names.has(name))];
+  const resources = configuredResources(configured);
+  const names = new Set(resources.map(({ name }) => name));
+  return [...resources, ...detected.filter(({ name }) => !names.has(name))];
 }
 
 /** @throws Error if the text is invalid */
 export function configuredResources(configured: string): readonly Resource[] {
-  const parsed = configured.trimStart().startsWith("[") ? parseJson(configured) : parse(configured);
+  const parsed = configured.trimStart().startsWith("[") ? parseJson(configured) : parseResources(configured);
   if (!parsed.ok) throw new Error(`--resources: ${parsed.error}${hintFor(configured)}`);
-  const given = resourcesToWire(parsed.value, "plain", null);
-  const slips = new Set(given.map(slipIn).filter((slip) => slip !== null));
-  if (slips.size > 0) throw new Error(`--resources: ${[...slips].join("; ")}`);
-  return given;
+  const resources = resourcesToWire(parsed.value, "plain", null);
+  const mistakes = new Set(resources.map(findResourceMistake).filter((mistake) => mistake !== null));
+  if (mistakes.size > 0) throw new Error(`--resources: ${[...mistakes].join("; ")}`);
+  return resources;
 }
 
 /** Returns a hint for common mistakes, such as another tool's syntax. */
@@ -57,7 +57,7 @@ function parseAttribute(part: string): Attribute {
   const name = part.slice(0, colon).trim();
   const value = part.slice(colon + 1).trim();
   if (colon < 1 || value === "") throw new Error(`--attributes: "${part}" is not of the form name:value`);
-  if (SEVERAL.test(value))
+  if (COMMA_SEPARATED.test(value))
     throw new Error(`--attributes: "${part}" would be a single attribute; attributes are separated by ";"`);
   if (/^-?\d+(\.\d+)?$/.test(value)) return { name, type: "SCALAR", scalar: { value: Number(value) } };
   const ranges = /^\[(.+)\]$/.exec(value)?.[1];
@@ -69,7 +69,7 @@ function parseAttribute(part: string): Attribute {
 /**
  * Matches a value like `r1,zone:z1`, where a comma was used to separate attributes. Other values may contain colons.
  */
-const SEVERAL = /^[^:,]*(?:,\s*[A-Za-z][\w.-]*:[^:,/]+)+$/;
+const COMMA_SEPARATED = /^[^:,]*(?:,\s*[A-Za-z][\w.-]*:[^:,/]+)+$/;
 
 function parseRange(text: string): { readonly begin: number; readonly end: number } {
   const match = /^\s*(\d+)\s*-\s*(\d+)\s*$/.exec(text);

@@ -13,7 +13,7 @@ const BLOCK_BYTES = 512;
 
 const PASSWD = ["root:x:0:0:root:/root:/bin/sh", "nobody:x:65534:65534:nobody:/:/bin/false", ""].join("\n");
 const GROUP = ["root:x:0:", "users:x:100:nobody", "nogroup:x:65534:", ""].join("\n");
-const FOLDERS = ["bin", "dev", "etc", "mnt", "proc", "root", "sys", "tmp", "usr", "usr/bin", "var"];
+const DIRS = ["bin", "dev", "etc", "mnt", "proc", "root", "sys", "tmp", "usr", "usr/bin", "var"];
 
 interface TarFile {
   readonly name: string;
@@ -53,8 +53,8 @@ export async function buildBusyboxArchive(
   const blobs = [config, layer, manifest].map((blob) => file(`blobs/sha256/${hex(blob)}`, 0o644, blob));
   const layout = file("oci-layout", 0o644, json({ imageLayoutVersion: "1.0.0" }));
   const archive = tar([
-    folder("blobs"),
-    folder("blobs/sha256"),
+    dir("blobs"),
+    dir("blobs/sha256"),
     ...blobs,
     file("index.json", 0o644, index),
     layout,
@@ -73,9 +73,9 @@ async function rootFiles(): Promise<readonly TarFile[]> {
   const applets = stdout
     .split("\n")
     .filter((name) => /^[A-Za-z0-9[][A-Za-z0-9._[-]*$/.test(name) && name !== "busybox");
-  const folders = FOLDERS.map((name) => folder(name, name === "tmp" ? 0o1777 : 0o755));
+  const dirs = DIRS.map((name) => dir(name, name === "tmp" ? 0o1777 : 0o755));
   return [
-    ...folders,
+    ...dirs,
     file("bin/busybox", 0o755, busybox),
     ...(await sharedLibraries(program)),
     ...applets.sort().map((name) => link(`bin/${name}`, "/bin/busybox")),
@@ -97,7 +97,7 @@ function file(name: string, mode: number, content: Uint8Array): TarFile {
   return { name, kind: "file", mode, content };
 }
 
-function folder(name: string, mode = 0o755): TarFile {
+function dir(name: string, mode = 0o755): TarFile {
   return { name: `${name}/`, kind: "folder", mode, content: new Uint8Array() };
 }
 

@@ -5,9 +5,9 @@ import type { Compressor } from "../log/index.ts";
 
 const gzip: Compressor = {
   suffix: ".gz",
-  compress: async (piece) => plain(await promisify(zlib.gzip)(piece)),
-  decompress: async (packed, bytesMax) =>
-    plain(await promisify(zlib.gunzip)(packed, { maxOutputLength: bytesMax })),
+  compress: async (chunk) => plain(await promisify(zlib.gzip)(chunk)),
+  decompress: async (compressed, bytesMax) =>
+    plain(await promisify(zlib.gunzip)(compressed, { maxOutputLength: bytesMax })),
 };
 
 /** Undefined before Node 22.15. */
@@ -16,9 +16,9 @@ function zstd(): Compressor | undefined {
   if (zstdCompress === undefined || zstdDecompress === undefined) return undefined;
   return {
     suffix: ".zst",
-    compress: async (piece) => plain(await promisify(zstdCompress)(piece)),
-    decompress: async (packed, bytesMax) =>
-      plain(await promisify(zstdDecompress)(packed, { maxOutputLength: bytesMax })),
+    compress: async (chunk) => plain(await promisify(zstdCompress)(chunk)),
+    decompress: async (compressed, bytesMax) =>
+      plain(await promisify(zstdDecompress)(compressed, { maxOutputLength: bytesMax })),
   };
 }
 

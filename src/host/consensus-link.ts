@@ -2,9 +2,9 @@
 import { Worker } from "node:worker_threads";
 import type { MemberId } from "../kernel/ids.ts";
 import type { Channel } from "../master/consensus/channel.ts";
-import { asError, type FailureNote } from "../master/consensus/failures.ts";
+import { deserializeError, type SerializedError } from "../master/consensus/failures.ts";
 import type { ToDecider, ToMember } from "../master/consensus/messages.ts";
-import type { MasterMember, Opened } from "../master/master.ts";
+import type { MasterMember, MemberStartInfo } from "../master/master.ts";
 import type { LoggingOptions } from "./pino-tracer.ts";
 import type { TlsPaths } from "./tls/files.ts";
 
@@ -28,13 +28,13 @@ export interface ConsensusConfig {
 }
 
 /** The thread's first message. */
-export type ThreadOpening =
-  | { readonly kind: "opened"; readonly opened: Opened }
-  | { readonly kind: "failed"; readonly note: FailureNote };
+export type StartupResult =
+  | { readonly kind: "opened"; readonly opened: MemberStartInfo }
+  | { readonly kind: "failed"; readonly note: SerializedError };
 
 export interface ConsensusLink {
   readonly channel: Channel<ToMember, ToDecider>;
-  readonly opened: Opened;
+  readonly opened: MemberStartInfo;
   /** Terminates the thread immediately. Stop its Raft member first. */
   end(): Promise<void>;
 }
@@ -44,36 +44,36 @@ const THREAD = new URL("./consensus-thread.ts", import.meta.url);
 
 /**
  * @param onExit called if the thread exits unexpectedly
- * @throws LogDamage, or Error if the Raft port is in use or would be exposed without authentication
+ * @throws LogCorruptionError, or Error if the Raft port is in use or would be exposed without authentication
  */
 export async function startConsensus(
   config: ConsensusConfig,
-  onEnd: (reason: string) => void,
+  onExit: (reason: string) => void,
 ): Promise<ConsensusLink> {
   const worker = new Worker(THREAD, { workerData: config, name: "raft" });
-  let isEnding = false;
-  const ended = new Promise<ThreadOpening>((resolve) => {
-    const tell = (reason: string): void => {
+  let isTerminating = false;
+  const exited = new Promise<StartupResult>((resolve) => {
+    const reportExit = (reason: string): void => {
       resolve({ kind: "failed", note: { kind: "other", message: reason } });
-      if (!isEnding) onEnd(reason);
+      if (!isTerminating) onExit(reason);
     };
     worker.once("error", (error) =>
-      tell(error instanceof Error ? (error.stack ?? error.message) : String(error)),
+      reportExit(error instanceof Error ? (error.stack ?? error.message) : String(error)),
     );
-    worker.once("exit", (code) => tell(`the consensus thread exited with code ${code}`));
+    worker.once("exit", (code) => reportExit(`the consensus thread exited with code ${code}`));
   });
-  const opening = new Promise<ThreadOpening>((resolve) => void worker.once("message", resolve));
-  const first = await Promise.race([opening, ended]);
+  const opening = new Promise<StartupResult>((resolve) => void worker.once("message", resolve));
+  const first = await Promise.race([opening, exited]);
   const end = async (): Promise<void> => {
-    isEnding = true;
+    isTerminating = true;
     await worker.terminate();
   };
   if (first.kind === "failed") {
     await end();
-    throw asError(first.note);
+    throw deserializeError(first.note);
   }
   const channel: Channel<ToMember, ToDecider> = {
-    post: (message, moved = []) => worker.postMessage(message, [...moved]),
+    post: (message, transfer = []) => worker.postMessage(message, [...transfer]),
     listen: (onMessage) => void worker.on("message", onMessage),
   };
   return { channel, opened: first.opened, end };

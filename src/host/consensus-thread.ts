@@ -3,33 +3,33 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../kernel/assert.ts";
 import type { Channel } from "../master/consensus/channel.ts";
-import { noteOf } from "../master/consensus/failures.ts";
+import { serializeError } from "../master/consensus/failures.ts";
 import { openMember } from "../master/consensus/member.ts";
 import type { ToDecider, ToMember } from "../master/consensus/messages.ts";
 import { compressors } from "./compression.ts";
-import type { ConsensusConfig, ThreadOpening } from "./consensus-link.ts";
+import type { ConsensusConfig, StartupResult } from "./consensus-link.ts";
 import { nodeClock } from "./node-clock.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { nodeRandom } from "./node-random.ts";
-import { createTracer } from "./pino-tracer.ts";
-import { startPulse } from "./pulse.ts";
+import { createLogger } from "./pino-tracer.ts";
+import { startLagMonitor } from "./pulse.ts";
 import { raftNetwork } from "./raft-network.ts";
 
 assert(parentPort !== null, "this module must run in a worker thread");
 const port = parentPort;
 
 const channel: Channel<ToDecider, ToMember> = {
-  post: (message, moved = []) => port.postMessage(message, [...moved]),
+  post: (message, transfer = []) => port.postMessage(message, [...transfer]),
   listen: (onMessage) => void port.on("message", onMessage),
 };
 
-async function open(config: ConsensusConfig): Promise<ThreadOpening> {
+async function open(config: ConsensusConfig): Promise<StartupResult> {
   const { self, members, joining, clusterName, dataDirectory, archive } = config;
-  const tracer = await createTracer(config.logging);
+  const logger = await createLogger(config.logging);
   const own = members.find(({ id }) => id === self);
   assert(own !== undefined, "the member list must include this master", { self });
   const { raftAddress } = own;
-  const raft = await raftNetwork({ ...config.raft, self, raftAddress, tracer });
+  const raft = await raftNetwork({ ...config.raft, self, raftAddress, logger });
   const { snapshotIndex, status } = await openMember(
     {
       self,
@@ -43,8 +43,8 @@ async function open(config: ConsensusConfig): Promise<ThreadOpening> {
       directory: "log",
       archive: { ...archive, compressor: compressors()[0], clock: nodeClock },
       raftListenAddress: raft.listenAddress,
-      lag: startPulse().lag,
-      tracer,
+      lag: startLagMonitor().lag,
+      logger,
       tuning: { snapshotIntervalEntries: config.snapshotIntervalEntries },
     },
     channel,
@@ -53,6 +53,6 @@ async function open(config: ConsensusConfig): Promise<ThreadOpening> {
 }
 
 const opening = await open(workerData as ConsensusConfig).catch(
-  (error: unknown): ThreadOpening => ({ kind: "failed", note: noteOf(error) }),
+  (error: unknown): StartupResult => ({ kind: "failed", note: serializeError(error) }),
 );
 port.postMessage(opening);

@@ -6,77 +6,77 @@ import { Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { encode } from "dns-packet";
-import type { NameServers } from "../agents/ports.ts";
-import type { NamesContact } from "../contract/agent-protocol.ts";
-import { type Address, ipVersionOf, readAddress } from "../kernel/address.ts";
-import type { Tracer } from "../kernel/ports.ts";
-import { failureOf } from "../names/answers.ts";
-import { type DnsServer, startDnsServer } from "../names/dns-server.ts";
+import type { DnsServers } from "../agents/ports.ts";
+import type { DnsContact } from "../contract/agent-protocol.ts";
+import { type Address, ipVersionOf, parseAddress } from "../kernel/address.ts";
+import type { Logger } from "../kernel/ports.ts";
+import { serverFailureResponse } from "../names/answers.ts";
+import { type DnsListener, startDnsListener } from "../names/dns-server.ts";
 import { Forwarder, type Transport } from "../names/forwarder.ts";
 import { LoopSafeForwarder } from "../names/loop-safe-forwarder.ts";
-import { machineServers } from "../names/machine-servers.ts";
-import { type Message, readMessage } from "../names/read-message.ts";
+import { systemNameServers } from "../names/machine-servers.ts";
+import { type DnsMessage, decodeDnsMessage } from "../names/read-message.ts";
 import { isLoopback } from "./host-ip.ts";
 
 const DNS_PORT = 53;
 /** The limit of resolv.conf(5). */
 const SERVERS_MAX = 3;
 /** How long a query to the masters is retried, to ride out a leader election. Milliseconds. */
-const PATIENCE_MS = 4_000;
-const PAUSE_MS = 200;
+const RETRY_TIMEOUT_MS = 4_000;
+const RETRY_DELAY_MS = 200;
 /** How often to try to take over a gateway's port from another agent on this machine, which may exit. Milliseconds. */
 const TAKE_OVER_MS = 1_000;
-const OTHER_AGENT_MS_MAX = 1_000;
+const PROBE_TIMEOUT_MS = 1_000;
 
-export interface ContainerNames extends NameServers {
+export interface ContainerDnsRelay extends DnsServers {
   /** Applies the latest DNS settings from the leading master. */
-  told(names: NamesContact | null): void;
+  configure(contact: DnsContact | null): void;
   close(): void;
 }
 
 /** @param file persists the DNS settings, so that they are available before the agent reregisters */
-export async function openContainerNames(file: string, tracer: Tracer): Promise<ContainerNames> {
-  const known = await readFile(file, "utf8").then(
-    (text) => JSON.parse(text) as NamesContact,
+export async function openContainerDnsRelay(file: string, logger: Logger): Promise<ContainerDnsRelay> {
+  const saved = await readFile(file, "utf8").then(
+    (text) => JSON.parse(text) as DnsContact,
     () => null,
   );
-  return new Relay(file, known, tracer);
+  return new Relay(file, saved, logger);
 }
 
-class Relay implements ContainerNames {
+class Relay implements ContainerDnsRelay {
   readonly #file: string;
-  readonly #tracer: Tracer;
+  readonly #logger: Logger;
   readonly #masters = new Forwarder(() => this.#servers());
   readonly #others = new LoopSafeForwarder(
-    machineServers(() => []),
-    (upstream) => this.#tracer.warn("dns.forwarding-loop", { upstream }),
+    systemNameServers(() => []),
+    (upstream) => this.#logger.warn("dns.forwarding-loop", { upstream }),
   );
   /** By gateway. Null if another agent on this machine serves it. */
-  readonly #doors = new Map<string, DnsServer | null>();
+  readonly #listeners = new Map<string, DnsListener | null>();
   readonly #opening = new Map<string, Promise<boolean>>();
   readonly #timer: NodeJS.Timeout;
   /** Retained when a master sends no settings, because running containers keep querying the domain. */
-  #names: NamesContact | null;
-  #isTold: boolean;
+  #contact: DnsContact | null;
+  #isEnabled: boolean;
   #saved: Promise<void> = Promise.resolve();
 
-  constructor(file: string, names: NamesContact | null, tracer: Tracer) {
+  constructor(file: string, contact: DnsContact | null, logger: Logger) {
     this.#file = file;
-    this.#names = names;
-    this.#isTold = names !== null;
-    this.#tracer = tracer;
+    this.#contact = contact;
+    this.#isEnabled = contact !== null;
+    this.#logger = logger;
     this.#timer = setInterval(() => this.#takeOver(), TAKE_OVER_MS).unref();
   }
 
-  told(names: NamesContact | null): void {
-    this.#isTold = names !== null;
-    if (names === null || JSON.stringify(names) === JSON.stringify(this.#names)) return;
-    this.#names = names;
-    this.#saved = this.#saved.then(() => this.#save(names));
+  configure(contact: DnsContact | null): void {
+    this.#isEnabled = contact !== null;
+    if (contact === null || JSON.stringify(contact) === JSON.stringify(this.#contact)) return;
+    this.#contact = contact;
+    this.#saved = this.#saved.then(() => this.#save(contact));
   }
 
   async serve(gateways: readonly string[]): Promise<readonly string[]> {
-    if (!this.#isTold) return [];
+    if (!this.#isEnabled) return [];
     const own = await Promise.all(
       gateways.map(async (gateway) => ((await this.#open(gateway)) ? [gateway] : [])),
     );
@@ -93,44 +93,44 @@ class Relay implements ContainerNames {
 
   close(): void {
     clearInterval(this.#timer);
-    for (const door of this.#doors.values()) door?.close();
+    for (const listener of this.#listeners.values()) listener?.close();
   }
 
   #servers(): readonly Address[] {
-    return (this.#names?.servers ?? []).flatMap((text) => {
-      const address = readAddress(text, DNS_PORT);
+    return (this.#contact?.servers ?? []).flatMap((text) => {
+      const address = parseAddress(text, DNS_PORT);
       return address.ok ? [address.value] : [];
     });
   }
 
-  async #save(names: NamesContact): Promise<void> {
+  async #save(contact: DnsContact): Promise<void> {
     try {
-      await writeFile(`${this.#file}.new`, JSON.stringify(names));
+      await writeFile(`${this.#file}.new`, JSON.stringify(contact));
       await rename(`${this.#file}.new`, this.#file);
     } catch (error) {
-      this.#tracer.warn("dns.settings-not-saved", { error: String(error) });
+      this.#logger.warn("dns.settings-not-saved", { error: String(error) });
     }
   }
 
   /** @returns whether this or another agent serves the cluster's domain on the gateway */
   #open(gateway: string): Promise<boolean> {
-    const before = this.#opening.get(gateway);
-    if (before !== undefined) return before;
+    const pending = this.#opening.get(gateway);
+    if (pending !== undefined) return pending;
     const opening = this.#openOnce(gateway).finally(() => this.#opening.delete(gateway));
     this.#opening.set(gateway, opening);
     return opening;
   }
 
   async #openOnce(gateway: string): Promise<boolean> {
-    if (this.#doors.get(gateway) != null) return true;
+    if (this.#listeners.get(gateway) != null) return true;
     if (!isLoopback(gateway) && !isOwnAddress(gateway)) return false;
     const reason = await this.#listen(gateway);
     if (reason === null) return true;
-    if (await this.#isAnswered(gateway)) {
-      this.#doors.set(gateway, null);
+    if (await this.#isServedByOtherAgent(gateway)) {
+      this.#listeners.set(gateway, null);
       return true;
     }
-    this.#tracer.warn("dns.port-in-use", { address: `${gateway}:${DNS_PORT}`, reason });
+    this.#logger.warn("dns.port-in-use", { address: `${gateway}:${DNS_PORT}`, reason });
     return false;
   }
 
@@ -138,42 +138,43 @@ class Relay implements ContainerNames {
   async #listen(gateway: string): Promise<string | null> {
     let reason: string | null = null;
     const respond = (message: Buffer, transport: Transport) => this.#respond(message, transport, gateway);
-    const door = await startDnsServer([gateway], DNS_PORT, respond, (_, why) => {
-      reason = why;
+    const listener = await startDnsListener([gateway], DNS_PORT, respond, (_, error) => {
+      reason = error;
     });
-    if (reason === null) this.#doors.set(gateway, door);
+    if (reason === null) this.#listeners.set(gateway, listener);
     return reason;
   }
 
   #takeOver(): void {
-    for (const [gateway, door] of this.#doors) if (door === null) void this.#listen(gateway);
+    for (const [gateway, listener] of this.#listeners) if (listener === null) void this.#listen(gateway);
   }
 
   /** Whether another agent on this machine serves the gateway. */
-  async #isAnswered(gateway: string): Promise<boolean> {
-    const resolver = new Resolver({ timeout: OTHER_AGENT_MS_MAX, tries: 1 });
+  async #isServedByOtherAgent(gateway: string): Promise<boolean> {
+    const resolver = new Resolver({ timeout: PROBE_TIMEOUT_MS, tries: 1 });
     resolver.setServers([gateway]);
-    return resolver.resolveSoa(this.#names?.domain ?? "").then(
+    return resolver.resolveSoa(this.#contact?.domain ?? "").then(
       () => true,
       () => false,
     );
   }
 
   async #respond(message: Buffer, transport: Transport, gateway: string): Promise<Buffer | null> {
-    const query = readMessage(message);
+    const query = decodeDnsMessage(message);
     if (query === null) return null;
-    if (!this.#isOfTasks(query)) return (await this.#others.ask(message, transport)) ?? failureOf(message);
-    const deadline = performance.now() + PATIENCE_MS;
+    if (!this.#isClusterQuery(query))
+      return (await this.#others.forward(message, transport)) ?? serverFailureResponse(message);
+    const deadline = performance.now() + RETRY_TIMEOUT_MS;
     do {
-      const answer = await this.#masters.ask(message, transport);
-      if (answer !== null) return isLoopback(gateway) ? answer : reachable(answer, gateway);
-      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+      const response = await this.#masters.forward(message, transport);
+      if (response !== null) return isLoopback(gateway) ? response : rewriteLoopback(response, gateway);
+      await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
     } while (performance.now() < deadline);
-    return failureOf(message);
+    return serverFailureResponse(message);
   }
 
-  #isOfTasks({ questions = [] }: Message): boolean {
-    const domain = this.#names?.domain;
+  #isClusterQuery({ questions = [] }: DnsMessage): boolean {
+    const domain = this.#contact?.domain;
     const name = questions[0]?.name.toLowerCase() ?? "";
     return domain !== undefined && (name === domain || name.endsWith(`.${domain}`));
   }
@@ -184,11 +185,11 @@ function isOwnAddress(address: string): boolean {
 }
 
 /** Replaces loopback addresses with the gateway, because inside a container 127.0.0.1 is the container itself. */
-function reachable(answer: Buffer, gateway: string): Buffer {
-  const packet = readMessage(answer);
+function rewriteLoopback(response: Buffer, gateway: string): Buffer {
+  const packet = decodeDnsMessage(response);
   const records = [...(packet?.answers ?? []), ...(packet?.additionals ?? [])];
-  const within = records.filter((record) => record.type === "A" && isLoopback(record.data));
-  if (packet === null || within.length === 0 || ipVersionOf(gateway) !== 4) return answer;
-  for (const record of within) Object.assign(record, { data: gateway });
+  const loopbackRecords = records.filter((record) => record.type === "A" && isLoopback(record.data));
+  if (packet === null || loopbackRecords.length === 0 || ipVersionOf(gateway) !== 4) return response;
+  for (const record of loopbackRecords) Object.assign(record, { data: gateway });
   return encode(packet);
 }

@@ -4,9 +4,9 @@ import { copyFile, link, mkdir, open, readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 
 /** Files that are never modified after they get their final name. */
-const CONSTANT = /\.(snap|zst|gz|damaged)$/;
+const IMMUTABLE = /\.(snap|zst|gz|damaged)$/;
 /** Errors for a cross-device link, a file system without hard links, or too many links. */
-const NO_LINK: ReadonlySet<unknown> = new Set([
+const LINK_UNSUPPORTED: ReadonlySet<unknown> = new Set([
   "EXDEV",
   "EPERM",
   "EMLINK",
@@ -24,21 +24,21 @@ export async function copyTree(from: string, to: string, linkFile: typeof link =
   for (const name of await readdir(from)) {
     const [source, target] = [join(from, name), join(to, name)];
     if ((await stat(source)).isDirectory()) await copyTree(source, target, linkFile);
-    else if (!CONSTANT.test(name) || !(await isLinked(source, target, linkFile))) {
+    else if (!IMMUTABLE.test(name) || !(await tryLink(source, target, linkFile))) {
       await copyDurably(source, target);
     }
   }
-  const folder = await open(to, "r");
-  await folder.sync();
-  await folder.close();
+  const dir = await open(to, "r");
+  await dir.sync();
+  await dir.close();
 }
 
-async function isLinked(from: string, to: string, linkFile: typeof link): Promise<boolean> {
+async function tryLink(from: string, to: string, linkFile: typeof link): Promise<boolean> {
   try {
     await linkFile(from, to);
     return true;
   } catch (error) {
-    if (error instanceof Error && "code" in error && NO_LINK.has(error.code)) return false;
+    if (error instanceof Error && "code" in error && LINK_UNSUPPORTED.has(error.code)) return false;
     throw error;
   }
 }

@@ -3,16 +3,16 @@ import type { DomainInfo } from "../contract/types.ts";
 import type { FaultDomain } from "../state/model.ts";
 
 export const DOMAIN_NAME_CHARACTERS_MAX = 256;
-const FORM = '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}';
+const EXAMPLE = '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}';
 
 /**
  * Region and zone may also be plain strings, as in Mesos' documentation.
  * @throws Error if the text is invalid
  */
-export function readDomain(text: string): FaultDomain {
+export function parseDomain(text: string): FaultDomain {
   const domain = parseObject(text).fault_domain;
-  if (!isObject(domain)) throw new Error(`--domain has no fault_domain; expected ${FORM}`);
-  return { region: nameIn(domain, "region"), zone: nameIn(domain, "zone") };
+  if (!isObject(domain)) throw new Error(`--domain has no fault_domain; expected ${EXAMPLE}`);
+  return { region: parseName(domain, "region"), zone: parseName(domain, "zone") };
 }
 
 export function domainInfo({ region, zone }: FaultDomain): DomainInfo {
@@ -28,16 +28,16 @@ function parseObject(json: string): Fields {
   } catch {
     // Reported below.
   }
-  throw new Error(`--domain is not a JSON object; expected ${FORM}`);
+  throw new Error(`--domain is not a JSON object; expected ${EXAMPLE}`);
 }
 
-function nameIn(domain: Fields, part: "region" | "zone"): string {
-  const given = domain[part];
-  const text = isObject(given) ? given.name : given;
+function parseName(domain: Fields, part: "region" | "zone"): string {
+  const value = domain[part];
+  const text = isObject(value) ? value.name : value;
   const name = typeof text === "string" ? text.trim() : "";
   if (name !== "" && name.length <= DOMAIN_NAME_CHARACTERS_MAX) return name;
   throw new Error(
-    `--domain: the ${part} must be a name of 1 to ${DOMAIN_NAME_CHARACTERS_MAX} characters; expected ${FORM}`,
+    `--domain: the ${part} must be a name of 1 to ${DOMAIN_NAME_CHARACTERS_MAX} characters; expected ${EXAMPLE}`,
   );
 }
 

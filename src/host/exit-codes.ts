@@ -1,9 +1,9 @@
 // Process exit codes. Each cause has its own code, so that a supervisor can distinguish them.
 import { InvariantError } from "../kernel/assert.ts";
-import { LogDamage, LogFailure } from "../log/errors.ts";
-import { FolderInUse } from "./folder-in-use.ts";
+import { LogCorruptionError, LogIoError } from "../log/errors.ts";
+import { DirInUse } from "./folder-in-use.ts";
 
-export { shellCodeOf, shellCodeOfStatus } from "../agents/wait-status.ts";
+export { parseShellExitCode, toShellExitCode } from "../agents/wait-status.ts";
 
 export const EXIT = {
   done: 0,
@@ -19,7 +19,7 @@ export const EXIT = {
   /** An assertion failed. */
   bug: 73,
   /** Another process has locked the data directory. */
-  folderInUse: 74,
+  dirInUse: 74,
   /** Stopped by Ctrl-C, as shells report it. */
   interrupted: 130,
 } as const;
@@ -34,9 +34,9 @@ export class Interrupted extends Error {
 
 /** Maps an error thrown by a command to its exit code. */
 export function exitCodeOf(error: unknown): number {
-  if (error instanceof LogDamage) return EXIT.logDamaged;
+  if (error instanceof LogCorruptionError) return EXIT.logDamaged;
   if (error instanceof Interrupted) return EXIT.interrupted;
-  if (error instanceof FolderInUse) return EXIT.folderInUse;
-  if (error instanceof LogFailure) return EXIT.diskFailed;
+  if (error instanceof DirInUse) return EXIT.dirInUse;
+  if (error instanceof LogIoError) return EXIT.diskFailed;
   return error instanceof InvariantError ? EXIT.bug : EXIT.failed;
 }

@@ -1,12 +1,12 @@
 // Logs a warning about each certificate or token that expires soon, and repeats it daily.
 import { X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { type Expiry, isSoon } from "../api/expiries.ts";
-import type { Tracer } from "../kernel/ports.ts";
+import { type Expiry, expiresSoon } from "../api/expiries.ts";
+import type { Logger } from "../kernel/ports.ts";
 import type { TlsPaths } from "./tls/files.ts";
 
-const LOOK_INTERVAL_MS = 60_000;
-const SAID_AGAIN_MS = 24 * 60 * 60 * 1_000;
+const CHECK_INTERVAL_MS = 60_000;
+const REPEAT_WARNING_MS = 24 * 60 * 60 * 1_000;
 
 export interface ExpiryWatch {
   /** The result of the last check. */
@@ -21,23 +21,23 @@ export interface ExpiryWatch {
 export async function watchExpiries(
   files: Readonly<Record<string, string>>,
   others: () => readonly Expiry[],
-  tracer: Tracer,
+  logger: Logger,
 ): Promise<ExpiryWatch> {
   let soon: readonly Expiry[] = [];
-  const said = new Map<string, number>();
-  async function look(): Promise<void> {
+  const lastWarnedAt = new Map<string, number>();
+  async function check(): Promise<void> {
     const now = Date.now();
     const found = await Promise.all(Object.entries(files).map(([flag, path]) => expiryOf(flag, path, now)));
     soon = [...found.flat(), ...others()];
     for (const { what, name, at } of soon) {
       const key = `${what} ${name}`;
-      if (now - (said.get(key) ?? 0) < SAID_AGAIN_MS) continue;
-      said.set(key, now);
-      tracer.warn("expires soon", { what, name, at: new Date(at).toISOString() });
+      if (now - (lastWarnedAt.get(key) ?? 0) < REPEAT_WARNING_MS) continue;
+      lastWarnedAt.set(key, now);
+      logger.warn("expires soon", { what, name, at: new Date(at).toISOString() });
     }
   }
-  await look();
-  const timer = setInterval(() => void look(), LOOK_INTERVAL_MS);
+  await check();
+  const timer = setInterval(() => void check(), CHECK_INTERVAL_MS);
   timer.unref();
   return { soon: () => soon, stop: () => clearInterval(timer) };
 }
@@ -58,7 +58,7 @@ async function expiryOf(what: string, name: string, nowMs: number): Promise<read
   try {
     const { validFrom, validTo } = new X509Certificate(await readFile(name));
     const at = Date.parse(validTo);
-    return isSoon({ at, since: Date.parse(validFrom) }, nowMs) ? [{ what, name, at }] : [];
+    return expiresSoon({ at, since: Date.parse(validFrom) }, nowMs) ? [{ what, name, at }] : [];
   } catch {
     return [];
   }

@@ -9,24 +9,24 @@ export const FAILURES_FILE = "failures.json";
 /** The fixed file size. Bytes. */
 const FILE_BYTES = 128;
 
-export type Failures = Readonly<Record<FatalCause, number>>;
+export type FailureCounts = Readonly<Record<FatalCause, number>>;
 
 /** Returns the recorded counts. Creates the file if necessary. */
-export function openFailures(folder: string): Failures {
-  const known = read(folder);
-  if (known !== null) return known;
-  const none: Failures = { disk: 0, diverged: 0, bug: 0 };
-  writeFileSync(join(folder, FAILURES_FILE), textOf(none));
+export function openFailureCounts(dir: string): FailureCounts {
+  const recorded = read(dir);
+  if (recorded !== null) return recorded;
+  const none: FailureCounts = { disk: 0, diverged: 0, bug: 0 };
+  writeFileSync(join(dir, FAILURES_FILE), serialize(none));
   return none;
 }
 
 /** Synchronous, because the process exits right afterwards. Never throws. */
-export function noteFailure(folder: string, cause: FatalCause): void {
-  const before = read(folder);
+export function recordFailure(dir: string, cause: FatalCause): void {
+  const before = read(dir);
   if (before === null) return;
   try {
-    const file = openSync(join(folder, FAILURES_FILE), "r+");
-    writeSync(file, textOf({ ...before, [cause]: before[cause] + 1 }), 0);
+    const file = openSync(join(dir, FAILURES_FILE), "r+");
+    writeSync(file, serialize({ ...before, [cause]: before[cause] + 1 }), 0);
     closeSync(file);
   } catch {
     // The exit code still reports the failure.
@@ -34,9 +34,11 @@ export function noteFailure(folder: string, cause: FatalCause): void {
 }
 
 /** Returns null if the file is missing or invalid. */
-function read(folder: string): Failures | null {
+function read(dir: string): FailureCounts | null {
   try {
-    const { disk, diverged, bug } = JSON.parse(readFileSync(join(folder, FAILURES_FILE), "utf8")) as Failures;
+    const { disk, diverged, bug } = JSON.parse(
+      readFileSync(join(dir, FAILURES_FILE), "utf8"),
+    ) as FailureCounts;
     const all = { disk, diverged, bug };
     return Object.values(all).every((count) => Number.isSafeInteger(count)) ? all : null;
   } catch {
@@ -44,6 +46,6 @@ function read(folder: string): Failures | null {
   }
 }
 
-function textOf(failures: Failures): string {
+function serialize(failures: FailureCounts): string {
   return `${JSON.stringify(failures)}\n`.padStart(FILE_BYTES);
 }

@@ -8,11 +8,17 @@ import { randomBytes } from "node:crypto";
 import { closeSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import type { Tracer } from "../kernel/ports.ts";
-import { FolderInUse } from "./folder-in-use.ts";
-import { type Holder, isAlive, openBeacon, ownHolder, readHolder } from "./lock-holder.ts";
+import type { Logger } from "../kernel/ports.ts";
+import { DirInUse } from "./folder-in-use.ts";
+import {
+  currentProcessHolder,
+  isHolderAlive,
+  type LockHolder,
+  openLivenessSocket,
+  readHolder,
+} from "./lock-holder.ts";
 
-export interface FolderLock {
+export interface DirLock {
   /** "name": the `flock` program is missing, so a lock file records the holder. */
   readonly by: "kernel" | "name";
   release(): Promise<void>;
@@ -30,43 +36,43 @@ const HOLDER_FILE = "lock.holder";
  * Creates the directory if necessary.
  * @throws DirInUse
  */
-export async function lockFolder(folder: string, options: LockOptions = {}): Promise<FolderLock> {
-  await mkdir(folder, { recursive: true });
-  const path = join(folder, LOCK_FILE);
+export async function lockDir(dir: string, options: LockOptions = {}): Promise<DirLock> {
+  await mkdir(dir, { recursive: true });
+  const path = join(dir, LOCK_FILE);
   // A raw descriptor, because an unreferenced FileHandle would be garbage-collected and release the lock.
   const file = openSync(path, "a+");
   const taken = await flock(file, options.program ?? "flock");
   if (taken === "held") {
     closeSync(file);
-    throw new FolderInUse(folder, await readHolder(path));
+    throw new DirInUse(dir, await readHolder(path));
   }
-  if (taken === "taken") return lockedByKernel(folder, file);
+  if (taken === "taken") return finishKernelLock(dir, file);
   closeSync(file);
-  return lockByName(folder);
+  return lockWithHolderFile(dir);
 }
 
-async function lockedByKernel(folder: string, file: number): Promise<FolderLock> {
-  const named = join(folder, HOLDER_FILE);
+async function finishKernelLock(dir: string, file: number): Promise<DirLock> {
+  const holderPath = join(dir, HOLDER_FILE);
   ftruncateSync(file);
-  writeSync(file, JSON.stringify(await ownHolder(null)));
+  writeSync(file, JSON.stringify(await currentProcessHolder(null)));
   const release = async (): Promise<void> => {
     ftruncateSync(file);
     closeSync(file);
   };
-  const other = await readHolder(named);
-  if (other !== null && (await isAlive(folder, other))) {
+  const other = await readHolder(holderPath);
+  if (other !== null && (await isHolderAlive(dir, other))) {
     await release();
-    throw new FolderInUse(folder, other, named);
+    throw new DirInUse(dir, other, holderPath);
   }
-  await removeHolder(folder, named, other);
+  await removeHolder(dir, holderPath, other);
   return { by: "kernel", release };
 }
 
 /** For daemons, whose operators should install `flock`. */
-export function sayHowLocked({ by }: FolderLock, folder: string, tracer: Tracer): void {
+export function warnIfNoFlock({ by }: DirLock, dir: string, logger: Logger): void {
   if (by === "kernel") return;
-  const reason = `flock (util-linux or busybox) is not installed: ${folder} is locked with the file ${HOLDER_FILE} instead`;
-  tracer.warn("directory locked without flock", { reason });
+  const reason = `flock (util-linux or busybox) is not installed: ${dir} is locked with the file ${HOLDER_FILE} instead`;
+  logger.warn("directory locked without flock", { reason });
 }
 
 /** Returns "unknown" if the program is missing or failed. */
@@ -78,48 +84,48 @@ function flock(file: number, program: string): Promise<"taken" | "held" | "unkno
   });
 }
 
-async function lockByName(folder: string): Promise<FolderLock> {
-  const path = join(folder, HOLDER_FILE);
+async function lockWithHolderFile(dir: string): Promise<DirLock> {
+  const path = join(dir, HOLDER_FILE);
   const held = await readHolder(path);
   if (held !== null) {
-    if (await isAlive(folder, held)) throw new FolderInUse(folder, held, path);
-    await removeStale(folder, path, held);
+    if (await isHolderAlive(dir, held)) throw new DirInUse(dir, held, path);
+    await removeStale(dir, path, held);
   }
-  const beacon = await openBeacon(folder, `lock.${nonce()}.sock`);
+  const beacon = await openLivenessSocket(dir, `lock.${nonce()}.sock`);
   const release = async (): Promise<void> => {
     await rm(path, { force: true });
     await beacon.close();
   };
   try {
-    await writeFile(path, JSON.stringify(await ownHolder(beacon.name)), { flag: "wx" });
+    await writeFile(path, JSON.stringify(await currentProcessHolder(beacon.name)), { flag: "wx" });
   } catch {
     await beacon.close();
-    throw new FolderInUse(folder, await readHolder(path), path);
+    throw new DirInUse(dir, await readHolder(path), path);
   }
-  const byKernel = join(folder, LOCK_FILE);
-  const other = await readHolder(byKernel);
-  if (other !== null && (await isAlive(folder, other))) {
+  const kernelLockPath = join(dir, LOCK_FILE);
+  const other = await readHolder(kernelLockPath);
+  if (other !== null && (await isHolderAlive(dir, other))) {
     await release();
-    throw new FolderInUse(folder, other, byKernel);
+    throw new DirInUse(dir, other, kernelLockPath);
   }
   return { by: "name", release };
 }
 
 /** Two processes may both find the lock stale. If one removes the other's new lock file, it restores it. */
-async function removeStale(folder: string, path: string, stale: Holder): Promise<void> {
-  const away = `${path}.${nonce()}`;
-  await rename(path, away).catch(() => undefined);
-  const moved = await readHolder(away);
+async function removeStale(dir: string, path: string, stale: LockHolder): Promise<void> {
+  const movedPath = `${path}.${nonce()}`;
+  await rename(path, movedPath).catch(() => undefined);
+  const moved = await readHolder(movedPath);
   if (moved !== null && JSON.stringify(moved) !== JSON.stringify(stale)) {
-    await rename(away, path);
-    throw new FolderInUse(folder, moved);
+    await rename(movedPath, path);
+    throw new DirInUse(dir, moved);
   }
-  await removeHolder(folder, away, stale);
+  await removeHolder(dir, movedPath, stale);
 }
 
-async function removeHolder(folder: string, path: string, holder: Holder | null): Promise<void> {
+async function removeHolder(dir: string, path: string, holder: LockHolder | null): Promise<void> {
   await rm(path, { force: true });
-  if (holder?.socket != null) await rm(join(folder, holder.socket), { force: true });
+  if (holder?.socket != null) await rm(join(dir, holder.socket), { force: true });
 }
 
 function nonce(): string {

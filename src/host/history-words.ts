@@ -1,18 +1,18 @@
 // The decoding and formatting functions that the host provides to history queries.
 import { setTimeout as pause } from "node:timers/promises";
 import { inflateRawSync } from "node:zlib";
-import { isTaskCalled } from "../contract/task-name.ts";
-import type { Words } from "../history/index.ts";
-import { aboutAgent, whyText } from "./why-text.ts";
+import { taskNameMatcher } from "../contract/task-name.ts";
+import type { HistoryDependencies } from "../history/index.ts";
+import { describeAgent, formatWhyReport } from "./why-text.ts";
 
-export const historyWords: Words = {
-  readTime: Date.parse,
-  namesTask(name) {
-    const isCalled = isTaskCalled(name);
-    return ({ wire }) => isCalled(wire);
+export const historyQueryHelpers: HistoryDependencies = {
+  parseTime: Date.parse,
+  matchTaskName(name) {
+    const hasName = taskNameMatcher(name);
+    return ({ wire }) => hasName(wire);
   },
-  whyText,
-  whyAgentText: aboutAgent,
+  formatWhy: formatWhyReport,
+  formatAgentVerdict: describeAgent,
   inflate: (packed) => inflateRawSync(Buffer.from(packed, "base64")).toString("utf8"),
-  rest: () => pause(0),
+  yieldToEventLoop: () => pause(0),
 };

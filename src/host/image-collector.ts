@@ -1,42 +1,42 @@
 // Removes unused images when containerd's disk is nearly full.
 import { statfs } from "node:fs/promises";
 import type { Agent } from "../agents/agent-types.ts";
-import type { Clock, Timer, Tracer } from "../kernel/ports.ts";
+import type { Clock, Logger, Timer } from "../kernel/ports.ts";
 
-export interface ImageCollection {
+export interface ImageGcOptions {
   /** The fraction of the disk to keep free, 0 to 1. */
   readonly headroom: number;
   /** containerd's image directory. */
-  readonly folder: string;
+  readonly dir: string;
   readonly intervalMs: number;
   /** Image references that are never removed. */
   readonly excluded: readonly string[];
 }
 
 /** @returns a function that stops the collector */
-export function collectImages(
-  { headroom, folder, intervalMs, excluded }: ImageCollection,
+export function startImageCollector(
+  { headroom, dir, intervalMs, excluded }: ImageGcOptions,
   agent: Pick<Agent, "pruneImages">,
   clock: Clock,
-  tracer: Tracer,
+  logger: Logger,
 ): () => void {
   let timer: Timer | null = null;
-  const look = async (): Promise<void> => {
-    const { bavail, blocks } = await statfs(folder);
+  const check = async (): Promise<void> => {
+    const { bavail, blocks } = await statfs(dir);
     if (bavail >= headroom * blocks) return;
     const images = await agent.pruneImages(excluded);
-    tracer.info("images pruned", { images: images.length, freeBefore: bavail / blocks });
+    logger.info("images pruned", { images: images.length, freeBefore: bavail / blocks });
   };
-  const again = (): void => {
+  const schedule = (): void => {
     timer = clock.after(intervalMs, () => {
-      look()
-        .catch((error: unknown) => tracer.warn("images not pruned", { folder, reason: String(error) }))
+      check()
+        .catch((error: unknown) => logger.warn("images not pruned", { folder: dir, reason: String(error) }))
         .finally(() => {
-          if (timer !== null) again();
+          if (timer !== null) schedule();
         });
     });
   };
-  again();
+  schedule();
   return () => {
     timer?.cancel();
     timer = null;

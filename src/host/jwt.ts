@@ -2,8 +2,8 @@
 import { createPublicKey, type KeyObject, randomBytes } from "node:crypto";
 import type { Claims } from "../access/claims.ts";
 
-const BY_SECRET = ["HS256", "HS384", "HS512"];
-export const BY_KEY_PAIR = [
+const SYMMETRIC_ALGORITHMS = ["HS256", "HS384", "HS512"];
+export const ASYMMETRIC_ALGORITHMS = [
   "RS256",
   "RS384",
   "RS512",
@@ -23,17 +23,17 @@ export type JwtKey =
   | { readonly kind: "public"; readonly key: KeyObject };
 
 /** JWKs, SSH keys and other PEM types. If such a public key were treated as a secret, anyone could sign tokens. */
-const OTHER_KEY = /^\s*\{[\s\S]*"(?:kty|keys)"|^\s*(?:ssh|ecdsa|sk)-\S+ |---- ?BEGIN /;
+const UNSUPPORTED_KEY = /^\s*\{[\s\S]*"(?:kty|keys)"|^\s*(?:ssh|ecdsa|sk)-\S+ |---- ?BEGIN /;
 
 /**
  * Parses a key file: a PEM public key, or otherwise a secret, without its trailing newline.
  * @throws Error if it is neither
  */
-export function readJwtKey(text: string): JwtKey {
+export function parseJwtKey(text: string): JwtKey {
   if (/-----BEGIN (?:RSA )?(?:PUBLIC KEY|CERTIFICATE)-----/.test(text)) {
     return { kind: "public", key: createPublicKey(text) };
   }
-  if (OTHER_KEY.test(text)) throw new Error("the key must be a shared secret or a PEM public key");
+  if (UNSUPPORTED_KEY.test(text)) throw new Error("the key must be a shared secret or a PEM public key");
   const secret = text.replace(/\r?\n$/, "");
   if (secret === "") throw new Error("the file is empty");
   return { kind: "secret", bytes: Buffer.from(secret) };
@@ -46,9 +46,9 @@ export function newJwtKey(): JwtKey {
 /**
  * Returns the claims, or null if the token is malformed, has an invalid signature, or is outside its validity period.
  */
-export async function claimsOf(token: string, key: JwtKey): Promise<Claims | null> {
+export async function verifyJwt(token: string, key: JwtKey): Promise<Claims | null> {
   const { jwtVerify } = await import("jose");
-  const algorithms = key.kind === "secret" ? BY_SECRET : BY_KEY_PAIR;
+  const algorithms = key.kind === "secret" ? SYMMETRIC_ALGORITHMS : ASYMMETRIC_ALGORITHMS;
   try {
     const checks = { algorithms, clockTolerance: CLOCK_TOLERANCE_SECONDS };
     const { payload } = await jwtVerify(token, key.kind === "secret" ? key.bytes : key.key, checks);
@@ -59,7 +59,7 @@ export async function claimsOf(token: string, key: JwtKey): Promise<Claims | nul
 }
 
 /** @throws Error if the key is a public key */
-export async function signedToken(claims: Claims, key: JwtKey): Promise<string> {
+export async function signJwt(claims: Claims, key: JwtKey): Promise<string> {
   if (key.kind === "public") throw new Error("cannot sign a token with a public key");
   const { SignJWT } = await import("jose");
   return new SignJWT({ ...claims }).setProtectedHeader({ alg: "HS256", typ: "JWT" }).sign(key.bytes);

@@ -16,7 +16,7 @@ export async function parseLenientJson(text: string, name: string): Promise<unkn
  * Returns the 1-based line of each top-level key.
  * @param text must be parseable
  */
-export function linesOfFields(text: string): ReadonlyMap<string, number> {
+export function fieldLineNumbers(text: string): ReadonlyMap<string, number> {
   const lines = new Map<string, number>();
   let depth = 0;
   for (const { 0: token, index } of text.matchAll(TOKENS)) {
@@ -39,7 +39,9 @@ async function parseJson5(text: string, name: string): Promise<unknown> {
     return json5.parse(text);
   } catch (error) {
     const { message, lineNumber = 1 } = error as Error & { readonly lineNumber?: number };
-    const place = text.trim().includes("\n") ? `${name}:${lineNumber}` : name;
-    throw new Error(`${place}: invalid JSON: ${message.replace(/^JSON5: /, "").replace(/ at [\d:]+$/, "")}`);
+    const location = text.trim().includes("\n") ? `${name}:${lineNumber}` : name;
+    throw new Error(
+      `${location}: invalid JSON: ${message.replace(/^JSON5: /, "").replace(/ at [\d:]+$/, "")}`,
+    );
   }
 }

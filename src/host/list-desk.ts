@@ -1,16 +1,16 @@
 // Serves cluster-wide list requests on the read replica, with the same code as the main thread.
 import { setImmediate as immediately, setTimeout as pause } from "node:timers/promises";
-import { HandingOver } from "../api/answers/handed-over.ts";
+import { PageSender } from "../api/answers/handed-over.ts";
 import { Lists } from "../api/answers/lists.ts";
 import { seriesOf } from "../api/answers/questions.ts";
-import { seenWith } from "../api/answers/seen.ts";
-import { PAGES_KEPT_MS } from "../api/limits.ts";
-import type { AskedList, OwnFacts } from "../api/types.ts";
-import type { Pieces } from "../contract/composed.ts";
-import { type Packed, packedPiece } from "../contract/packed-pieces.ts";
-import type { Follower } from "../history/index.ts";
-import type { Tracer } from "../kernel/ports.ts";
-import type { Post } from "./history.ts";
+import { filterList } from "../api/answers/seen.ts";
+import { PAGE_CACHE_TTL_MS } from "../api/limits.ts";
+import type { ListRequest, OwnMasterInfo } from "../api/types.ts";
+import type { Chunks } from "../contract/composed.ts";
+import { type DeflatedChunk, deflateChunk } from "../contract/packed-pieces.ts";
+import type { LogFollower } from "../history/index.ts";
+import type { Logger } from "../kernel/ports.ts";
+import type { PostMessage } from "./history.ts";
 import { nodeClock } from "./node-clock.ts";
 
 /** The longest run before yielding to the event loop. Milliseconds. */
@@ -19,150 +19,163 @@ const SLICE_MS = 10;
  * After a response, the next identical request waits as long as that response took, up to this limit. So clients that
  * poll continuously share responses and use at most half a core. Milliseconds.
  */
-const REST_MS_MAX = 500;
+const COOLDOWN_MS_MAX = 500;
 
 /** Identical requests that are queued and will share one response. */
-interface Group {
+interface RequestBatch {
   /** The latest request, because the ACLs may have changed. */
-  asked: AskedList;
+  asked: ListRequest;
   isPacked: boolean;
   /** By request id: the callback for when the response starts being built. */
-  readonly askers: Map<number, () => void>;
+  readonly callbacks: Map<number, () => void>;
 }
 
 /** The unfiltered response as of a log index. */
-interface Whole {
+interface FullResponse {
   readonly index: number;
-  readonly pieces: Pieces;
+  readonly pieces: Chunks;
 }
 
-export class ListDesk {
-  readonly #follower: Follower;
+export class ListHandler {
+  readonly #follower: LogFollower;
   readonly #lists: Lists;
-  readonly #post: Post;
-  readonly #tracer: Tracer;
-  readonly #handing = new HandingOver();
-  readonly #waiting = new Map<string, Group>();
+  readonly #post: PostMessage;
+  readonly #logger: Logger;
+  readonly #sender = new PageSender();
+  readonly #waiting = new Map<string, RequestBatch>();
   /** By query. Retained until the main thread drops its cached pages. */
-  readonly #wholes = new Map<string, Whole>();
+  readonly #fullResponses = new Map<string, FullResponse>();
   /** By query: resolves when the next response may start. */
-  readonly #turns = new Map<string, Promise<void>>();
+  readonly #queues = new Map<string, Promise<void>>();
   /** By query: the timer that expires the cached pages on both threads. */
-  readonly #kept = new Map<string, NodeJS.Timeout>();
-  #leader: AskedList["leader"] = null;
+  readonly #expiryTimers = new Map<string, NodeJS.Timeout>();
+  #leader: ListRequest["leader"] = null;
 
-  constructor(follower: Follower, { advertised, startedAt, flags }: OwnFacts, post: Post, tracer: Tracer) {
+  constructor(
+    follower: LogFollower,
+    { advertised, startedAt, flags }: OwnMasterInfo,
+    post: PostMessage,
+    logger: Logger,
+  ) {
     this.#follower = follower;
     this.#lists = new Lists({
       master: {
         state: () => follower.state,
-        watch: (before) => follower.watch(before),
+        watch: (cached) => follower.watch(cached),
         confirmRead: async () => true,
       },
       clock: nodeClock,
-      pace: { sliceMs: SLICE_MS, restMs: 0 },
+      slicing: { sliceMs: SLICE_MS, pauseMs: 0 },
       advertised: () => advertised,
       startedAt,
       flags,
-      leads: () => this.#leader,
+      leaderInfo: () => this.#leader,
     });
     this.#post = post;
-    this.#tracer = tracer;
+    this.#logger = logger;
   }
 
   /** @param onStart called when building starts; the response reflects the state at that time or later */
-  ask(id: number, asked: AskedList, onBegin: () => void = () => undefined): void {
-    const { question, eyes } = asked;
-    const key = JSON.stringify([question, eyes === null ? "all" : eyes.caller]);
+  ask(id: number, request: ListRequest, onStart: () => void = () => undefined): void {
+    const { query: question, filter: eyes } = request;
+    const key = JSON.stringify([question, eyes === null ? "all" : eyes.principal]);
     const waiting = this.#waiting.get(key);
     if (waiting !== undefined) {
-      waiting.askers.set(id, onBegin);
-      waiting.asked = asked;
-      waiting.isPacked ||= asked.isPacked;
+      waiting.callbacks.set(id, onStart);
+      waiting.asked = request;
+      waiting.isPacked ||= request.wantsCompressed;
       return;
     }
-    const group: Group = { asked, isPacked: asked.isPacked, askers: new Map([[id, onBegin]]) };
-    this.#waiting.set(key, group);
-    const turn = (this.#turns.get(key) ?? Promise.resolve()).then(async () => {
+    const batch: RequestBatch = {
+      asked: request,
+      isPacked: request.wantsCompressed,
+      callbacks: new Map([[id, onStart]]),
+    };
+    this.#waiting.set(key, batch);
+    const queued = (this.#queues.get(key) ?? Promise.resolve()).then(async () => {
       this.#waiting.delete(key);
-      const began = nodeClock.monotonicMs();
-      await this.#answer(group);
-      await pause(Math.min(REST_MS_MAX, nodeClock.monotonicMs() - began));
-      if (this.#turns.get(key) === turn) this.#turns.delete(key);
+      const startMs = nodeClock.monotonicMs();
+      await this.#respond(batch);
+      await pause(Math.min(COOLDOWN_MS_MAX, nodeClock.monotonicMs() - startMs));
+      if (this.#queues.get(key) === queued) this.#queues.delete(key);
     });
-    this.#turns.set(key, turn);
+    this.#queues.set(key, queued);
   }
 
-  async #answer({ asked, isPacked, askers }: Group): Promise<void> {
-    const { question, eyes } = asked;
-    const ids = [...askers.keys()];
-    for (const onBegin of askers.values()) onBegin();
-    const began = nodeClock.monotonicMs();
+  async #respond({ asked: request, isPacked, callbacks }: RequestBatch): Promise<void> {
+    const { query: question, filter: eyes } = request;
+    const ids = [...callbacks.keys()];
+    for (const onStart of callbacks.values()) onStart();
+    const startMs = nodeClock.monotonicMs();
     try {
-      const whole = await this.#wholeFor(asked);
+      const full = await this.#fullResponseFor(request);
       const series = eyes === null ? seriesOf(question) : null;
-      const pieces = eyes === null ? whole : seenWith(eyes, this.#follower.state, question, whole);
-      const packed = isPacked ? await packedInSlices(this.#handing.unpacked(series, pieces)) : undefined;
-      this.#handOver(ids, series, pieces, packed);
-      const ms = Math.round(nodeClock.monotonicMs() - began);
-      this.#tracer.debug("list built", { kind: question.kind, readers: ids.length, ms });
+      const chunks = eyes === null ? full : filterList(eyes, this.#follower.state, question, full);
+      const packed = isPacked
+        ? await deflateInSlices(this.#sender.uncompressedPages(series, chunks))
+        : undefined;
+      this.#send(ids, series, chunks, packed);
+      const ms = Math.round(nodeClock.monotonicMs() - startMs);
+      this.#logger.debug("list built", { kind: question.kind, readers: ids.length, ms });
     } catch (error) {
-      this.#tracer.error("list failed", { question, error: String(error) });
+      this.#logger.error("list failed", { question, error: String(error) });
       this.#post({ kind: "list", ids, series: null, answer: null });
     } finally {
       // Also for filtered responses, which are derived from the same pages.
-      const kept = seriesOf(question);
-      if (kept !== null) this.#keep(kept);
+      const retained = seriesOf(question);
+      if (retained !== null) this.#retain(retained);
     }
   }
 
   /** Reuses the previous response if the state is unchanged. */
-  async #wholeFor({ question, leader }: AskedList): Promise<Pieces> {
+  async #fullResponseFor({ query: question, leader }: ListRequest): Promise<Chunks> {
     const series = seriesOf(question);
     const { index } = this.#follower;
     // Every response includes the leader.
-    if (leader?.id !== this.#leader?.id) this.#wholes.clear();
+    if (leader?.id !== this.#leader?.id) this.#fullResponses.clear();
     this.#leader = leader;
-    const before = series === null ? undefined : this.#wholes.get(series);
-    if (before?.index === index) return before.pieces;
-    const pieces = (await this.#lists.ask(question))?.made;
-    if (pieces === undefined) throw new Error("the list build was abandoned");
-    if (series !== null) this.#wholes.set(series, { index, pieces });
-    return pieces;
+    const cached = series === null ? undefined : this.#fullResponses.get(series);
+    if (cached?.index === index) return cached.pieces;
+    const chunks = (await this.#lists.query(question))?.value;
+    if (chunks === undefined) throw new Error("the list build was abandoned");
+    if (series !== null) this.#fullResponses.set(series, { index, pieces: chunks });
+    return chunks;
   }
 
-  #handOver(
+  #send(
     ids: readonly number[],
     series: string | null,
-    pieces: Pieces,
-    packed?: ReadonlyMap<string, Packed>,
+    chunks: Chunks,
+    packed?: ReadonlyMap<string, DeflatedChunk>,
   ): void {
-    const answer = this.#handing.pack(series, pieces, packed);
-    const moved = [answer.texts, ...answer.pages.values()].map(({ buffer }) => buffer);
-    this.#post({ kind: "list", ids, series, answer }, moved);
+    const answer = this.#sender.pack(series, chunks, packed);
+    const transfer = [answer.inline, ...answer.pages.values()].map(({ buffer }) => buffer);
+    this.#post({ kind: "list", ids, series, answer }, transfer);
   }
 
-  #keep(series: string): void {
-    clearTimeout(this.#kept.get(series));
-    const end = (): void => {
-      this.#kept.delete(series);
-      this.#wholes.delete(series);
-      this.#handing.forget(series);
+  #retain(series: string): void {
+    clearTimeout(this.#expiryTimers.get(series));
+    const expire = (): void => {
+      this.#expiryTimers.delete(series);
+      this.#fullResponses.delete(series);
+      this.#sender.forget(series);
       this.#post({ kind: "forget", series });
     };
-    this.#kept.set(series, setTimeout(end, PAGES_KEPT_MS));
+    this.#expiryTimers.set(series, setTimeout(expire, PAGE_CACHE_TTL_MS));
   }
 }
 
 /** Compresses in time slices, so that the thread can process other messages in between. */
-async function packedInSlices(pieces: ReadonlyMap<string, Uint8Array>): Promise<ReadonlyMap<string, Packed>> {
-  const packed = new Map<string, Packed>();
-  let began = nodeClock.monotonicMs();
-  for (const [name, piece] of pieces) {
-    packed.set(name, packedPiece(piece));
-    if (nodeClock.monotonicMs() - began < SLICE_MS) continue;
+async function deflateInSlices(
+  chunks: ReadonlyMap<string, Uint8Array>,
+): Promise<ReadonlyMap<string, DeflatedChunk>> {
+  const packed = new Map<string, DeflatedChunk>();
+  let startMs = nodeClock.monotonicMs();
+  for (const [name, chunk] of chunks) {
+    packed.set(name, deflateChunk(chunk));
+    if (nodeClock.monotonicMs() - startMs < SLICE_MS) continue;
     await immediately();
-    began = nodeClock.monotonicMs();
+    startMs = nodeClock.monotonicMs();
   }
   return packed;
 }

@@ -1,5 +1,5 @@
 // Parses a master's `--roles` flag: a comma-separated allowlist of roles.
-import { problemOfRole } from "../contract/role-names.ts";
+import { validateRole } from "../contract/role-names.ts";
 import { LISTED_ROLES_MAX } from "../state/limits.ts";
 
 /** @throws Error if a role is invalid or there are too many */
@@ -11,8 +11,8 @@ export function parseListedRoles(text: string): ReadonlySet<string> {
       .filter((role) => role !== ""),
   );
   for (const role of roles) {
-    const problem = problemOfRole(role);
-    if (problem !== null) throw new Error(`${problem}.`);
+    const error = validateRole(role);
+    if (error !== null) throw new Error(`${error}.`);
   }
   if (roles.size > LISTED_ROLES_MAX) throw new Error(`There may be at most ${LISTED_ROLES_MAX} roles.`);
   return roles;

@@ -5,7 +5,7 @@ import { createWriteStream } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { addressText } from "../kernel/address.ts";
+import { formatAddress } from "../kernel/address.ts";
 
 /** The distance between the ports of consecutive members. */
 const PORT_STEP = 10;
@@ -14,15 +14,15 @@ const RAFT_PORT_OFFSET = 2;
 const DNS_PORT_OFFSET = 3;
 const PORT_MAX = 65_535;
 /** A process is killed if it has not exited this long after the signal. Generous, for busy machines. Milliseconds. */
-const STOP_PATIENCE_MS = 60_000;
+const STOP_TIMEOUT_MS = 60_000;
 /**
  * SIGUSR1 is resent at this interval, because Node consumes it until the process installs its handler. Milliseconds.
  */
-const LEAVE_REPEAT_MS = 1_000;
+const SIGUSR1_REPEAT_MS = 1_000;
 /** The delay before the services process is restarted after an unexpected exit. Milliseconds. */
-const SERVICES_PAUSE_MS = 1_000;
+const SERVICES_RESTART_MS = 1_000;
 /** The task port range (Mesos' default), divided among the agents. */
-const TASK_PORTS = { begin: 31_000, end: 32_000 };
+const TASK_PORTS = { begin: 31_000, stop: 32_000 };
 
 export interface LocalClusterOptions {
   /** The program and arguments that precede the `tepui` arguments. */
@@ -35,7 +35,7 @@ export interface LocalClusterOptions {
   readonly port: number;
   readonly dataDirectory: string;
   /** The DNS ports of each master. DNS is disabled if omitted. */
-  readonly namesPorts?: readonly NamesPorts[];
+  readonly dnsPorts?: readonly DnsPorts[];
   /** Additional flags for every master and every agent. */
   readonly masterFlags: readonly string[];
   readonly agentFlags: readonly string[];
@@ -48,7 +48,7 @@ export interface LocalClusterOptions {
   readonly logsToTerminal: boolean;
 }
 
-export interface NamesPorts {
+export interface DnsPorts {
   readonly dns: number;
   readonly http: number;
 }
@@ -66,7 +66,7 @@ export interface LocalProcess {
    * Sends the signal and waits for the process to exit.
    * @returns whether it exited without having to be killed
    */
-  end(signal: NodeJS.Signals): Promise<boolean>;
+  stop(signal: NodeJS.Signals): Promise<boolean>;
 }
 
 export interface LocalCluster {
@@ -92,10 +92,11 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
     for (const watcher of watchers) watcher(process, code, signal);
   };
   let stopping = false;
-  const watch = { unexpected, mayStart: () => !stopping };
-  const services = options.services === undefined ? undefined : servicesOf(options, options.services, watch);
-  const masters = times(options.masters, (i) => master(options, i, watch));
-  const agents = times(options.agents, (i) => agent(options, i, watch));
+  const hooks = { unexpected, mayStart: () => !stopping };
+  const services =
+    options.services === undefined ? undefined : servicesProcess(options, options.services, hooks);
+  const masters = times(options.masters, (i) => masterProcess(options, i, hooks));
+  const agents = times(options.agents, (i) => agentProcess(options, i, hooks));
   for (const process of [...masters, ...agents]) process.start();
   return {
     masters,
@@ -104,16 +105,16 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
     async stop({ keepTasks }) {
       stopping = true;
       // Stop the services first, or they would relaunch the tasks that the agents kill.
-      await services?.end("SIGTERM");
-      const ended = await Promise.all(agents.map((each) => each.end(keepTasks ? "SIGTERM" : "SIGUSR1")));
-      await Promise.all(masters.map((each) => each.end("SIGTERM")));
-      return agents.filter((_, i) => ended[i] === false);
+      await services?.stop("SIGTERM");
+      const exited = await Promise.all(agents.map((each) => each.stop(keepTasks ? "SIGTERM" : "SIGUSR1")));
+      await Promise.all(masters.map((each) => each.stop("SIGTERM")));
+      return agents.filter((_, i) => exited[i] === false);
     },
     onUnexpectedExit: (action) => void watchers.push(action),
   };
 }
 
-interface Watch {
+interface LifecycleHooks {
   unexpected(process: LocalProcess, code: number | null, signal: string | null): void;
   /** False once the cluster is stopping, because a process started then would be orphaned. */
   mayStart(): boolean;
@@ -121,20 +122,20 @@ interface Watch {
 
 /** Otherwise a member would exit immediately, or another cluster would be mistaken for this one. */
 async function assertPortsFree(options: LocalClusterOptions): Promise<void> {
-  const wanted = [
+  const ports = [
     ...times(options.masters, (i) => [`m${i + 1}`, options.port + i * PORT_STEP] as const),
     ...times(options.masters, (i) => [`m${i + 1}`, options.port + i * PORT_STEP + RAFT_PORT_OFFSET] as const),
     ...times(options.agents, (i) => [`a${i + 1}`, options.port + i * PORT_STEP + AGENT_PORT_OFFSET] as const),
   ];
   const problems: string[] = [];
-  for (const [name, port] of wanted) {
+  for (const [name, port] of ports) {
     if (port > PORT_MAX) problems.push(`${name} would need port ${port}, beyond ${PORT_MAX}`);
-    else if (!(await isFree(hostOf(options), port))) problems.push(`port ${port} for ${name} is in use`);
+    else if (!(await isPortFree(hostOf(options), port))) problems.push(`port ${port} for ${name} is in use`);
   }
   if (problems.length > 0) throw new Error(`${problems.join("; ")}; choose others with --port`);
 }
 
-export async function isFree(host: string, port: number): Promise<boolean> {
+export async function isPortFree(host: string, port: number): Promise<boolean> {
   return (await freePort(host, port)) !== null;
 }
 
@@ -147,18 +148,18 @@ function freePort(host: string, port: number): Promise<number | null> {
   return new Promise((resolve) => {
     server.once("error", () => resolve(null));
     server.listen(port, host, () => {
-      const given = server.address();
-      server.close(() => resolve(typeof given === "object" ? (given?.port ?? null) : null));
+      const bound = server.address();
+      server.close(() => resolve(typeof bound === "object" ? (bound?.port ?? null) : null));
     });
   });
 }
 
 /** Picks each master's DNS ports: its API port plus 3 and plus 4, or any free ports if those are in use. */
-export function freeNamesPorts(
+export function findDnsPorts(
   masters: number,
   firstPort: number,
   host = "127.0.0.1",
-): Promise<readonly NamesPorts[]> {
+): Promise<readonly DnsPorts[]> {
   const near = async (usual: number): Promise<number> => {
     const free = usual > PORT_MAX ? null : await freePort(host, usual);
     return free ?? (await freePort(host, 0)) ?? usual;
@@ -171,17 +172,17 @@ export function freeNamesPorts(
   );
 }
 
-function namesFlags(ports: NamesPorts | undefined): readonly string[] {
+function dnsFlags(ports: DnsPorts | undefined): readonly string[] {
   return ports === undefined ? [] : ["--dns-port", `${ports.dns}`, "--dns-http-port", `${ports.http}`];
 }
 
-function master(options: LocalClusterOptions, i: number, watch: Watch): LocalProcess {
+function masterProcess(options: LocalClusterOptions, i: number, hooks: LifecycleHooks): LocalProcess {
   const name = `m${i + 1}`;
   const members = times(
     options.masters,
     (k) => `m${k + 1}=${address(options, k, RAFT_PORT_OFFSET)},${address(options, k, 0)}`,
   );
-  const words = [
+  const args = [
     "master",
     "--id",
     name,
@@ -191,106 +192,106 @@ function master(options: LocalClusterOptions, i: number, watch: Watch): LocalPro
     hostOf(options),
     "--data-dir",
     join(options.dataDirectory, name),
-    ...namesFlags(options.namesPorts?.[i]),
+    ...dnsFlags(options.dnsPorts?.[i]),
   ];
   return localProcess(options, {
     kind: "master",
     name,
     api: address(options, i, 0),
-    words: [...words, ...options.masterFlags],
-    watch,
+    args: [...args, ...options.masterFlags],
+    hooks,
   });
 }
 
-function agent(options: LocalClusterOptions, i: number, watch: Watch): LocalProcess {
+function agentProcess(options: LocalClusterOptions, i: number, hooks: LifecycleHooks): LocalProcess {
   const name = `a${i + 1}`;
   const masters = times(options.masters, (k) => address(options, k, 0)).join(",");
   const api = address(options, i, AGENT_PORT_OFFSET);
   const port = String(options.port + i * PORT_STEP + AGENT_PORT_OFFSET);
-  const words = ["agent", "--master", masters, "--listen", hostOf(options), "--port", port];
-  words.push("--work-dir", join(options.dataDirectory, name), "--resources", resources(options, i));
+  const args = ["agent", "--master", masters, "--listen", hostOf(options), "--port", port];
+  args.push("--work-dir", join(options.dataDirectory, name), "--resources", resources(options, i));
   return localProcess(options, {
     kind: "agent",
     name,
     api,
-    words: [...words, ...options.agentFlags],
-    watch,
+    args: [...args, ...options.agentFlags],
+    hooks,
   });
 }
 
-function servicesOf(
+function servicesProcess(
   options: LocalClusterOptions,
   { port, flags }: NonNullable<LocalClusterOptions["services"]>,
-  watch: Watch,
+  hooks: LifecycleHooks,
 ): LocalProcess {
   const masters = times(options.masters, (k) => address(options, k, 0)).join(",");
-  const words = ["services", "--master", masters, "--listen", hostOf(options), "--port", String(port)];
+  const args = ["services", "--master", masters, "--listen", hostOf(options), "--port", String(port)];
   return localProcess(options, {
     kind: "services",
     name: "services",
-    api: addressText({ host: hostOf(options), port }),
-    words: [...words, ...flags],
-    watch: {
-      ...watch,
+    api: formatAddress({ host: hostOf(options), port }),
+    args: [...args, ...flags],
+    hooks: {
+      ...hooks,
       unexpected(process, code, signal) {
-        watch.unexpected(process, code, signal);
-        setTimeout(() => process.start(), SERVICES_PAUSE_MS).unref();
+        hooks.unexpected(process, code, signal);
+        setTimeout(() => process.start(), SERVICES_RESTART_MS).unref();
       },
     },
   });
 }
 
 function resources(options: LocalClusterOptions, i: number): string {
-  const share = Math.floor((TASK_PORTS.end - TASK_PORTS.begin + 1) / options.agents);
+  const share = Math.floor((TASK_PORTS.stop - TASK_PORTS.begin + 1) / options.agents);
   const begin = TASK_PORTS.begin + i * share;
   return `cpus:${options.cpus};mem:${options.mem};disk:10240;ports:[${begin}-${begin + share - 1}]`;
 }
 
-interface ProcessPlan {
+interface ProcessSpec {
   readonly kind: LocalProcess["kind"];
   readonly name: string;
   readonly api: string;
-  readonly words: readonly string[];
-  readonly watch: Watch;
+  readonly args: readonly string[];
+  readonly hooks: LifecycleHooks;
 }
 
-function localProcess(options: LocalClusterOptions, plan: ProcessPlan): LocalProcess {
+function localProcess(options: LocalClusterOptions, spec: ProcessSpec): LocalProcess {
   let child: ChildProcess | undefined;
-  let ended: Promise<void> = Promise.resolve();
-  let asked = false;
+  let exited: Promise<void> = Promise.resolve();
+  let isStopping = false;
   const self: LocalProcess = {
-    kind: plan.kind,
-    name: plan.name,
-    api: plan.api,
+    kind: spec.kind,
+    name: spec.name,
+    api: spec.api,
     pid: () => (child?.exitCode === null && child.signalCode === null ? child.pid : undefined),
     start() {
-      if (!plan.watch.mayStart()) return;
-      asked = false;
-      const started = launch(options, plan);
+      if (!spec.hooks.mayStart()) return;
+      isStopping = false;
+      const started = launch(options, spec);
       child = started;
-      ended = new Promise((resolve) => {
-        const onEnd = (code: number | null, signal: string | null): void => {
-          if (!asked) plan.watch.unexpected(self, code, signal);
+      exited = new Promise((resolve) => {
+        const onExit = (code: number | null, signal: string | null): void => {
+          if (!isStopping) spec.hooks.unexpected(self, code, signal);
           resolve();
         };
-        started.once("exit", onEnd);
+        started.once("exit", onExit);
         // The spawn failed, so no exit event follows.
-        started.once("error", () => onEnd(null, null));
+        started.once("error", () => onExit(null, null));
       });
     },
-    async end(signal) {
-      asked = true;
+    async stop(signal) {
+      isStopping = true;
       const target = child;
       if (target === undefined || self.pid() === undefined) return true;
       target.kill(signal);
       let isKilled = false;
       const timer = setTimeout(() => {
         isKilled = target.kill("SIGKILL");
-      }, STOP_PATIENCE_MS);
-      const again = setInterval(() => signal === "SIGUSR1" && target.kill(signal), LEAVE_REPEAT_MS);
-      await ended;
+      }, STOP_TIMEOUT_MS);
+      const repeat = setInterval(() => signal === "SIGUSR1" && target.kill(signal), SIGUSR1_REPEAT_MS);
+      await exited;
       clearTimeout(timer);
-      clearInterval(again);
+      clearInterval(repeat);
       return !isKilled;
     },
   };
@@ -301,11 +302,11 @@ function localProcess(options: LocalClusterOptions, plan: ProcessPlan): LocalPro
  * Spawns in a separate process group, so that Ctrl-C reaches only the parent. The IPC channel lets the child detect the
  * parent's death.
  */
-function launch(options: LocalClusterOptions, plan: ProcessPlan): ChildProcess {
-  const [program = "", ...before] = options.command;
+function launch(options: LocalClusterOptions, spec: ProcessSpec): ChildProcess {
+  const [program = "", ...prefixArgs] = options.command;
   const output = options.logsToTerminal ? "inherit" : "pipe";
-  const logFile = join(options.dataDirectory, "logs", `${plan.name}.log`);
-  const child = spawn(program, [...before, ...plan.words], {
+  const logFile = join(options.dataDirectory, "logs", `${spec.name}.log`);
+  const child = spawn(program, [...prefixArgs, ...spec.args], {
     stdio: ["ignore", output, output, "ipc"],
     detached: true,
     env: {
@@ -315,7 +316,7 @@ function launch(options: LocalClusterOptions, plan: ProcessPlan): ChildProcess {
   });
   if (!options.logsToTerminal) {
     const file = createWriteStream(logFile, { flags: "a" });
-    file.on("error", (error) => process.stderr.write(`tepui: log of ${plan.name}: ${error.message}\n`));
+    file.on("error", (error) => process.stderr.write(`tepui: log of ${spec.name}: ${error.message}\n`));
     child.stdout?.pipe(file, { end: false });
     child.stderr?.pipe(file, { end: false });
     child.once("close", () => file.end());
@@ -330,7 +331,7 @@ function withoutConfig(env: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
 }
 
 function address(options: LocalClusterOptions, i: number, offset: number): string {
-  return addressText({ host: hostOf(options), port: options.port + i * PORT_STEP + offset });
+  return formatAddress({ host: hostOf(options), port: options.port + i * PORT_STEP + offset });
 }
 
 function hostOf({ host = "127.0.0.1" }: LocalClusterOptions): string {

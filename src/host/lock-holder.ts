@@ -6,7 +6,7 @@ import { connect, createServer } from "node:net";
 import { hostname } from "node:os";
 import { join } from "node:path";
 
-export interface Holder {
+export interface LockHolder {
   readonly pid: number;
   readonly host: string;
   /** The process start time in clock ticks since boot. Null if /proc is unavailable. */
@@ -19,7 +19,7 @@ export interface Holder {
   readonly since: string;
 }
 
-export async function ownHolder(socket: string | null): Promise<Holder> {
+export async function currentProcessHolder(socket: string | null): Promise<LockHolder> {
   return {
     pid: process.pid,
     host: hostname(),
@@ -32,24 +32,24 @@ export async function ownHolder(socket: string | null): Promise<Holder> {
 }
 
 /** Returns null if the file is missing or invalid. */
-export async function readHolder(path: string): Promise<Holder | null> {
+export async function readHolder(path: string): Promise<LockHolder | null> {
   try {
     const value: unknown = JSON.parse(await readFile(path, "utf8"));
     if (typeof value !== "object" || value === null || !("pid" in value) || !("host" in value)) return null;
-    return value as Holder;
+    return value as LockHolder;
   } catch {
     return null;
   }
 }
 
 /** Also true if the holder cannot be checked: it is on another machine, or in another container without a socket. */
-export async function isAlive(folder: string, holder: Holder): Promise<boolean> {
+export async function isHolderAlive(dir: string, holder: LockHolder): Promise<boolean> {
   const own = await bootId();
   const isThisKernel = own === null ? holder.host === hostname() : holder.bootId === own;
   // Either this machine before a reboot, or another machine.
   if (!isThisKernel) return holder.host !== hostname();
   if ((holder.pidNamespace ?? null) !== (await pidNamespace()))
-    return holder.socket == null || (await isListening(folder, holder.socket));
+    return holder.socket == null || (await isListening(dir, holder.socket));
   try {
     process.kill(holder.pid, 0);
   } catch (error) {
@@ -59,39 +59,39 @@ export async function isAlive(folder: string, holder: Holder): Promise<boolean> 
 }
 
 /** A listening socket that shows processes in any container on this kernel that the holder is alive. */
-export interface Beacon {
+export interface LivenessSocket {
   /** Null if the file system does not support sockets. */
   readonly name: string | null;
   close(): Promise<void>;
 }
 
-export function openBeacon(folder: string, name: string): Promise<Beacon> {
-  const at = addressOf(folder, name);
+export function openLivenessSocket(dir: string, name: string): Promise<LivenessSocket> {
+  const address = addressOf(dir, name);
   const server = createServer((socket) => socket.destroy());
   const close = async (): Promise<void> => {
     server.close();
-    await rm(join(folder, name), { force: true });
-    at.release();
+    await rm(join(dir, name), { force: true });
+    address.release();
   };
   return new Promise((resolve) => {
     server.once("error", () => {
-      at.release();
+      address.release();
       resolve({ name: null, close: async () => undefined });
     });
-    server.listen(at.path, () => resolve({ name, close }));
+    server.listen(address.path, () => resolve({ name, close }));
     // The socket must not keep the process alive.
     server.unref();
   });
 }
 
-function isListening(folder: string, name: string): Promise<boolean> {
-  const at = addressOf(folder, name);
+function isListening(dir: string, name: string): Promise<boolean> {
+  const address = addressOf(dir, name);
   return new Promise((resolve) => {
-    const socket = connect(at.path);
-    const done = (isThere: boolean): void => {
+    const socket = connect(address.path);
+    const done = (isConnected: boolean): void => {
       socket.destroy();
-      at.release();
-      resolve(isThere);
+      address.release();
+      resolve(isConnected);
     };
     socket.once("connect", () => done(true));
     socket.once("error", (error: NodeJS.ErrnoException) =>
@@ -101,9 +101,9 @@ function isListening(folder: string, name: string): Promise<boolean> {
 }
 
 /** Socket paths are limited to about 100 bytes, so the directory is addressed through a file descriptor. */
-function addressOf(folder: string, name: string): { readonly path: string; release(): void } {
-  if (process.platform !== "linux") return { path: join(folder, name), release: () => undefined };
-  const descriptor = openSync(folder, "r");
+function addressOf(dir: string, name: string): { readonly path: string; release(): void } {
+  if (process.platform !== "linux") return { path: join(dir, name), release: () => undefined };
+  const descriptor = openSync(dir, "r");
   return { path: `/proc/self/fd/${descriptor}/${name}`, release: () => closeSync(descriptor) };
 }
 

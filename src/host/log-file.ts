@@ -9,10 +9,16 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type FileHandle, lstat, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { type Compressor, crc32c, LogDamage, Packer, unpack } from "../log/index.ts";
+import {
+  ChunkCompressor,
+  type Compressor,
+  crc32c,
+  decompressChunks,
+  LogCorruptionError,
+} from "../log/index.ts";
 import { compressors } from "./compression.ts";
 import { FAILURES_FILE } from "./failures.ts";
-import { LOG_FOLDER } from "./log-folder.ts";
+import { LOG_DIR } from "./log-folder.ts";
 
 const HEADER_BYTES = 32;
 const MAGIC = "TEPUIEXP";
@@ -21,29 +27,29 @@ const SUFFIX_AT = 12;
 const SUFFIX_BYTES = 8;
 const MANIFEST_BYTES_MAX = 64 * 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
-const OPENING_TRIES_MAX = 20;
+const OPEN_ATTEMPTS_MAX = 20;
 /** A valid path of a log or archive file. It cannot escape the directory. */
-const NAME = /^(archive\/)?[0-9a-zA-Z][0-9a-zA-Z.-]*$/;
+const VALID_PATH = /^(archive\/)?[0-9a-zA-Z][0-9a-zA-Z.-]*$/;
 
-interface Listed {
+interface ManifestFile {
   /** Relative to the log directory. */
   readonly path: string;
   readonly bytes: number;
 }
 
-interface Opened extends Listed {
+interface OpenFile extends ManifestFile {
   readonly handle: FileHandle;
 }
 
 interface Manifest {
-  readonly files: readonly Listed[];
+  readonly files: readonly ManifestFile[];
   /** Identifies the export, so that masters restored from the same file form one cluster. Absent in old exports. */
   readonly id?: string;
   /** The master was running, so its vote may have changed since. */
   readonly isLive?: boolean;
 }
 
-export interface LogFileSummary {
+export interface LogExportSummary {
   readonly files: number;
   /** Uncompressed. */
   readonly bytes: number;
@@ -62,10 +68,10 @@ export async function exportLog(
   file: string,
   signal?: AbortSignal,
   isLive = false,
-): Promise<LogFileSummary> {
-  const folder = join(dataDirectory, LOG_FOLDER);
+): Promise<LogExportSummary> {
+  const dir = join(dataDirectory, LOG_DIR);
   const out = await openOutput(file);
-  const opened = await openAll(folder).catch(async (error: unknown) => {
+  const opened = await openAll(dir).catch(async (error: unknown) => {
     await out.discard();
     throw error;
   });
@@ -78,7 +84,7 @@ export async function exportLog(
       return out.write(bytes);
     };
     await write(encodeHeader(compressor));
-    await packAll(new Packer(compressor, write), manifest, opened);
+    await packAll(new ChunkCompressor(compressor, write), manifest, opened);
     await out.finish();
   } catch (error) {
     await out.discard();
@@ -89,34 +95,38 @@ export async function exportLog(
   return summaryOf(manifest);
 }
 
-async function packAll(packer: Packer, manifest: Manifest, opened: readonly Opened[]): Promise<void> {
+async function packAll(
+  packer: ChunkCompressor,
+  manifest: Manifest,
+  opened: readonly OpenFile[],
+): Promise<void> {
   const bytes = new TextEncoder().encode(JSON.stringify(manifest));
-  await packer.write(lengthOf(bytes));
+  await packer.write(lengthPrefix(bytes));
   await packer.write(bytes);
   for (const each of opened) await packFile(packer, each);
   await packer.finish();
 }
 
 /** Retries if a running master deletes a file between listing and opening. */
-async function openAll(folder: string): Promise<readonly Opened[]> {
+async function openAll(dir: string): Promise<readonly OpenFile[]> {
   for (let tries = 1; ; tries++) {
-    const opened: Opened[] = [];
+    const opened: OpenFile[] = [];
     try {
-      for (const path of await listFiles(folder)) {
-        const handle = await open(join(folder, path), "r");
+      for (const path of await listFiles(dir)) {
+        const handle = await open(join(dir, path), "r");
         opened.push({ path, handle, bytes: (await handle.stat()).size });
       }
     } catch (error) {
       await closeAll(opened);
-      if (tries < OPENING_TRIES_MAX && isMissing(error)) continue;
+      if (tries < OPEN_ATTEMPTS_MAX && isMissing(error)) continue;
       throw error;
     }
-    if (opened.length === 0) throw new Error(`${folder} contains no log`);
+    if (opened.length === 0) throw new Error(`${dir} contains no log`);
     return opened;
   }
 }
 
-async function closeAll(opened: readonly Opened[]): Promise<void> {
+async function closeAll(opened: readonly OpenFile[]): Promise<void> {
   await Promise.all(opened.map(({ handle }) => handle.close()));
 }
 
@@ -128,31 +138,31 @@ function isMissing(error: unknown): boolean {
  * Leaves nothing behind on failure.
  * @param signal aborts the import
  * @param transform modifies the log before it is moved into place; without it the log keeps the old master's identity
- * @throws LogDamage if the file is corrupt; Error if the directory is not empty
+ * @throws LogCorruptionError if the file is corrupt; Error if the directory is not empty
  */
 export async function importLog(
   file: string,
   dataDirectory: string,
   signal?: AbortSignal,
-  use?: (folder: string, summary: LogFileSummary) => Promise<void>,
-): Promise<LogFileSummary> {
+  transform?: (dir: string, summary: LogExportSummary) => Promise<void>,
+): Promise<LogExportSummary> {
   await mkdir(dataDirectory, { recursive: true });
-  const there = (await readdir(dataDirectory)).filter(
+  const existing = (await readdir(dataDirectory)).filter(
     (name) => !name.startsWith("lock") && name !== FAILURES_FILE,
   );
-  if (there.length > 0)
+  if (existing.length > 0)
     throw new Error(`${dataDirectory} is not empty: a log can only be imported into a new directory`);
-  const partial = join(dataDirectory, `${LOG_FOLDER}.importing`);
+  const partial = join(dataDirectory, `${LOG_DIR}.importing`);
   try {
     const manifest = await unpackInto(file, partial, signal);
     const summary = summaryOf(manifest);
-    if (manifest.isLive === true && use === undefined)
+    if (manifest.isLive === true && transform === undefined)
       throw new Error(
         `${file} was exported from a running master, whose vote may have changed since: create a new cluster from it with tepui restore`,
       );
-    await use?.(partial, summary);
-    await rename(partial, join(dataDirectory, LOG_FOLDER));
-    await syncFolder(dataDirectory);
+    await transform?.(partial, summary);
+    await rename(partial, join(dataDirectory, LOG_DIR));
+    await syncDir(dataDirectory);
     return summary;
   } catch (error) {
     await rm(partial, { recursive: true, force: true });
@@ -160,7 +170,7 @@ export async function importLog(
   }
 }
 
-async function unpackInto(file: string, folder: string, signal: AbortSignal | undefined): Promise<Manifest> {
+async function unpackInto(file: string, dir: string, signal: AbortSignal | undefined): Promise<Manifest> {
   const source = await open(file, "r");
   try {
     const readAt = async (offset: number, length: number): Promise<Uint8Array> => {
@@ -169,13 +179,13 @@ async function unpackInto(file: string, folder: string, signal: AbortSignal | un
       return buffer.subarray(0, bytesRead);
     };
     const compressor = decodeHeader(file, await readAt(0, HEADER_BYTES));
-    const content = new Content(file, unpack(file, readAt, compressor, HEADER_BYTES));
+    const content = new ContentReader(file, decompressChunks(file, readAt, compressor, HEADER_BYTES));
     const manifest = await readManifest(file, content);
-    await mkdir(join(folder, "archive"), { recursive: true });
-    for (const each of manifest.files) await unpackFile(content, join(folder, each.path), each.bytes);
+    await mkdir(join(dir, "archive"), { recursive: true });
+    for (const each of manifest.files) await unpackFile(content, join(dir, each.path), each.bytes);
     await content.end();
-    await syncFolder(join(folder, "archive"));
-    await syncFolder(folder);
+    await syncDir(join(dir, "archive"));
+    await syncDir(dir);
     return manifest;
   } finally {
     await source.close();
@@ -183,24 +193,24 @@ async function unpackInto(file: string, folder: string, signal: AbortSignal | un
 }
 
 /** Reads the decompressed content as one byte stream. */
-class Content {
+class ContentReader {
   readonly #file: string;
-  readonly #pieces: AsyncIterator<Uint8Array>;
+  readonly #chunks: AsyncIterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array(0);
 
-  constructor(file: string, pieces: AsyncIterable<Uint8Array>) {
+  constructor(file: string, chunks: AsyncIterable<Uint8Array>) {
     this.#file = file;
-    this.#pieces = pieces[Symbol.asyncIterator]();
+    this.#chunks = chunks[Symbol.asyncIterator]();
   }
 
   /**
    * Yields the next `length` bytes in chunks.
-   * @throws LogDamage if there are fewer
+   * @throws LogCorruptionError if there are fewer
    */
   async *take(length: number): AsyncGenerator<Uint8Array> {
     for (let left = length; left > 0; ) {
-      if (this.#rest.length === 0 && !(await this.#more()))
-        throw new LogDamage(this.#file, 0, "the content is shorter than its manifest states");
+      if (this.#rest.length === 0 && !(await this.#refill()))
+        throw new LogCorruptionError(this.#file, 0, "the content is shorter than its manifest states");
       const part = this.#rest.subarray(0, left);
       this.#rest = this.#rest.subarray(part.length);
       left -= part.length;
@@ -208,7 +218,7 @@ class Content {
     }
   }
 
-  async whole(length: number): Promise<Uint8Array> {
+  async read(length: number): Promise<Uint8Array> {
     const bytes = new Uint8Array(length);
     let at = 0;
     for await (const part of this.take(length)) {
@@ -219,50 +229,52 @@ class Content {
   }
 
   async end(): Promise<void> {
-    if (this.#rest.length > 0 || (await this.#more()))
-      throw new LogDamage(this.#file, 0, "the content is longer than its manifest states");
+    if (this.#rest.length > 0 || (await this.#refill()))
+      throw new LogCorruptionError(this.#file, 0, "the content is longer than its manifest states");
   }
 
-  async #more(): Promise<boolean> {
-    const next = await this.#pieces.next();
+  async #refill(): Promise<boolean> {
+    const next = await this.#chunks.next();
     if (next.done !== true) this.#rest = next.value;
     return next.done !== true;
   }
 }
 
-async function readManifest(file: string, content: Content): Promise<Manifest> {
-  const head = await content.whole(4);
+async function readManifest(file: string, content: ContentReader): Promise<Manifest> {
+  const head = await content.read(4);
   const length = new DataView(head.buffer).getUint32(0, true);
-  if (length > MANIFEST_BYTES_MAX) throw new LogDamage(file, 0, "the manifest is too long");
-  const value: unknown = JSON.parse(new TextDecoder().decode(await content.whole(length)));
+  if (length > MANIFEST_BYTES_MAX) throw new LogCorruptionError(file, 0, "the manifest is too long");
+  const value: unknown = JSON.parse(new TextDecoder().decode(await content.read(length)));
   const { files, id, isLive } = (typeof value === "object" && value !== null ? value : {}) as Record<
     string,
     unknown
   >;
-  if (!Array.isArray(files) || !files.every(isListed))
-    throw new LogDamage(file, 0, "the manifest is malformed");
+  if (!Array.isArray(files) || !files.every(isManifestFile))
+    throw new LogCorruptionError(file, 0, "the manifest is malformed");
   return { files, ...(typeof id === "string" ? { id } : {}), isLive: isLive === true };
 }
 
-function isListed(value: unknown): value is Listed {
+function isManifestFile(value: unknown): value is ManifestFile {
   if (typeof value !== "object" || value === null || !("path" in value) || !("bytes" in value)) return false;
   const { path, bytes } = value;
-  return typeof path === "string" && NAME.test(path) && Number.isSafeInteger(bytes) && Number(bytes) >= 0;
+  return (
+    typeof path === "string" && VALID_PATH.test(path) && Number.isSafeInteger(bytes) && Number(bytes) >= 0
+  );
 }
 
 /** Excludes temporary and quarantined files. */
-async function listFiles(folder: string): Promise<readonly string[]> {
+async function listFiles(dir: string): Promise<readonly string[]> {
   const listed: string[] = [];
-  const archived = await readdir(join(folder, "archive")).catch(() => []);
-  for (const path of [...(await readdir(folder)), ...archived.map((name) => `archive/${name}`)]) {
-    const found = await stat(join(folder, path));
-    if (!found.isFile() || !NAME.test(path) || /\.(tmp|damaged)$/.test(path)) continue;
+  const archived = await readdir(join(dir, "archive")).catch(() => []);
+  for (const path of [...(await readdir(dir)), ...archived.map((name) => `archive/${name}`)]) {
+    const found = await stat(join(dir, path));
+    if (!found.isFile() || !VALID_PATH.test(path) || /\.(tmp|damaged)$/.test(path)) continue;
     listed.push(path);
   }
   return listed.sort();
 }
 
-async function packFile(packer: Packer, { path, bytes, handle }: Opened): Promise<void> {
+async function packFile(packer: ChunkCompressor, { path, bytes, handle }: OpenFile): Promise<void> {
   for (let at = 0; at < bytes; ) {
     const length = Math.min(READ_BYTES, bytes - at);
     const { bytesRead, buffer } = await handle.read(new Uint8Array(length), 0, length, at);
@@ -272,7 +284,7 @@ async function packFile(packer: Packer, { path, bytes, handle }: Opened): Promis
   }
 }
 
-async function unpackFile(content: Content, path: string, bytes: number): Promise<void> {
+async function unpackFile(content: ContentReader, path: string, bytes: number): Promise<void> {
   await mkdir(dirname(path), { recursive: true });
   const file = await open(path, "wx");
   try {
@@ -297,9 +309,9 @@ function decodeHeader(file: string, bytes: Uint8Array): Compressor {
   const text = new TextDecoder();
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (bytes.length < HEADER_BYTES || text.decode(bytes.subarray(0, 8)) !== MAGIC)
-    throw new LogDamage(file, 0, "not an exported log");
+    throw new LogCorruptionError(file, 0, "not an exported log");
   if (view.getUint32(HEADER_BYTES - 4, true) !== crc32c(bytes, 0, HEADER_BYTES - 4))
-    throw new LogDamage(file, 0, "header checksum mismatch");
+    throw new LogCorruptionError(file, 0, "header checksum mismatch");
   if (view.getUint32(8, true) !== VERSION)
     throw new Error(`${file} has version ${view.getUint32(8, true)}, this program reads ${VERSION}`);
   const suffix = text.decode(bytes.subarray(SUFFIX_AT, SUFFIX_AT + SUFFIX_BYTES)).replace(/\0+$/, "");
@@ -308,7 +320,7 @@ function decodeHeader(file: string, bytes: Uint8Array): Compressor {
   return compressor;
 }
 
-function lengthOf(bytes: Uint8Array): Uint8Array {
+function lengthPrefix(bytes: Uint8Array): Uint8Array {
   const head = new Uint8Array(4);
   new DataView(head.buffer).setUint32(0, bytes.length, true);
   return head;
@@ -323,8 +335,8 @@ interface Output {
 }
 
 async function openOutput(file: string): Promise<Output> {
-  const nothing = async (): Promise<void> => undefined;
-  if (file === "-") return { write: writeToStdout, finish: nothing, discard: nothing };
+  const noop = async (): Promise<void> => undefined;
+  if (file === "-") return { write: writeToStdout, finish: noop, discard: noop };
   if (await exists(file)) throw new Error(`${file} already exists`);
   const partial = `${file}.${process.pid}.partial`;
   const handle = await open(partial, "w");
@@ -335,7 +347,7 @@ async function openOutput(file: string): Promise<Output> {
       await handle.close();
       if (await exists(file)) throw new Error(`${file} was created by another process during the export`);
       await rename(partial, file);
-      await syncFolder(dirname(file));
+      await syncDir(dirname(file));
     },
     async discard() {
       await handle.close().catch(() => undefined);
@@ -355,12 +367,12 @@ async function writeToStdout(bytes: Uint8Array): Promise<void> {
   if (!process.stdout.write(bytes)) await once(process.stdout, "drain");
 }
 
-function summaryOf({ files, id = "" }: Manifest): LogFileSummary {
+function summaryOf({ files, id = "" }: Manifest): LogExportSummary {
   return { files: files.length, bytes: files.reduce((sum, { bytes }) => sum + bytes, 0), id };
 }
 
-async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, "r");
-  await folder.sync();
-  await folder.close();
+async function syncDir(path: string): Promise<void> {
+  const dir = await open(path, "r");
+  await dir.sync();
+  await dir.close();
 }

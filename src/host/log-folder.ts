@@ -3,9 +3,9 @@
 
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
-import { contentOf, evolveBy, stateOf } from "../debugger/index.ts";
+import { applyEntry, decodeLogEntry, stateFromSnapshot } from "../debugger/index.ts";
 import {
-  LogDamage,
+  LogCorruptionError,
   type LogEntry,
   type LogPoint,
   type LogRecord,
@@ -18,16 +18,16 @@ import type { ClusterState } from "../state/model.ts";
 import { compressors } from "./compression.ts";
 import { createReadOnlyNodeDisk } from "./node-disk.ts";
 
-export { contentOf };
+export { decodeLogEntry };
 
-export const LOG_FOLDER = "log";
+export const LOG_DIR = "log";
 
 /**
  * Yields the records in disk order, skipping segments that end before entry `from`.
  * @throws Error if there is no log
  */
 export async function* logRecords(dataDirectory: string, from = 0): AsyncGenerator<LogRecord> {
-  const directory = join(dataDirectory, LOG_FOLDER);
+  const directory = join(dataDirectory, LOG_DIR);
   const found = await stat(directory).catch(() => undefined);
   if (found?.isDirectory() !== true) {
     throw new Error(`${directory} is not a log directory; specify a master's data directory`);
@@ -37,7 +37,7 @@ export async function* logRecords(dataDirectory: string, from = 0): AsyncGenerat
 
 /** The options for the readers in src/log. */
 export function readOptions(dataDirectory: string): ReadOptions {
-  return { disk: createReadOnlyNodeDisk(dataDirectory), directory: LOG_FOLDER, compressors: compressors() };
+  return { disk: createReadOnlyNodeDisk(dataDirectory), directory: LOG_DIR, compressors: compressors() };
 }
 
 export type EffectiveRecord =
@@ -70,19 +70,19 @@ export async function* entriesFrom(dataDirectory: string, first: number): AsyncG
  * Property).
  */
 async function effectivePositions(dataDirectory: string, from: number): Promise<number[]> {
-  const kept: { readonly index: number; readonly term: number; readonly position: number }[] = [];
+  const effective: { readonly index: number; readonly term: number; readonly position: number }[] = [];
   const snapshots: LogPoint[] = [];
-  const isVouched = ({ index, term }: { index: number; term: number }): boolean =>
+  const isConfirmed = ({ index, term }: { index: number; term: number }): boolean =>
     snapshots.some((point) => point.index === index && point.term === term);
   let position = 0;
   for await (const record of logRecords(dataDirectory, from)) {
     if (record.kind === "snapshot") snapshots.push(record.point);
-    if (record.kind === "reset") kept.length = kept.findLastIndex(isVouched) + 1;
+    if (record.kind === "reset") effective.length = effective.findLastIndex(isConfirmed) + 1;
     if (record.kind !== "entry") continue;
-    while ((kept.at(-1)?.index ?? 0) >= record.entry.index) kept.pop();
-    kept.push({ index: record.entry.index, term: record.entry.term, position: position++ });
+    while ((effective.at(-1)?.index ?? 0) >= record.entry.index) effective.pop();
+    effective.push({ index: record.entry.index, term: record.entry.term, position: position++ });
   }
-  return kept.map((each) => each.position);
+  return effective.map((each) => each.position);
 }
 
 /**
@@ -97,8 +97,8 @@ export async function stateBefore(dataDirectory: string, index: number): Promise
     if (next >= index) break;
     if (entry.index > next) throw new Error(`entries ${next} to ${entry.index - 1} are no longer retained`);
     next++;
-    const content = contentOf(entry);
-    if (content !== null) evolveBy(state.value, content);
+    const content = decodeLogEntry(entry);
+    if (content !== null) applyEntry(state.value, content);
   }
   if (next < index) throw new Error(`the log ends before entry ${index}`);
   return state.value;
@@ -130,24 +130,24 @@ async function newestStateBefore(dataDirectory: string, index: number) {
   }
   for (const snapshot of snapshots.sort((a, b) => b.index - a.index)) {
     try {
-      return { snapshot, state: stateOf(await snapshotContent(dataDirectory, snapshot)) };
+      return { snapshot, state: stateFromSnapshot(await snapshotContent(dataDirectory, snapshot)) };
     } catch (error) {
-      if (!(error instanceof LogDamage)) throw error;
+      if (!(error instanceof LogCorruptionError)) throw error;
     }
   }
-  return { snapshot: null, state: stateOf(undefined) };
+  return { snapshot: null, state: stateFromSnapshot(undefined) };
 }
 
 /**
  * Returns the encoded state in a snapshot of the log or its archive.
- * @throws LogDamage
+ * @throws LogCorruptionError
  */
 export async function snapshotContent(dataDirectory: string, point: LogPoint): Promise<Uint8Array> {
   const reader = await openSnapshot(readOptions(dataDirectory), point);
   if (reader === undefined) throw new Error(`the snapshot at entry ${point.index} was deleted; try again`);
   try {
-    const whole = await reader.read(0, reader.meta.bytes);
-    return whole.subarray(decodeMembership(whole).end);
+    const bytes = await reader.read(0, reader.meta.bytes);
+    return bytes.subarray(decodeMembership(bytes).end);
   } finally {
     await reader.close();
   }

@@ -3,37 +3,37 @@
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { type Follower, Historian, Shelf } from "../history/index.ts";
+import { HistoryReader, type LogFollower, SegmentCache } from "../history/index.ts";
 import { compressors } from "./compression.ts";
 import { createNodeDisk } from "./node-disk.ts";
-import { readOnto, shelve } from "./shelved-log.ts";
+import { flushSegment, readIntoCache } from "./shelved-log.ts";
 
 export class LogHistory {
-  readonly historian: Historian;
+  readonly historian: HistoryReader;
   /** Resolves when the older entries have been read. */
   readonly past: Promise<true>;
-  readonly #shelf: Shelf;
+  readonly #cache: SegmentCache;
 
-  private constructor(dataDirectory: string, shelf: Shelf, newest: Follower) {
-    this.#shelf = shelf;
-    this.historian = new Historian(shelf, [newest.keep()]);
-    this.past = this.#readPast(dataDirectory, newest.index);
+  private constructor(dataDirectory: string, cache: SegmentCache, follower: LogFollower) {
+    this.#cache = cache;
+    this.historian = new HistoryReader(cache, [follower.startCollecting()]);
+    this.past = this.#readPast(dataDirectory, follower.index);
   }
 
   /** @param follower keeps following the log; its segments must be flushed to the cache when they grow long */
-  static async open(dataDirectory: string, newest: Follower): Promise<LogHistory> {
-    const folder = join(dataDirectory, "history");
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    const shelf = await Shelf.open(createNodeDisk(folder), compressors());
-    return new LogHistory(dataDirectory, shelf, newest);
+  static async open(dataDirectory: string, follower: LogFollower): Promise<LogHistory> {
+    const dir = join(dataDirectory, "history");
+    await mkdir(dir, { recursive: true, mode: 0o700 });
+    const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
+    return new LogHistory(dataDirectory, cache, follower);
   }
 
-  async shelve(follower: Follower): Promise<void> {
-    await shelve(this.#shelf, follower);
+  async flushSegment(follower: LogFollower): Promise<void> {
+    await flushSegment(this.#cache, follower);
   }
 
   async #readPast(dataDirectory: string, last: number): Promise<true> {
-    await this.shelve(await readOnto(this.#shelf, { dataDirectory, last, rest: () => pause(0) }));
+    await this.flushSegment(await readIntoCache(this.#cache, { dataDirectory, last, rest: () => pause(0) }));
     return true;
   }
 }

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { asId, asIndex } from "../kernel/ids.ts";
 import { type LogEntry, openLog } from "../log/index.ts";
 import { LogStorage } from "../master/log-storage.ts";
-import { exportLog, type LogFileSummary } from "./log-file.ts";
-import { entriesFrom, LOG_FOLDER } from "./log-folder.ts";
+import { exportLog, type LogExportSummary } from "./log-file.ts";
+import { entriesFrom, LOG_DIR } from "./log-folder.ts";
 import { createNodeDisk } from "./node-disk.ts";
 
 export interface Slice {
@@ -18,7 +18,7 @@ export interface Slice {
   readonly state: Uint8Array | null;
 }
 
-const ENTRIES_AT_ONCE = 1_000;
+const BATCH_ENTRIES = 1_000;
 const MEMBERSHIP = { voters: [asId<never>("a-slice-of-a-log")], outgoing: [], learners: [], contacts: {} };
 
 /** @throws Error if entries are missing or the file already exists */
@@ -26,16 +26,16 @@ export async function exportSlice(
   dataDirectory: string,
   file: string,
   slice: Slice,
-): Promise<LogFileSummary> {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-slice-"));
+): Promise<LogExportSummary> {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-slice-"));
   try {
-    const disk = createNodeDisk(folder);
-    const storage = await LogStorage.open(await openLog({ disk, directory: LOG_FOLDER }));
+    const disk = createNodeDisk(dir);
+    const storage = await LogStorage.open(await openLog({ disk, directory: LOG_DIR }));
     await fill(storage, entriesOf(dataDirectory, slice), slice);
     await storage.close();
-    return await exportLog(folder, file);
+    return await exportLog(dir, file);
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   }
 }
 
@@ -44,19 +44,19 @@ async function fill(
   all: AsyncIterable<LogEntry>,
   { first, state }: Slice,
 ): Promise<void> {
-  let waiting: LogEntry[] = [];
+  let batch: LogEntry[] = [];
   for await (const entry of all) {
     if (entry.index === first && state !== null) {
       const meta = { index: asIndex(first - 1), term: entry.term, membership: MEMBERSHIP };
       await storage.writeSnapshot(meta, [state]);
       await storage.resetTo(meta);
     }
-    waiting.push(entry);
-    if (waiting.length < ENTRIES_AT_ONCE) continue;
-    await storage.append({ entries: waiting });
-    waiting = [];
+    batch.push(entry);
+    if (batch.length < BATCH_ENTRIES) continue;
+    await storage.append({ entries: batch });
+    batch = [];
   }
-  await storage.append({ entries: waiting });
+  await storage.append({ entries: batch });
 }
 
 async function* entriesOf(dataDirectory: string, { first, last }: Slice): AsyncGenerator<LogEntry> {

@@ -1,124 +1,124 @@
 // Feeds the cluster state to the DNS server: a full sync first, then changes. The main thread only records which
 // objects an event touched and sends them still encoded; the DNS thread does the rest.
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { type EncodedMessage, encodedOf } from "../kernel/encoded.ts";
+import { type EncodedMessage, toEncodedMessage } from "../kernel/encoded.ts";
 import type { AgentId, FrameworkId, TaskId } from "../kernel/ids.ts";
 import type { Master } from "../master/types.ts";
-import type { Change, FrameworkPlace, MasterPlace, RunningTask } from "../names/changes.ts";
+import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from "../names/changes.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../state/model.ts";
-import { ServicesHealth } from "./names-health.ts";
+import { HealthFeed } from "./names-health.ts";
 import { parseAddress } from "./tcp-network.ts";
 
 /** How long changes are batched. Milliseconds. */
-const GATHER_MS = 50;
+const BATCH_MS = 50;
 /** How often to check whether the state was replaced or the masters changed. Milliseconds. */
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** About one millisecond of work on the main thread. */
 const CHANGES_PER_MESSAGE_MAX = 100;
 
-export interface NamesFeed {
+export interface DnsFeed {
   stop(): void;
 }
 
 /** @param send resolves when the changes have been applied, which provides backpressure */
-export function startNamesFeed(
+export function startDnsFeed(
   master: Master,
-  tell: (changes: readonly Change[]) => Promise<void>,
-): NamesFeed {
-  const feed = new Feed(master, tell);
+  send: (changes: readonly ZoneChange[]) => Promise<void>,
+): DnsFeed {
+  const feed = new Feed(master, send);
   return { stop: () => feed.stop() };
 }
 
 class Feed {
   readonly #master: Master;
-  readonly #tell: (changes: readonly Change[]) => Promise<void>;
-  readonly #looking: NodeJS.Timeout;
-  #gathering: NodeJS.Timeout | null = null;
+  readonly #send: (changes: readonly ZoneChange[]) => Promise<void>;
+  readonly #pollTimer: NodeJS.Timeout;
+  #batchTimer: NodeJS.Timeout | null = null;
   #state: ClusterState | null = null;
-  #endWatch: () => void = () => undefined;
+  #unwatch: () => void = () => undefined;
   #touched = new Touched();
-  #health = new ServicesHealth();
+  #health = new HealthFeed();
   /** The changes being sent; null while idle. */
-  #telling: Iterator<Change | null> | null = null;
+  #sending: Iterator<ZoneChange | null> | null = null;
   #masters = "";
   #isStopped = false;
 
-  constructor(master: Master, tell: (changes: readonly Change[]) => Promise<void>) {
+  constructor(master: Master, send: (changes: readonly ZoneChange[]) => Promise<void>) {
     this.#master = master;
-    this.#tell = tell;
-    this.#looking = setInterval(() => this.#look(), LOOK_MS).unref();
-    this.#look();
+    this.#send = send;
+    this.#pollTimer = setInterval(() => this.#poll(), POLL_MS).unref();
+    this.#poll();
   }
 
   stop(): void {
     this.#isStopped = true;
-    clearInterval(this.#looking);
-    if (this.#gathering !== null) clearTimeout(this.#gathering);
-    this.#endWatch();
+    clearInterval(this.#pollTimer);
+    if (this.#batchTimer !== null) clearTimeout(this.#batchTimer);
+    this.#unwatch();
   }
 
-  #look(): void {
+  #poll(): void {
     const state = this.#master.state();
     if (state !== this.#state) {
-      this.#endWatch();
+      this.#unwatch();
       this.#state = state;
       this.#touched = new Touched();
-      this.#health = new ServicesHealth();
-      this.#endWatch = this.#master.watch((event) => {
-        const isNews = "store" in event ? this.#health.take(event, state) : this.#touched.add(event);
-        if (isNews) this.#gather();
+      this.#health = new HealthFeed();
+      this.#unwatch = this.#master.watch((event) => {
+        const hasChanges = "store" in event ? this.#health.apply(event, state) : this.#touched.add(event);
+        if (hasChanges) this.#scheduleBatch();
       });
-      this.#telling = null;
+      this.#sending = null;
       this.#masters = "";
-      this.#begin(wholeOf(state, this.#mastersNow(), this.#health));
-    } else if (this.#mastersText() !== this.#masters) this.#gather();
+      this.#startSending(fullSync(state, this.#mastersChange(), this.#health));
+    } else if (this.#mastersText() !== this.#masters) this.#scheduleBatch();
   }
 
-  #gather(): void {
-    this.#gathering ??= setTimeout(() => {
-      this.#gathering = null;
-      if (this.#telling === null) this.#begin(this.#news());
-    }, GATHER_MS).unref();
+  #scheduleBatch(): void {
+    this.#batchTimer ??= setTimeout(() => {
+      this.#batchTimer = null;
+      if (this.#sending === null) this.#startSending(this.#pendingChanges());
+    }, BATCH_MS).unref();
   }
 
-  #news(): Iterator<Change | null> {
+  #pendingChanges(): Iterator<ZoneChange | null> {
     const touched = this.#touched;
     this.#touched = new Touched();
-    const isOther = this.#mastersText() !== this.#masters;
-    const others = [...(isOther ? [this.#mastersNow()] : []), ...this.#health.news()];
-    return this.#state === null ? [].values() : newsOf(this.#state, touched, others);
+    const mastersChanged = this.#mastersText() !== this.#masters;
+    const others = [...(mastersChanged ? [this.#mastersChange()] : []), ...this.#health.takeChanges()];
+    return this.#state === null ? [].values() : changesFor(this.#state, touched, others);
   }
 
-  #begin(changes: Iterator<Change | null>): void {
-    this.#telling = changes;
-    void this.#go(changes);
+  #startSending(changes: Iterator<ZoneChange | null>): void {
+    this.#sending = changes;
+    void this.#sendAll(changes);
   }
 
-  async #go(changes: Iterator<Change | null>): Promise<void> {
+  async #sendAll(changes: Iterator<ZoneChange | null>): Promise<void> {
     // The iterator is replaced when the state is replaced.
-    while (this.#telling === changes && !this.#isStopped) {
-      const { some, isAll } = take(changes, CHANGES_PER_MESSAGE_MAX);
+    while (this.#sending === changes && !this.#isStopped) {
+      const { batch, isDone } = nextBatch(changes, CHANGES_PER_MESSAGE_MAX);
       // Yield to the event loop even if the batch is empty.
-      await (some.length > 0 ? this.#tell(some) : nextTurn());
-      if (!isAll || this.#telling !== changes) continue;
-      this.#telling = null;
-      if (!this.#touched.isEmpty() || this.#health.hasNews()) this.#gather();
+      await (batch.length > 0 ? this.#send(batch) : nextTurn());
+      if (!isDone || this.#sending !== changes) continue;
+      this.#sending = null;
+      if (!this.#touched.isEmpty() || this.#health.hasChanges()) this.#scheduleBatch();
       return;
     }
   }
 
-  #mastersNow(): Change {
+  #mastersChange(): ZoneChange {
     this.#masters = this.#mastersText();
-    return { kind: "masters", masters: this.#masterPlaces() };
+    return { kind: "masters", masters: this.#masterAddresses() };
   }
 
   #mastersText(): string {
-    return JSON.stringify(this.#masterPlaces());
+    return JSON.stringify(this.#masterAddresses());
   }
 
   /** Sorted by id. */
-  #masterPlaces(): readonly MasterPlace[] {
+  #masterAddresses(): readonly MasterAddress[] {
     const { leader } = this.#master.status();
     return this.#master
       .members()
@@ -127,20 +127,20 @@ class Feed {
   }
 }
 
-interface Taken {
-  readonly some: readonly Change[];
-  readonly isAll: boolean;
+interface Batch {
+  readonly batch: readonly ZoneChange[];
+  readonly isDone: boolean;
 }
 
 /** @param steps how often to advance the iterator, including steps that yield null */
-function take(changes: Iterator<Change | null>, steps: number): Taken {
-  const some: Change[] = [];
+function nextBatch(changes: Iterator<ZoneChange | null>, steps: number): Batch {
+  const batch: ZoneChange[] = [];
   for (let i = 0; i < steps; i++) {
     const next = changes.next();
-    if (next.done === true) return { some, isAll: true };
-    if (next.value !== null) some.push(next.value);
+    if (next.done === true) return { batch, isDone: true };
+    if (next.value !== null) batch.push(next.value);
   }
-  return { some, isAll: false };
+  return { batch, isDone: false };
 }
 
 /** The objects that events have touched since their state was last sent. */
@@ -186,30 +186,39 @@ class Touched {
 }
 
 /** The maps may change during iteration. Changed objects are sent again afterwards. */
-function* wholeOf(state: ClusterState, masters: Change, health: ServicesHealth): Generator<Change | null> {
+function* fullSync(
+  state: ClusterState,
+  masters: ZoneChange,
+  health: HealthFeed,
+): Generator<ZoneChange | null> {
   yield { kind: "begin" };
   yield masters;
-  for (const id of state.agents.keys()) yield agentNow(state, id);
+  for (const id of state.agents.keys()) yield agentChange(state, id);
   for (const framework of state.frameworks.values()) {
-    yield frameworkNow(state, framework.id);
-    for (const task of framework.tasks.values()) if (isNamed(task)) yield taskNow(framework, task.id);
+    yield frameworkChange(state, framework.id);
+    for (const task of framework.tasks.values())
+      if (hasDnsRecords(task)) yield taskChange(framework, task.id);
   }
-  yield* health.whole(state);
+  yield* health.fullSync(state);
   yield { kind: "complete" };
 }
 
-function* newsOf(state: ClusterState, touched: Touched, others: readonly Change[]): Generator<Change> {
+function* changesFor(
+  state: ClusterState,
+  touched: Touched,
+  others: readonly ZoneChange[],
+): Generator<ZoneChange> {
   yield* others;
-  for (const id of touched.agents) yield agentNow(state, id);
-  for (const id of touched.frameworks) yield frameworkNow(state, id);
+  for (const id of touched.agents) yield agentChange(state, id);
+  for (const id of touched.frameworks) yield frameworkChange(state, id);
   for (const [frameworkId, tasks] of touched.tasks) {
     const framework = state.frameworks.get(frameworkId);
-    if (framework !== undefined) for (const id of tasks) yield taskNow(framework, id);
+    if (framework !== undefined) for (const id of tasks) yield taskChange(framework, id);
   }
 }
 
 /** A disconnected agent keeps its records, because it may reconnect and its tasks keep running. */
-function agentNow(state: ClusterState, id: AgentId): Change {
+function agentChange(state: ClusterState, id: AgentId): ZoneChange {
   const agent = state.agents.get(id);
   if (agent === undefined || agent.connection.kind === "unreachable")
     return { kind: "agent", id, place: null };
@@ -217,15 +226,15 @@ function agentNow(state: ClusterState, id: AgentId): Change {
   return { kind: "agent", id, place: { host: ip ?? hostname, port } };
 }
 
-function frameworkNow(state: ClusterState, id: FrameworkId): Change {
+function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {
   const framework = state.frameworks.get(id);
-  return { kind: "framework", id, info: framework === undefined ? null : frameworkPlace(framework) };
+  return { kind: "framework", id, info: framework === undefined ? null : frameworkAddress(framework) };
 }
 
 /** The address of the framework's web UI, or else its hostname. */
-function frameworkPlace({ spec }: Framework): FrameworkPlace {
-  const { webui_url: page, hostname } = spec.wire;
-  const url = typeof page === "string" && URL.canParse(page) ? new URL(page) : null;
+function frameworkAddress({ spec }: Framework): FrameworkAddress {
+  const { webui_url: webUiUrl, hostname } = spec.wire;
+  const url = typeof webUiUrl === "string" && URL.canParse(webUiUrl) ? new URL(webUiUrl) : null;
   const host = url === null || url.hostname === "" ? hostname : url.hostname.replace(/^\[|\]$/g, "");
   const port = url === null || url.port === "" ? null : Number(url.port);
   return {
@@ -236,14 +245,14 @@ function frameworkPlace({ spec }: Framework): FrameworkPlace {
   };
 }
 
-function taskNow(framework: Framework, id: TaskId): Change {
+function taskChange(framework: Framework, id: TaskId): ZoneChange {
   const task = framework.tasks.get(id);
-  const isThere = task !== undefined && isNamed(task);
-  return { kind: "task", frameworkId: framework.id, id, task: isThere ? runningTask(task) : null };
+  const isListed = task !== undefined && hasDnsRecords(task);
+  return { kind: "task", frameworkId: framework.id, id, task: isListed ? runningTask(task) : null };
 }
 
 /** A task that is being killed should get no new clients. */
-function isNamed({ state, kill }: Task): boolean {
+function hasDnsRecords({ state, kill }: Task): boolean {
   return state === "TASK_RUNNING" && kill === null;
 }
 
@@ -254,5 +263,5 @@ function runningTask({ agentId, wire, unacknowledged, statuses }: Task): Running
 
 /** Copies the bytes, because a view would clone its whole backing buffer to the other thread. */
 function encodedStatus({ wire }: TaskStatus): EncodedMessage | object {
-  return wire instanceof Uint8Array ? encodedOf(wire) : (wire as EncodedMessage | object);
+  return wire instanceof Uint8Array ? toEncodedMessage(wire) : (wire as EncodedMessage | object);
 }

@@ -1,23 +1,23 @@
 // The master's DNS thread, which keeps high query rates off the main thread. dns.ts starts it.
 import { parentPort, workerData } from "node:worker_threads";
 import { assert } from "../kernel/assert.ts";
-import type { Change } from "../names/changes.ts";
-import { startNamesServer } from "../names/server.ts";
-import type { NamesThreadData, ThreadOpening } from "./names.ts";
-import { createTracer } from "./pino-tracer.ts";
+import type { ZoneChange } from "../names/changes.ts";
+import { startDnsServer } from "../names/server.ts";
+import type { DnsThreadData, DnsThreadStarted } from "./names.ts";
+import { createLogger } from "./pino-tracer.ts";
 
 assert(parentPort !== null, "this module must run in a worker thread");
 const port = parentPort;
-const { settings, logging } = workerData as NamesThreadData;
-const tracer = await createTracer(logging);
+const { settings, logging } = workerData as DnsThreadData;
+const logger = await createLogger(logging);
 
-const server = await startNamesServer(
+const server = await startDnsServer(
   settings,
-  (address, reason) => tracer.warn("dns.port-in-use", { address, reason }),
-  (upstream) => tracer.warn("dns.forwarding-loop", { upstream }),
+  (address, reason) => logger.warn("dns.port-in-use", { address, reason }),
+  (upstream) => logger.warn("dns.forwarding-loop", { upstream }),
 );
-port.on("message", (changes: readonly Change[]) => {
+port.on("message", (changes: readonly ZoneChange[]) => {
   server.apply(changes);
   port.postMessage("taken");
 });
-port.postMessage({ dns: server.dns } satisfies ThreadOpening);
+port.postMessage({ dns: server.dns } satisfies DnsThreadStarted);

@@ -2,96 +2,96 @@
 import { lookup } from "node:dns/promises";
 import { networkInterfaces } from "node:os";
 import { Worker } from "node:worker_threads";
-import type { NamesContact } from "../contract/agent-protocol.ts";
-import { type Address, addressText, ipVersionOf } from "../kernel/address.ts";
-import type { Tracer } from "../kernel/ports.ts";
+import type { DnsContact } from "../contract/agent-protocol.ts";
+import { type Address, formatAddress, ipVersionOf } from "../kernel/address.ts";
+import type { Logger } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
-import type { Change } from "../names/changes.ts";
-import type { NamesSettings } from "../names/server.ts";
-import { startNamesFeed } from "./names-feed.ts";
+import type { ZoneChange } from "../names/changes.ts";
+import type { DnsSettings } from "../names/server.ts";
+import { startDnsFeed } from "./names-feed.ts";
 import type { LoggingOptions } from "./pino-tracer.ts";
 import { parseAddress } from "./tcp-network.ts";
 
 /** Plain data, because it is cloned into the thread. */
-export interface NamesThreadData {
-  readonly settings: NamesSettings;
+export interface DnsThreadData {
+  readonly settings: DnsSettings;
   readonly logging: LoggingOptions;
 }
 
 /** The thread's first message. */
-export interface ThreadOpening {
+export interface DnsThreadStarted {
   readonly dns: readonly Address[];
 }
 
-export type NamesConfig = Omit<NamesSettings, "hosts" | "version" | "allowedHosts">;
+export type DnsConfig = Omit<DnsSettings, "hosts" | "version" | "allowedHosts">;
 
 const THREAD = new URL("./names-thread.ts", import.meta.url);
 /**
  * DNS starts late, so that it does not slow down the master's startup. The other masters respond meanwhile.
  * Milliseconds.
  */
-const START_MS = 2_000;
+const START_DELAY_MS = 2_000;
 /** The delay before a crashed thread is restarted. Milliseconds. */
 const RESTART_MS = 5_000;
 /** The name prefix of the agents' bridge interfaces, on which the agent serves DNS. */
-const AGENTS_BRIDGES = "tepui-";
+const AGENT_BRIDGE_PREFIX = "tepui-";
 
-export interface RunningNames {
+export interface RunningDns {
   stop(): Promise<void>;
 }
 
-export function startNames(data: NamesThreadData, master: Master, tracer: Tracer): RunningNames {
+export function startDns(data: DnsThreadData, master: Master, logger: Logger): RunningDns {
   let isStopped = false;
-  let end: () => Promise<unknown> = async () => undefined;
+  let stopThread: () => Promise<unknown> = async () => undefined;
   const start = (): void => {
     if (isStopped) return;
-    end = startThread(data, master, tracer, (reason) => {
+    stopThread = startThread(data, master, logger, (reason) => {
       if (isStopped) return;
-      tracer.error("dns.thread-exited", { reason });
+      logger.error("dns.thread-exited", { reason });
       setTimeout(start, RESTART_MS).unref();
     });
   };
-  const starting = setTimeout(start, START_MS);
+  const startTimer = setTimeout(start, START_DELAY_MS);
   return {
     async stop() {
       isStopped = true;
-      clearTimeout(starting);
-      await end();
+      clearTimeout(startTimer);
+      await stopThread();
     },
   };
 }
 
 /** @returns a function that stops the thread */
 function startThread(
-  data: NamesThreadData,
+  data: DnsThreadData,
   master: Master,
-  tracer: Tracer,
-  onEnd: (reason: string) => void,
+  logger: Logger,
+  onExit: (reason: string) => void,
 ): () => Promise<unknown> {
   const worker = new Worker(THREAD, { workerData: data, name: "names" });
-  let taken: () => void = () => undefined;
-  let endFeed: () => void = () => undefined;
-  const tell = (changes: readonly Change[]): Promise<void> => {
+  let onApplied: () => void = () => undefined;
+  let stopFeed: () => void = () => undefined;
+  const send = (changes: readonly ZoneChange[]): Promise<void> => {
     worker.postMessage(changes);
     return new Promise((resolve) => {
-      taken = resolve;
+      onApplied = resolve;
     });
   };
-  worker.once("message", ({ dns }: ThreadOpening) => {
-    worker.on("message", () => taken());
-    endFeed = startNamesFeed(master, tell).stop;
-    if (dns.length > 0) tracer.info("dns server started", { dns: dns.map(addressText).join(" ") });
+  worker.once("message", ({ dns }: DnsThreadStarted) => {
+    worker.on("message", () => onApplied());
+    stopFeed = startDnsFeed(master, send).stop;
+    if (dns.length > 0) logger.info("dns server started", { dns: dns.map(formatAddress).join(" ") });
   });
   let reason = "";
   worker.once("error", (error) => {
     reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
   });
   worker.once("exit", (code) => {
-    endFeed();
-    onEnd(reason || `code ${code}`);
+    stopFeed();
+    onExit(reason || `code ${code}`);
   });
   return () => {
-    endFeed();
+    stopFeed();
     return worker.terminate();
   };
 }
@@ -104,7 +104,7 @@ export async function addressesToListenOn(host: string): Promise<readonly string
   if (host !== "0.0.0.0" && host !== "::")
     return [ipVersionOf(host) === null ? (await lookup(host)).address : host];
   return Object.entries(networkInterfaces())
-    .filter(([device]) => !device.startsWith(AGENTS_BRIDGES))
+    .filter(([device]) => !device.startsWith(AGENT_BRIDGE_PREFIX))
     .flatMap(([, addresses = []]) => addresses)
     .filter(({ family, scopeid }) => (host === "::" || family === "IPv4") && !scopeid)
     .map(({ address }) => address);
@@ -114,10 +114,10 @@ export async function addressesToListenOn(host: string): Promise<readonly string
  * The DNS servers that are advertised to agents. It assumes that masters on other machines use the same port. Of
  * several masters on one machine, only this one is listed.
  */
-export function namesContact({ domain, port }: NamesConfig, master: Master, ownHost: string): NamesContact {
+export function dnsContact({ domain, port }: DnsConfig, master: Master, ownHost: string): DnsContact {
   const hosts = master
     .members()
     .flatMap(({ apiAddress }) => (apiAddress === "" ? [] : [parseAddress(apiAddress).host]));
-  const servers = [...new Set([ownHost, ...hosts])].map((host) => addressText({ host, port }));
+  const servers = [...new Set([ownHost, ...hosts])].map((host) => formatAddress({ host, port }));
   return { domain, servers };
 }

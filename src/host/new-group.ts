@@ -13,15 +13,19 @@ export interface NewGroup {
 /**
  * Deterministic, so that all members start with identical logs.
  * @param dir the parent of the log directory
- * @throws LogDamage or LogFailure
+ * @throws LogCorruptionError or LogIoError
  */
-export async function beginGroup(
-  folder: string,
-  directory: string,
+export async function bootstrapGroup(
+  dir: string,
+  logDirName: string,
   members: Pick<Membership, "voters" | "contacts">,
   groupId: GroupId,
 ): Promise<NewGroup> {
-  const { log, hardState } = await openLog({ disk: createNodeDisk(folder), directory, repair: "salvage" });
+  const { log, hardState } = await openLog({
+    disk: createNodeDisk(dir),
+    directory: logDirName,
+    repair: "salvage",
+  });
   const term = asTerm(Math.max(hardState.term, log.termAt(log.lastIndex) ?? 0) + 1);
   const membership = { ...members, outgoing: [], learners: [], groupId };
   const entry = { index: asIndex(log.lastIndex + 1), term, payload: encodeMembershipEntry(membership) };

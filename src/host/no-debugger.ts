@@ -2,30 +2,30 @@
 // `--disable-sigusr1`. This file covers agents, which must receive the signal, and Node versions without that flag.
 import inspector from "node:inspector";
 
-const ignored = (): void => undefined;
+const ignore = (): void => undefined;
 
 /**
  * @param handlesSignal the process uses SIGUSR1. Until it installs its handler, the signal terminates it, which is the
  * POSIX default. Other processes ignore the signal.
  */
-export function refuseDebugger(heeded: boolean): void {
-  process.on("SIGUSR1", ignored);
+export function disableSignalDebugger(handlesSignal: boolean): void {
+  process.on("SIGUSR1", ignore);
   // Removing the last listener restores the operating system's default action, not Node's.
-  if (heeded) process.off("SIGUSR1", ignored);
+  if (handlesSignal) process.off("SIGUSR1", ignore);
   if (
     [...process.execArgv, process.env.NODE_OPTIONS ?? ""].some((flag) =>
       /--(inspect(-brk|-wait)?(=|$)|disable-sig)/.test(flag),
     )
   )
     return;
-  obeyEarlySignal();
-  setImmediate(obeyEarlySignal);
+  replayEarlySignal();
+  setImmediate(replayEarlySignal);
 }
 
 /** A signal that arrived before our code ran has opened the debugger. Close it and raise the signal again. */
-function obeyEarlySignal(): void {
+function replayEarlySignal(): void {
   if (inspector.url() === undefined) return;
   inspector.close();
-  process.off("SIGUSR1", ignored);
+  process.off("SIGUSR1", ignore);
   process.kill(process.pid, "SIGUSR1");
 }

@@ -12,23 +12,24 @@ const FILE_MODE = 0o640;
 
 /** @param root created if necessary. Paths cannot escape it. */
 export function createNodeDisk(root: string): Disk {
-  const top = resolve(root);
+  const rootDir = resolve(root);
   return {
-    list: (directory) => orIfMissing(readdir(within(top, directory)), []),
-    read: (path) => orIfMissing(readFile(within(top, path)).then(plain), undefined),
-    open: async (path) => nodeFile(within(top, path), await openOrCreate(within(top, path))),
-    rename: (from, to) => rename(within(top, from), within(top, to)),
-    remove: (path) => rm(within(top, path), { force: true }),
-    makeDirectory: (directory) => makeDurableDirectory(within(top, directory)),
-    syncDirectory: (directory) => syncDirectory(within(top, directory)),
+    list: (directory) => orIfMissing(readdir(resolveInside(rootDir, directory)), []),
+    read: (path) => orIfMissing(readFile(resolveInside(rootDir, path)).then(plain), undefined),
+    open: async (path) =>
+      nodeFile(resolveInside(rootDir, path), await openOrCreate(resolveInside(rootDir, path))),
+    rename: (from, to) => rename(resolveInside(rootDir, from), resolveInside(rootDir, to)),
+    remove: (path) => rm(resolveInside(rootDir, path), { force: true }),
+    makeDirectory: (directory) => makeDurableDirectory(resolveInside(rootDir, directory)),
+    syncDirectory: (directory) => syncDirectory(resolveInside(rootDir, directory)),
   };
 }
 
 /** For tools: opens only existing files, and only for reading. */
 export function createReadOnlyNodeDisk(root: string): Disk {
-  const top = resolve(root);
+  const rootDir = resolve(root);
   const openFile = async (path: string): Promise<DiskFile> => nodeFile(path, await open(path, "r"));
-  return { ...createNodeDisk(root), open: (path) => openFile(within(top, path)) };
+  return { ...createNodeDisk(root), open: (path) => openFile(resolveInside(rootDir, path)) };
 }
 
 function nodeFile(path: string, handle: FileHandle): DiskFile {
@@ -112,14 +113,14 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-async function orIfMissing<Value, Otherwise>(
+async function orIfMissing<Value, Fallback>(
   action: Promise<Value>,
-  otherwise: Otherwise,
-): Promise<Value | Otherwise> {
+  fallback: Fallback,
+): Promise<Value | Fallback> {
   try {
     return await action;
   } catch (error) {
-    if (isMissing(error)) return otherwise;
+    if (isMissing(error)) return fallback;
     throw error;
   }
 }
@@ -133,9 +134,9 @@ function plain(buffer: Buffer): Uint8Array {
   return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }
 
-function within(top: string, path: string): string {
-  const full = join(top, path);
-  const inside = relative(top, full);
+function resolveInside(rootDir: string, path: string): string {
+  const full = join(rootDir, path);
+  const inside = relative(rootDir, full);
   assert(inside !== ".." && !inside.startsWith(`..${sep}`), "the path escapes the disk's root directory", {
     path,
   });

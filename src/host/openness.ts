@@ -1,30 +1,30 @@
 // Warns if a master or agent accepts unauthenticated requests from the network.
 import { isIP } from "node:net";
-import type { Tracer } from "../kernel/ports.ts";
+import type { Logger } from "../kernel/ports.ts";
 
-export interface Openness {
-  readonly what: "master" | "agent";
+export interface Exposure {
+  readonly daemon: "master" | "agent";
   readonly listenHost: string;
   /** Which kinds of client must authenticate. */
   readonly asks: Readonly<Record<string, boolean>>;
   /** The flag that enables authentication. */
-  readonly closing: string;
+  readonly authFlag: string;
 }
 
 /** Returns null if all clients must authenticate or the server listens only on loopback. */
-export function opennessOf({ what, listenHost, asks, closing }: Openness): string | null {
-  const open = Object.keys(asks).filter((whom) => asks[whom] === false);
-  if (open.length === 0 || isLoopback(listenHost)) return null;
-  const all = open.length === Object.keys(asks).length;
+export function insecureWarning({ daemon, listenHost, asks, authFlag }: Exposure): string | null {
+  const unauthenticated = Object.keys(asks).filter((clientKind) => asks[clientKind] === false);
+  if (unauthenticated.length === 0 || isLoopback(listenHost)) return null;
+  const all = unauthenticated.length === Object.keys(asks).length;
   return (
-    `this ${what} is not secured: anyone who can reach it may ${all ? "do everything" : `call it without authentication (${open.join(", ")})`}. ` +
-    `Start it with ${closing} FILE to enable authentication (tepui ${what} --help)`
+    `this ${daemon} is not secured: anyone who can reach it may ${all ? "do everything" : `call it without authentication (${unauthenticated.join(", ")})`}. ` +
+    `Start it with ${authFlag} FILE to enable authentication (tepui ${daemon} --help)`
   );
 }
 
-export function warnIfOpen(openness: Openness, tracer: Tracer): void {
-  const reason = opennessOf(openness);
-  if (reason !== null) tracer.warn("unauthenticated access is allowed", { reason });
+export function warnIfInsecure(exposure: Exposure, logger: Logger): void {
+  const reason = insecureWarning(exposure);
+  if (reason !== null) logger.warn("unauthenticated access is allowed", { reason });
 }
 
 function isLoopback(host: string): boolean {

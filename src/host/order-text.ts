@@ -1,6 +1,6 @@
 // Formats operator actions from the audit log, one line each.
 
-export interface ShownOrder {
+export interface OperatorActionView {
   /** Wall time, ms. */
   readonly at: number;
   readonly by: string;
@@ -11,7 +11,7 @@ export interface ShownOrder {
   readonly about: readonly string[];
 }
 
-const DEEDS: Readonly<Record<string, string>> = {
+const ACTION_TEXTS: Readonly<Record<string, string>> = {
   FrameworkRemoved: "tore down framework",
   AgentDeactivated: "deactivated agent",
   AgentReactivated: "reactivated agent",
@@ -29,7 +29,7 @@ const DEEDS: Readonly<Record<string, string>> = {
   AgentReleased: "released the id of agent",
 };
 
-export function orderText({ at, by, kind, about, action, via }: ShownOrder): string {
-  const through = via === undefined ? "" : ` (via ${via})`;
-  return `${new Date(at).toISOString()} ${by} ${action ?? DEEDS[kind] ?? kind} ${about.join(", ")}${through}`.trimEnd();
+export function formatOperatorAction({ at, by, kind, about, action, via }: OperatorActionView): string {
+  const viaText = via === undefined ? "" : ` (via ${via})`;
+  return `${new Date(at).toISOString()} ${by} ${action ?? ACTION_TEXTS[kind] ?? kind} ${about.join(", ")}${viaText}`.trimEnd();
 }

@@ -1,11 +1,11 @@
 // Reads this machine's id and boot id, to detect a work directory that comes from another machine.
 import { readFile } from "node:fs/promises";
-import type { PlaceRecord } from "../agents/records.ts";
+import type { MachineIdentity } from "../agents/records.ts";
 
 /** See machine-id(5). Older systems use the second path. */
 const MACHINE_ID_FILES = ["/etc/machine-id", "/var/lib/dbus/machine-id"];
 
-export async function ownPlace(): Promise<PlaceRecord> {
+export async function readMachineIdentity(): Promise<MachineIdentity> {
   const [first, second, bootId] = await Promise.all(
     [...MACHINE_ID_FILES, "/proc/sys/kernel/random/boot_id"].map(readId),
   );

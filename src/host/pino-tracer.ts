@@ -1,6 +1,6 @@
 // Implements the Logger port with pino: one JSON object per line, or pretty-printed on a terminal.
 import { type DestinationStream, type Logger as PinoLogger, pino } from "pino";
-import type { Tracer } from "../kernel/ports.ts";
+import type { Logger } from "../kernel/ports.ts";
 import type { LogLevel } from "./log-levels.ts";
 
 export interface LoggingOptions {
@@ -12,17 +12,17 @@ export interface LoggingOptions {
 }
 
 /** A logger whose level can be changed at run time. */
-export interface LogTracer extends Tracer {
+export interface AdjustableLogger extends Logger {
   setLevel(level: LogLevel): void;
 }
 
 /** Writes to standard error, so that standard output stays for results. */
-export async function createTracer(options: LoggingOptions): Promise<LogTracer> {
-  const logger = pino(
+export async function createLogger(options: LoggingOptions): Promise<AdjustableLogger> {
+  const pinoLogger = pino(
     { name: options.name, level: options.level, base: { name: options.name } },
     await destination(options),
   );
-  return tracerOf(logger);
+  return wrapPino(pinoLogger);
 }
 
 async function destination(options: LoggingOptions): Promise<DestinationStream> {
@@ -31,14 +31,14 @@ async function destination(options: LoggingOptions): Promise<DestinationStream> 
   return pretty({ destination: 2, sync: true, translateTime: "HH:MM:ss.l" });
 }
 
-function tracerOf(logger: PinoLogger): LogTracer {
+function wrapPino(pinoLogger: PinoLogger): AdjustableLogger {
   return {
     setLevel: (level) => {
-      logger.level = level;
+      pinoLogger.level = level;
     },
-    debug: (event, facts) => logger.debug(facts ?? {}, event),
-    info: (event, facts) => logger.info(facts ?? {}, event),
-    warn: (event, facts) => logger.warn(facts ?? {}, event),
-    error: (event, facts) => logger.error(facts ?? {}, event),
+    debug: (event, fields) => pinoLogger.debug(fields ?? {}, event),
+    info: (event, fields) => pinoLogger.info(fields ?? {}, event),
+    warn: (event, fields) => pinoLogger.warn(fields ?? {}, event),
+    error: (event, fields) => pinoLogger.error(fields ?? {}, event),
   };
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { DEFAULT_CONTAINERD_ADDRESS } from "../agents/runtimes/containerd/address.ts";
 import type { ContainerdDaemon } from "../agents/runtimes/containerd/daemon.ts";
 import { findInstalled } from "../agents/runtimes/programs.ts";
-import { silentTracer } from "../kernel/ports.ts";
+import { silentLogger } from "../kernel/ports.ts";
 import { buildBusyboxArchive } from "./busybox-image.ts";
 import { nodeClock } from "./node-clock.ts";
 
@@ -34,12 +34,12 @@ const processes: PreparedRuntime = {
 
 /** @throws Error with installation instructions if containerd is requested but missing */
 export async function chooseRuntime(
-  wanted: "auto" | "containerd" | "process",
+  requested: "auto" | "containerd" | "process",
   dataDirectory: string,
 ): Promise<PreparedRuntime> {
-  if (wanted === "process") return processes;
+  if (requested === "process") return processes;
   const missing = await missingPrograms();
-  if (wanted === "auto" && (missing.length > 0 || process.getuid?.() !== 0)) return processes;
+  if (requested === "auto" && (missing.length > 0 || process.getuid?.() !== 0)) return processes;
   if (missing.length > 0) {
     const install = `apt-get install --no-remove ${missing.map((name) => CONTAINERD_PACKAGES[name]).join(" ")}`;
     throw new Error(
@@ -52,17 +52,17 @@ export async function chooseRuntime(
 async function prepareContainerd(dataDirectory: string): Promise<PreparedRuntime> {
   const image = join(dataDirectory, "busybox.tar");
   await buildBusyboxArchive(image);
-  const own = await startOwnUnlessRunning(dataDirectory);
-  const address = own?.address ?? DEFAULT_CONTAINERD_ADDRESS;
+  const daemon = await startContainerdIfNeeded(dataDirectory);
+  const address = daemon?.address ?? DEFAULT_CONTAINERD_ADDRESS;
   return {
     agentFlags: ["--runtime", "containerd", "--containerd-address", address],
     image,
     description: `containerd at ${address}`,
-    close: async () => own?.stop(),
+    close: async () => daemon?.stop(),
   };
 }
 
-async function startOwnUnlessRunning(dataDirectory: string): Promise<ContainerdDaemon | null> {
+async function startContainerdIfNeeded(dataDirectory: string): Promise<ContainerdDaemon | null> {
   const running = await access(DEFAULT_CONTAINERD_ADDRESS, constants.W_OK).then(
     () => true,
     () => false,
@@ -71,7 +71,7 @@ async function startOwnUnlessRunning(dataDirectory: string): Promise<ContainerdD
   const { startContainerd } = await import("../agents/runtimes/containerd/daemon.ts");
   return startContainerd({
     directory: join(dataDirectory, "containerd"),
-    tracer: silentTracer,
+    logger: silentLogger,
     clock: nodeClock,
   });
 }

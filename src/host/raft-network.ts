@@ -1,10 +1,10 @@
 // Chooses the Raft transport: TLS if there is a certificate, otherwise plain TCP. Plain TCP is limited to loopback
 // unless the operator allows it.
-import { addressText } from "../kernel/address.ts";
-import type { Network, Tracer } from "../kernel/ports.ts";
+import { formatAddress } from "../kernel/address.ts";
+import type { Logger, Network } from "../kernel/ports.ts";
 import { isLoopback } from "./host-ip.ts";
 import { parseAddress, tcpNetwork } from "./tcp-network.ts";
-import { readTlsFiles, type TlsPaths, wholePaths } from "./tls/files.ts";
+import { readTlsFiles, requireAllTlsPaths, type TlsPaths } from "./tls/files.ts";
 import { watchTlsFiles } from "./tls/live-files.ts";
 import { createTlsNetwork } from "./tls/network.ts";
 
@@ -16,7 +16,7 @@ export interface RaftNetworkConfig {
   readonly tls: Partial<TlsPaths>;
   /** Allow plain TCP on non-loopback addresses. */
   readonly insecure: boolean;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
 }
 
 export interface RaftNetwork {
@@ -27,17 +27,17 @@ export interface RaftNetwork {
 /** @throws Error if the settings conflict or would expose the port without authentication */
 export async function raftNetwork(config: RaftNetworkConfig): Promise<RaftNetwork> {
   const { host, port } = parseAddress(config.raftAddress);
-  const listenAddress = addressText({ host: config.listenHost, port });
-  const paths = wholePaths(config.tls, "raft");
+  const listenAddress = formatAddress({ host: config.listenHost, port });
+  const paths = requireAllTlsPaths(config.tls, "raft");
   if (paths !== null) {
     if (config.insecure)
       throw new Error("--insecure-raft and Raft certificates are mutually exclusive: remove one of them");
-    const files = await watchTlsFiles(() => readTlsFiles(paths, config.self, Date.now()), config.tracer);
-    return { network: createTlsNetwork(files, config.tracer), listenAddress };
+    const files = await watchTlsFiles(() => readTlsFiles(paths, config.self, Date.now()), config.logger);
+    return { network: createTlsNetwork(files, config.logger), listenAddress };
   }
   if (config.insecure) return { network: tcpNetwork, listenAddress };
   // A single-master cluster may expose its API and still keep its Raft port on loopback.
-  if (isLoopback(host)) return { network: tcpNetwork, listenAddress: addressText({ host, port }) };
+  if (isLoopback(host)) return { network: tcpNetwork, listenAddress: formatAddress({ host, port }) };
   throw new Error(
     `the Raft address ${config.raftAddress} is reachable from other machines, and without certificates any client ` +
       "could impersonate a member: give --raft-cert, --raft-key and --raft-ca, or --insecure-raft if the " +

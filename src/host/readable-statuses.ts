@@ -12,7 +12,7 @@ export function readableEvent(event: Event): Event {
 /** Decodes an encoded status. Returns any other value unchanged. */
 export function readableStatus(value: unknown): unknown {
   if (typeof value !== "object" || value === null) return value;
-  const bytes = encodedIn(value);
+  const bytes = encodedStatusBytes(value);
   if (bytes === null) return value;
   const { data, ...status } = value as { readonly data?: Uint8Array };
   const decoded = decodeStatus({ bytes, data: data ?? null });
@@ -20,7 +20,7 @@ export function readableStatus(value: unknown): unknown {
 }
 
 /** Returns null unless the value is an encoded status. A task also has an encoded `wire`, but no uuid. */
-function encodedIn(value: object): Uint8Array | null {
+function encodedStatusBytes(value: object): Uint8Array | null {
   if (!("wire" in value)) return null;
   const { wire } = value;
   if (typeof wire === "string") return "uuid" in value ? Buffer.from(wire, "latin1") : null;

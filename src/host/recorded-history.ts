@@ -4,27 +4,27 @@ import { createHash } from "node:crypto";
 import { mkdir, mkdtemp, readdir, realpath, rm, stat, utimes } from "node:fs/promises";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
-import { contentOf, type Part, type Past, type PastEntry } from "../debugger/index.ts";
+import { type DebugLog, type DebugSegment, decodeLogEntry, type IndexedEntry } from "../debugger/index.ts";
 import {
-  type Answer,
-  anchorOf,
-  answer,
-  Historian,
+  decodeSegmentAnchor,
+  HistoryReader,
+  type HistoryRequest,
+  type HistoryResponse,
+  handleHistoryRequest,
   type LoggedEntry,
-  type Question,
-  Shelf,
+  SegmentCache,
 } from "../history/index.ts";
 import { compressors } from "./compression.ts";
-import { FolderInUse } from "./folder-in-use.ts";
-import { lockFolder } from "./folder-lock.ts";
-import { historyWords } from "./history-words.ts";
+import { DirInUse } from "./folder-in-use.ts";
+import { lockDir } from "./folder-lock.ts";
+import { historyQueryHelpers } from "./history-words.ts";
 import { importLog } from "./log-file.ts";
-import { LOG_FOLDER } from "./log-folder.ts";
+import { LOG_DIR } from "./log-folder.ts";
 import { createNodeDisk } from "./node-disk.ts";
-import { readOnto } from "./shelved-log.ts";
+import { readIntoCache } from "./shelved-log.ts";
 
-export interface RecordedHistory {
-  readonly past: Past;
+export interface OfflineHistory {
+  readonly past: DebugLog;
   /** The directory of the log itself, for data that the history lacks. */
   readonly dataDirectory: string;
   /**
@@ -33,11 +33,11 @@ export interface RecordedHistory {
    */
   indexAt(ms: number): Promise<number>;
   /** Runs a query, like a master's `/tepui/v1/history`. */
-  ask(question: Question): Promise<Answer>;
+  ask(query: HistoryRequest): Promise<HistoryResponse>;
   close(): Promise<void>;
 }
 
-export interface RecordedOptions {
+export interface OfflineHistoryOptions {
   /** Yields to the event loop. Rejects if the operation was canceled. */
   readonly pause: () => Promise<void>;
   /** Called periodically with the index that has been read. */
@@ -46,82 +46,86 @@ export interface RecordedOptions {
 
 const DAY_MS = 86_400_000;
 /** A cache that has been unused for this long is deleted. */
-const KEPT_MS = 7 * DAY_MS;
+const CACHE_TTL_MS = 7 * DAY_MS;
 
-/** @throws Error if the source is neither a master's data directory nor an exported log; LogDamage if it is corrupt */
-export async function openRecorded(source: string, options: RecordedOptions): Promise<RecordedHistory> {
+/** @throws Error if the source is neither a master's data directory nor an exported log; LogCorruptionError if it is corrupt */
+export async function openOfflineHistory(
+  source: string,
+  options: OfflineHistoryOptions,
+): Promise<OfflineHistory> {
   const found = await stat(source).catch(() => null);
   if (found === null) throw new Error(`no such file or directory: ${source}`);
-  const place = await realpath(source);
+  const realPath = await realpath(source);
   const version = found.isFile() ? [found.size, found.mtimeMs] : [];
-  const room = await roomFor(JSON.stringify([place, ...version]));
+  const cacheDir = await openCacheDir(JSON.stringify([realPath, ...version]));
   try {
-    const dataDirectory = found.isFile() ? await unpacked(place, join(room.folder, "data")) : place;
-    const disk = createNodeDisk(join(room.folder, "history"));
+    const dataDirectory = found.isFile() ? await importOnce(realPath, join(cacheDir.dir, "data")) : realPath;
+    const disk = createNodeDisk(join(cacheDir.dir, "history"));
     await disk.makeDirectory("");
-    const shelf = await Shelf.open(disk, compressors());
-    const follower = await readOnto(shelf, {
+    const cache = await SegmentCache.open(disk, compressors());
+    const follower = await readIntoCache(cache, {
       dataDirectory,
       async rest(index) {
         options.onProgress(index);
         await options.pause();
       },
     });
-    const historian = new Historian(shelf, [follower]);
-    const past = pastOf(historian, options.pause);
+    const historyReader = new HistoryReader(cache, [follower]);
+    const past = pastOf(historyReader, options.pause);
     return {
       past,
       dataDirectory,
-      indexAt: async (ms) => (await historian.look({ kind: "wall", ms }, ({ index }) => index)) ?? past.first,
-      ask: (question) => answer(historian, question, historyWords),
-      close: room.leave,
+      indexAt: async (ms) =>
+        (await historyReader.readState({ kind: "wall", ms }, ({ index }) => index)) ?? past.first,
+      ask: (query) => handleHistoryRequest(historyReader, query, historyQueryHelpers),
+      close: cacheDir.release,
     };
   } catch (error) {
-    await room.leave();
+    await cacheDir.release();
     throw error;
   }
 }
 
-interface Room {
-  readonly folder: string;
-  leave(): Promise<void>;
+interface CacheDir {
+  readonly dir: string;
+  release(): Promise<void>;
 }
 
 /** Locks the cache directory. Falls back to a temporary directory if it is in use or not writable. */
-async function roomFor(name: string): Promise<Room> {
-  const all = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "tepui", "debug");
-  const folder = join(all, createHash("sha256").update(name).digest("hex").slice(0, 32));
+async function openCacheDir(name: string): Promise<CacheDir> {
+  const cacheRoot = join(process.env.XDG_CACHE_HOME || join(homedir(), ".cache"), "tepui", "debug");
+  const dir = join(cacheRoot, createHash("sha256").update(name).digest("hex").slice(0, 32));
   try {
-    await mkdir(all, { recursive: true, mode: 0o700 });
-    await removeOld(all);
-    const lock = await lockFolder(folder);
-    await utimes(folder, new Date(), new Date());
-    return { folder, leave: () => lock.release() };
+    await mkdir(cacheRoot, { recursive: true, mode: 0o700 });
+    await removeExpired(cacheRoot);
+    const lock = await lockDir(dir);
+    await utimes(dir, new Date(), new Date());
+    return { dir, release: () => lock.release() };
   } catch (error) {
-    if (!(error instanceof FolderInUse) && !isRefused(error)) throw error;
-    const own = await mkdtemp(join(tmpdir(), "tepui-debug-"));
-    return { folder: own, leave: () => rm(own, { recursive: true, force: true }) };
+    if (!(error instanceof DirInUse) && !isUnwritable(error)) throw error;
+    const tempDir = await mkdtemp(join(tmpdir(), "tepui-debug-"));
+    return { dir: tempDir, release: () => rm(tempDir, { recursive: true, force: true }) };
   }
 }
 
 /** Whether the error means that the directory is not writable. */
-function isRefused(error: unknown): boolean {
+function isUnwritable(error: unknown): boolean {
   const code = error instanceof Error && "code" in error ? error.code : "";
   return ["EACCES", "EPERM", "EROFS", "ENOTDIR"].includes(String(code));
 }
 
-async function removeOld(all: string): Promise<void> {
-  for (const name of await readdir(all)) {
-    const folder = join(all, name);
-    const used = await stat(folder).catch(() => null);
-    if (used !== null && Date.now() - used.mtimeMs > KEPT_MS)
-      await rm(folder, { recursive: true, force: true });
+async function removeExpired(cacheRoot: string): Promise<void> {
+  for (const name of await readdir(cacheRoot)) {
+    const dir = join(cacheRoot, name);
+    const used = await stat(dir).catch(() => null);
+    if (used !== null && Date.now() - used.mtimeMs > CACHE_TTL_MS)
+      await rm(dir, { recursive: true, force: true });
   }
 }
 
-async function unpacked(file: string, dataDirectory: string): Promise<string> {
-  const isThere = await stat(join(dataDirectory, LOG_FOLDER)).catch(() => null);
-  if (isThere !== null) return dataDirectory;
+async function importOnce(file: string, dataDirectory: string): Promise<string> {
+  const existing = await stat(join(dataDirectory, LOG_DIR)).catch(() => null);
+  if (existing !== null) return dataDirectory;
   // An interrupted import may have left partial files.
   await rm(dataDirectory, { recursive: true, force: true });
   // An export of a running master is fine, because this copy never votes.
@@ -129,38 +133,40 @@ async function unpacked(file: string, dataDirectory: string): Promise<string> {
   return dataDirectory;
 }
 
-function pastOf(historian: Historian, pause: () => Promise<void>): Past {
-  const first = historian.span().first.first - 1;
-  const last = historian.now().index;
-  const part = async (index: number): Promise<Part> => {
-    const found = await historian.stretchWith(index);
+function pastOf(historyReader: HistoryReader, pause: () => Promise<void>): DebugLog {
+  const first = historyReader.span().first.first - 1;
+  const last = historyReader.now().index;
+  const part = async (index: number): Promise<DebugSegment> => {
+    const found = await historyReader.segmentAt(index);
     if (found === null) throw new Error(`entry ${index} is no longer retained`);
-    const { stretch } = found;
+    const { segment } = found;
     return {
       first: found.first,
       last: found.last,
-      start: () => anchorOf(stretch),
-      entries: () => contentsOf(stretch.entries),
+      start: () => decodeSegmentAnchor(segment),
+      entries: () => contentsOf(segment.entries),
     };
   };
   return {
     first,
     last,
-    namesTask: historyWords.namesTask,
-    part,
+    matchTaskName: historyQueryHelpers.matchTaskName,
+    segmentAt: part,
     pause,
-    async look(index, read) {
+    async readState(index, read) {
       if (index <= first && first < last) return read((await part(first + 1)).start());
-      const found = await historian.look({ kind: "index", index }, ({ state }) => ({ value: read(state) }));
+      const found = await historyReader.readState({ kind: "index", index }, ({ state }) => ({
+        value: read(state),
+      }));
       if (found === null) throw new Error(`the state after entry ${index} is no longer retained`);
       return found.value;
     },
   };
 }
 
-function* contentsOf(entries: readonly LoggedEntry[]): Generator<PastEntry> {
+function* contentsOf(entries: readonly LoggedEntry[]): Generator<IndexedEntry> {
   for (const entry of entries) {
-    const content = contentOf(entry);
+    const content = decodeLogEntry(entry);
     if (content !== null) yield { index: entry.index, content };
   }
 }

@@ -5,20 +5,20 @@ import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { asIndex, asTerm, type GroupId, type LogIndex, type MemberId, type Term } from "../kernel/ids.ts";
 import type { Random } from "../kernel/ports.ts";
-import { LogDamage, type LogPoint, openSnapshot } from "../log/index.ts";
+import { LogCorruptionError, type LogPoint, openSnapshot } from "../log/index.ts";
 import { decodeMembership, MEMBERSHIP_BYTES_MAX } from "../master/membership-header.ts";
-import { type Contact, decodeMembershipEntry, drawGroupId, type Membership } from "../raft/index.ts";
+import { type Contact, decodeMembershipEntry, generateGroupId, type Membership } from "../raft/index.ts";
 import { isTerminal } from "../state/statuses.ts";
 import { copyTree } from "./copy-tree.ts";
 import {
-  contentOf,
+  decodeLogEntry,
   effectiveEntries,
-  LOG_FOLDER,
+  LOG_DIR,
   logRecords,
   readOptions,
   stateBefore,
 } from "./log-folder.ts";
-import { beginGroup } from "./new-group.ts";
+import { bootstrapGroup } from "./new-group.ts";
 
 /** A summary of a surviving data directory. */
 export interface Survivor {
@@ -42,25 +42,25 @@ export interface Survivor {
  * Read-only.
  * @throws Error if there is no log, or its state cannot be rebuilt
  */
-export async function surveySurvivor(dataDirectory: string): Promise<Survivor> {
+export async function inspectSurvivor(dataDirectory: string): Promise<Survivor> {
   const {
     snapshotIndex,
     snapshotTerm,
     membership: old,
-    committed: noted,
+    committed: recordedCommit,
     damage,
-  } = await surveyRecords(dataDirectory);
+  } = await scanRecords(dataDirectory);
   let last: LogPoint = { index: snapshotIndex, term: snapshotTerm };
   const termStarts = [last];
   let membership = old;
-  let committed = Math.max(noted, snapshotIndex);
+  let committed = Math.max(recordedCommit, snapshotIndex);
   for await (const record of effectiveEntries(dataDirectory)) {
     if (record.kind === "damage" || record.entry.index <= snapshotIndex) continue;
     const { index, term } = record.entry;
     if (term !== last.term) termStarts.push({ index, term });
     last = record.entry;
     membership = decodeMembershipEntry(record.entry.payload) ?? membership;
-    for (const event of contentOf(record.entry)?.events ?? [])
+    for (const event of decodeLogEntry(record.entry)?.events ?? [])
       if (event.kind === "DigestRecorded") committed = Math.max(committed, event.index);
   }
   if (last.index === 0) throw new Error(`${dataDirectory} contains no entries: there is nothing to recover`);
@@ -89,7 +89,7 @@ interface Records {
   readonly damage: readonly string[];
 }
 
-async function surveyRecords(dataDirectory: string): Promise<Records> {
+async function scanRecords(dataDirectory: string): Promise<Records> {
   const damage: string[] = [];
   const snapshots: LogPoint[] = [];
   let [isArchived, first, committed] = [false, Number.POSITIVE_INFINITY, 0];
@@ -104,23 +104,23 @@ async function surveyRecords(dataDirectory: string): Promise<Records> {
     if (record.kind === "entry") first = Math.min(first, record.entry.index);
     if (record.kind === "reset") first = record.point.index + 1;
   }
-  const { snapshot, membership, skipped } = await newestGood(dataDirectory, snapshots);
+  const { snapshot, membership, skipped } = await newestIntactSnapshot(dataDirectory, snapshots);
   if (first !== Number.POSITIVE_INFINITY && first > snapshot.index + 1) {
-    const why = skipped.length === 0 ? "is missing" : `is damaged (${skipped.join("; ")})`;
-    throw new Error(`the snapshot before entry ${first} ${why}: opening the log would drop all entries`);
+    const reason = skipped.length === 0 ? "is missing" : `is damaged (${skipped.join("; ")})`;
+    throw new Error(`the snapshot before entry ${first} ${reason}: opening the log would drop all entries`);
   }
   const { index: snapshotIndex, term: snapshotTerm } = snapshot;
   return { snapshotIndex, snapshotTerm, membership, committed, damage: [...damage, ...skipped] };
 }
 
 /** Picks the snapshot that opening the log would use: the newest intact one outside the archive. */
-async function newestGood(dataDirectory: string, snapshots: LogPoint[]) {
+async function newestIntactSnapshot(dataDirectory: string, snapshots: LogPoint[]) {
   const skipped: string[] = [];
   for (const snapshot of snapshots.sort((a, b) => b.index - a.index || b.term - a.term)) {
     try {
       return { snapshot, membership: await membershipIn(dataDirectory, snapshot), skipped };
     } catch (error) {
-      if (!(error instanceof LogDamage)) throw error;
+      if (!(error instanceof LogCorruptionError)) throw error;
       skipped.push(`${error.file}, byte ${error.offset}: ${error.why}`);
     }
   }
@@ -148,22 +148,22 @@ export interface Recovered {
   readonly backup: string;
 }
 
-/** @throws LogDamage or LogFailure; the backup is complete and durable before anything is changed */
-export async function recoverAlone(
+/** @throws LogCorruptionError or LogIoError; the backup is complete and durable before anything is changed */
+export async function recoverAsSoleVoter(
   dataDirectory: string,
   self: MemberId,
   contact: Contact,
   random: Random,
 ): Promise<Recovered> {
   const backup = await backUp(dataDirectory);
-  const groupId = drawGroupId(random);
+  const groupId = generateGroupId(random);
   const members = { voters: [self], contacts: { [self]: contact } };
-  return { ...(await beginGroup(dataDirectory, LOG_FOLDER, members, groupId)), groupId, backup };
+  return { ...(await bootstrapGroup(dataDirectory, LOG_DIR, members, groupId)), groupId, backup };
 }
 
 /** Copies the log directory and returns the copy's path. */
 async function backUp(dataDirectory: string): Promise<string> {
-  const from = join(dataDirectory, LOG_FOLDER);
+  const from = join(dataDirectory, LOG_DIR);
   const to = `${from}.before-recover-${new Date().toISOString().replaceAll(":", "-")}`;
   await copyTree(from, to);
   const parent = await open(dataDirectory, "r");

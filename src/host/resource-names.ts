@@ -4,15 +4,16 @@
 import type { Resource } from "../contract/types.ts";
 
 /** The standard resources, each with its type and an example. */
-const KNOWN: ReadonlyMap<string, { readonly type: Resource["type"]; readonly form: string }> = new Map([
-  ["cpus", { type: "SCALAR", form: "cpus:4" }],
-  ["mem", { type: "SCALAR", form: "mem:8192 (MB)" }],
-  ["disk", { type: "SCALAR", form: "disk:20000 (MB)" }],
-  ["gpus", { type: "SCALAR", form: "gpus:1" }],
-  ["ports", { type: "RANGES", form: "ports:[31000-32000]" }],
-]);
+const STANDARD_RESOURCES: ReadonlyMap<string, { readonly type: Resource["type"]; readonly example: string }> =
+  new Map([
+    ["cpus", { type: "SCALAR", example: "cpus:4" }],
+    ["mem", { type: "SCALAR", example: "mem:8192 (MB)" }],
+    ["disk", { type: "SCALAR", example: "disk:20000 (MB)" }],
+    ["gpus", { type: "SCALAR", example: "gpus:1" }],
+    ["ports", { type: "RANGES", example: "ports:[31000-32000]" }],
+  ]);
 
-const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
+const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ["core", "cpus"],
   ["cores", "cpus"],
   ["vcpu", "cpus"],
@@ -26,36 +27,36 @@ const OTHER_WORDS: ReadonlyMap<string, string> = new Map([
 const LETTERS_MIN = 4;
 
 /** Returns an error for a likely typo or a wrong value type, or null. */
-export function slipIn({ name, type }: Pick<Resource, "name" | "type">): string | null {
-  const known = KNOWN.get(name);
+export function findResourceMistake({ name, type }: Pick<Resource, "name" | "type">): string | null {
+  const known = STANDARD_RESOURCES.get(name);
   if (known !== undefined)
-    return type === known.type ? null : `"${name}" has the wrong type of value; expected ${known.form}`;
-  const meant = meantBy(name);
-  return meant === null ? null : `"${name}" is not a standard resource; did you mean "${meant}"?`;
+    return type === known.type ? null : `"${name}" has the wrong type of value; expected ${known.example}`;
+  const suggestion = suggestName(name);
+  return suggestion === null ? null : `"${name}" is not a standard resource; did you mean "${suggestion}"?`;
 }
 
 /** Returns the standard name that was probably intended. */
-function meantBy(name: string): string | null {
+function suggestName(name: string): string | null {
   const lower = name.toLowerCase();
-  const known = [...KNOWN.keys()].find((each) => isNear(lower, each));
-  return known ?? OTHER_WORDS.get(lower) ?? null;
+  const known = [...STANDARD_RESOURCES.keys()].find((each) => isTypoOf(lower, each));
+  return known ?? SYNONYMS.get(lower) ?? null;
 }
 
 /**
  * Whether the names are equal or differ by a trailing "s", two swapped adjacent letters or, in longer names, one
  * inserted or deleted letter. Substitutions do not count, because `tpus` and `npus` are real resources.
  */
-function isNear(name: string, word: string): boolean {
+function isTypoOf(name: string, word: string): boolean {
   if (name === word) return true;
-  if (name.length === word.length) return isExchanged(name, word);
+  if (name.length === word.length) return isTransposition(name, word);
   const [longer, shorter] = name.length > word.length ? [name, word] : [word, name];
   if (longer === `${shorter}s`) return true;
   if (longer.length !== shorter.length + 1 || shorter.length < LETTERS_MIN) return false;
   return [...longer].some((_, at) => longer.slice(0, at) + longer.slice(at + 1) === shorter);
 }
 
-function isExchanged(name: string, word: string): boolean {
+function isTransposition(name: string, word: string): boolean {
   const at = [...name].findIndex((letter, i) => letter !== word[i]);
-  const exchanged = `${name.slice(0, at)}${name[at + 1] ?? ""}${name[at] ?? ""}${name.slice(at + 2)}`;
-  return exchanged === word;
+  const swapped = `${name.slice(0, at)}${name[at + 1] ?? ""}${name[at] ?? ""}${name.slice(at + 2)}`;
+  return swapped === word;
 }

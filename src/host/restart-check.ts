@@ -2,10 +2,10 @@
 // the agent reports the conflict and does not start.
 import { realpath } from "node:fs/promises";
 import { dirname } from "node:path";
-import type { RunningWork } from "../agents/running-work.ts";
+import type { RunningWorkload } from "../agents/running-work.ts";
 import {
   contains,
-  format,
+  formatResources,
   makeResources,
   NO_RESOURCES,
   type Resources,
@@ -21,23 +21,26 @@ export interface RestartSettings {
 }
 
 /** How many tasks an error message lists. */
-const NAMED_MAX = 5;
+const LISTED_TASKS_MAX = 5;
 
 /** Returns the reason why the agent cannot recover all running workloads, or null. */
-export async function objectionTo(
-  work: readonly RunningWork[],
+export async function findRestartConflict(
+  workloads: readonly RunningWorkload[],
   settings: RestartSettings,
 ): Promise<string | null> {
-  const fault =
-    reachFault(work) ?? (await folderFault(work)) ?? portFault(work, settings) ?? roomFault(work, settings);
-  return fault === null ? null : `${fault}. Nothing was changed, and the tasks keep running`;
+  const conflict =
+    runtimeConflict(workloads) ??
+    (await workDirConflict(workloads)) ??
+    portConflict(workloads, settings) ??
+    resourceConflict(workloads, settings);
+  return conflict === null ? null : `${conflict}. Nothing was changed, and the tasks keep running`;
 }
 
-function reachFault(work: readonly RunningWork[]): string | null {
-  const away = work.filter(({ isWithinReach }) => !isWithinReach);
-  if (away.length === 0) return null;
+function runtimeConflict(workloads: readonly RunningWorkload[]): string | null {
+  const unreachable = workloads.filter(({ isManagedByRuntime: isWithinReach }) => !isWithinReach);
+  if (unreachable.length === 0) return null;
   return (
-    `${named(away)} runs in a container that this agent cannot reach: start the agent with the previous --runtime, ` +
+    `${listNames(unreachable)} runs in a container that this agent cannot reach: start the agent with the previous --runtime, ` +
     "--containerd-address and --containerd-namespace, or kill the task first"
   );
 }
@@ -46,8 +49,8 @@ function reachFault(work: readonly RunningWork[]): string | null {
  * Tasks write their output and exit status to their original sandbox. If the directory was copied, they belong to
  * another agent.
  */
-async function folderFault(work: readonly RunningWork[]): Promise<string | null> {
-  for (const { name, sandbox } of work) {
+async function workDirConflict(workloads: readonly RunningWorkload[]): Promise<string | null> {
+  for (const { name, sandbox } of workloads) {
     const { launched, now } = sandbox;
     if (launched === now || (await isSame(launched, now))) continue;
     return (
@@ -58,31 +61,33 @@ async function folderFault(work: readonly RunningWork[]): Promise<string | null>
   return null;
 }
 
-async function isSame(one: string, other: string): Promise<boolean> {
-  const [a, b] = await Promise.all([one, other].map((path) => realpath(dirname(path)).catch(() => null)));
+async function isSame(path1: string, path2: string): Promise<boolean> {
+  const [a, b] = await Promise.all([path1, path2].map((path) => realpath(dirname(path)).catch(() => null)));
   return a !== null && a === b;
 }
 
 /** Executors reconnect to the port that the agent had when they were launched. */
-function portFault(work: readonly RunningWork[], { port }: RestartSettings): string | null {
-  const lost = work.filter(({ agentEndpoint }) => agentEndpoint?.endsWith(`:${port}`) === false);
-  const before = lost[0]?.agentEndpoint?.split(":").at(-1);
-  if (before === undefined) return null;
-  return `${named(lost)} expects the agent on port ${before}: start the agent with --port ${before}, or kill the task first`;
+function portConflict(workloads: readonly RunningWorkload[], { port }: RestartSettings): string | null {
+  const lost = workloads.filter(({ agentEndpoint }) => agentEndpoint?.endsWith(`:${port}`) === false);
+  const previousPort = lost[0]?.agentEndpoint?.split(":").at(-1);
+  if (previousPort === undefined) return null;
+  return `${listNames(lost)} expects the agent on port ${previousPort}: start the agent with --port ${previousPort}, or kill the task first`;
 }
 
-function roomFault(work: readonly RunningWork[], settings: RestartSettings): string | null {
-  let left = ownResources(settings.resources);
-  const misfits: string[] = [];
-  for (const { name, resources } of work) {
-    const needs = ownResources(resources);
-    if (isWithin(left, needs)) left = without(left, needs);
+function resourceConflict(workloads: readonly RunningWorkload[], settings: RestartSettings): string | null {
+  let remaining = baseResources(settings.resources);
+  const shortfalls: string[] = [];
+  for (const { name, resources } of workloads) {
+    const needs = baseResources(resources);
+    if (isWithin(remaining, needs)) remaining = without(remaining, needs);
     else
-      misfits.push(`${name} needs ${format(needs)} but has ${format(sameNames(left, needs)) || "nothing"}`);
+      shortfalls.push(
+        `${name} needs ${formatResources(needs)} but has ${formatResources(sameNames(remaining, needs)) || "nothing"}`,
+      );
   }
-  if (misfits.length === 0) return null;
+  if (shortfalls.length === 0) return null;
   return (
-    `the agent would have fewer resources than its tasks use: ${shortened(misfits).join("; ")}. Start it with at least ` +
+    `the agent would have fewer resources than its tasks use: ${truncateList(shortfalls).join("; ")}. Start it with at least ` +
     "the previous --resources, or kill the task first"
   );
 }
@@ -100,7 +105,7 @@ function sameNames(all: Resources, some: Resources): Resources {
  * Strips dynamic reservations and volumes, which the master tracks. Omits shared volumes, which several tasks can use
  * at once, and revocable resources, which are not part of the agent's total.
  */
-function ownResources(list: readonly Resource[]): Resources {
+function baseResources(list: readonly Resource[]): Resources {
   const own = list.filter(({ shared, revocable }) => shared === undefined && revocable === undefined);
   const read = resourcesFromWire(own.map(withoutOperations));
   return read.ok ? read.value : NO_RESOURCES;
@@ -108,21 +113,21 @@ function ownResources(list: readonly Resource[]): Resources {
 
 function withoutOperations(resource: Resource): Resource {
   const { allocation_info: _to, disk, role, reservation, reservations = [], ...rest } = resource;
-  const fixed = reservations.filter(({ type }) => type === "STATIC");
-  const isFixedRole = role !== undefined && reservation === undefined;
+  const staticReservations = reservations.filter(({ type }) => type === "STATIC");
+  const hasStaticRole = role !== undefined && reservation === undefined;
   return {
     ...rest,
-    ...(isFixedRole ? { role } : {}),
-    ...(fixed.length === 0 ? {} : { reservations: fixed }),
+    ...(hasStaticRole ? { role } : {}),
+    ...(staticReservations.length === 0 ? {} : { reservations: staticReservations }),
     ...(disk?.source === undefined ? {} : { disk: { source: disk.source } }),
   };
 }
 
-function named(work: readonly RunningWork[]): string {
-  return shortened(work.map(({ name }) => name)).join(", ");
+function listNames(workloads: readonly RunningWorkload[]): string {
+  return truncateList(workloads.map(({ name }) => name)).join(", ");
 }
 
-function shortened(texts: readonly string[]): readonly string[] {
-  const more = texts.length - NAMED_MAX;
-  return more <= 0 ? texts : [...texts.slice(0, NAMED_MAX), `${more} more`];
+function truncateList(texts: readonly string[]): readonly string[] {
+  const more = texts.length - LISTED_TASKS_MAX;
+  return more <= 0 ? texts : [...texts.slice(0, LISTED_TASKS_MAX), `${more} more`];
 }

@@ -3,18 +3,18 @@ import { basename, dirname } from "node:path";
 import type { GroupId, MemberId } from "../kernel/ids.ts";
 import { seededRandom } from "../kernel/random.ts";
 import type { MasterMember } from "../master/master.ts";
-import { drawGroupId } from "../raft/index.ts";
-import { importLog, type LogFileSummary } from "./log-file.ts";
-import { beginGroup, type NewGroup } from "./new-group.ts";
+import { generateGroupId } from "../raft/index.ts";
+import { importLog, type LogExportSummary } from "./log-file.ts";
+import { bootstrapGroup, type NewGroup } from "./new-group.ts";
 
-export interface Restored extends NewGroup, LogFileSummary {
+export interface Restored extends NewGroup, LogExportSummary {
   readonly groupId: GroupId;
 }
 
 /**
  * Leaves nothing behind on failure.
  * @param members all masters of the new cluster
- * @throws LogDamage if the file is corrupt; Error if the directory is not empty
+ * @throws LogCorruptionError if the file is corrupt; Error if the directory is not empty
  */
 export async function restoreLog(
   file: string,
@@ -27,14 +27,14 @@ export async function restoreLog(
   const contacts = Object.fromEntries(
     sorted.map(({ id, raftAddress, apiAddress }) => [id, { raftAddress, apiAddress }]),
   );
-  let begun: (NewGroup & { readonly groupId: GroupId }) | null = null;
-  const summary = await importLog(file, dataDirectory, signal, async (folder, { id, bytes }) => {
-    const groupId = drawGroupId(seededRandom(JSON.stringify([id, bytes, sorted])));
-    begun = {
-      ...(await beginGroup(dirname(folder), basename(folder), { voters, contacts }, groupId)),
+  let group: (NewGroup & { readonly groupId: GroupId }) | null = null;
+  const summary = await importLog(file, dataDirectory, signal, async (dir, { id, bytes }) => {
+    const groupId = generateGroupId(seededRandom(JSON.stringify([id, bytes, sorted])));
+    group = {
+      ...(await bootstrapGroup(dirname(dir), basename(dir), { voters, contacts }, groupId)),
       groupId,
     };
   });
-  if (begun === null) throw new Error("the new cluster was not bootstrapped");
-  return { ...summary, ...(begun as NewGroup & { readonly groupId: GroupId }) };
+  if (group === null) throw new Error("the new cluster was not bootstrapped");
+  return { ...summary, ...(group as NewGroup & { readonly groupId: GroupId }) };
 }

@@ -8,43 +8,43 @@ import type { AgentOptions, AgentStatus } from "../agents/agent-types.ts";
 import { networkProbes } from "../agents/checks/network-probes.ts";
 import { type DetectedMachine, detectMachine } from "../agents/edge/detect.ts";
 import { type AgentHttp, startAgentHttp } from "../agents/edge/http.ts";
-import { folderSandboxes } from "../agents/edge/sandboxes.ts";
-import { folderVolumes } from "../agents/edge/volumes.ts";
+import { createHostSandboxes } from "../agents/edge/sandboxes.ts";
+import { createHostVolumes } from "../agents/edge/volumes.ts";
 import { createFetcher } from "../agents/fetcher/fetcher.ts";
 import { HostResolver } from "../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../agents/networks/networks.ts";
-import type { NameServers } from "../agents/ports.ts";
-import type { PlaceRecord } from "../agents/records.ts";
+import type { DnsServers } from "../agents/ports.ts";
+import type { MachineIdentity } from "../agents/records.ts";
 import type { Runtime } from "../agents/runtime.ts";
-import { runtimeByImage } from "../agents/runtimes/by-image.ts";
-import { DEFAULT_CDI_FOLDERS } from "../agents/runtimes/containerd/address.ts";
+import { createCompositeRuntime } from "../agents/runtimes/by-image.ts";
+import { DEFAULT_CDI_DIRS } from "../agents/runtimes/containerd/address.ts";
 import type { Isolation } from "../agents/runtimes/containerd/isolation.ts";
 import { createProcessRuntime } from "../agents/runtimes/process/process-runtime.ts";
 import type { AllowedHost } from "../contract/page-guard.ts";
 import type { Attribute } from "../contract/types.ts";
 import type { Verbosity } from "../contract/verbosity.ts";
-import type { Tracer } from "../kernel/ports.ts";
+import type { Logger } from "../kernel/ports.ts";
 import type { FaultDomain } from "../state/model.ts";
 import { type AgentAccessConfig, type OpenedAgentAccess, openAgentAccess } from "./agent-access.ts";
 import { agentResources } from "./agent-resources.ts";
-import { openContainerNames } from "./container-names.ts";
+import { openContainerDnsRelay } from "./container-names.ts";
 import { domainInfo } from "./domain.ts";
 import { EXIT } from "./exit-codes.ts";
 import { certificateFiles, watchExpiries } from "./expiries.ts";
-import { lockFolder, sayHowLocked } from "./folder-lock.ts";
-import { collectImages, type ImageCollection } from "./image-collector.ts";
+import { lockDir, warnIfNoFlock } from "./folder-lock.ts";
+import { type ImageGcOptions, startImageCollector } from "./image-collector.ts";
 import { nodeClock } from "./node-clock.ts";
 import { createNodeDisk } from "./node-disk.ts";
 import { nodeRandom } from "./node-random.ts";
-import { warnIfOpen } from "./openness.ts";
-import { ownPlace } from "./own-place.ts";
-import { objectionTo } from "./restart-check.ts";
+import { warnIfInsecure } from "./openness.ts";
+import { readMachineIdentity } from "./own-place.ts";
+import { findRestartConflict } from "./restart-check.ts";
 import { openSteadyClock } from "./steady-clock.ts";
 import { type ApiTls, type OpenTls, openApiTls } from "./tls/api-tls.ts";
 import { createUpgradeDialer } from "./upgrade-network.ts";
 import { packageVersion } from "./version.ts";
 
-export { DEFAULT_CONTAINERD_ADDRESS, DEFAULT_HOSTS_FOLDER } from "../agents/runtimes/containerd/address.ts";
+export { DEFAULT_CONTAINERD_ADDRESS, DEFAULT_HOSTS_DIR } from "../agents/runtimes/containerd/address.ts";
 
 export interface AgentConfig {
   /** `host:port` of the masters. */
@@ -61,7 +61,7 @@ export interface AgentConfig {
   readonly switchUser: boolean;
   readonly networks: NetworkSettings;
   /** The fetcher cache's absolute path and size limit. Defaults to a directory in the work directory. */
-  readonly fetcherCache?: { readonly folder: string; readonly bytesMax: number };
+  readonly fetcherCache?: { readonly dir: string; readonly bytesMax: number };
   /** Text of `--resources`; detected when null. */
   readonly resources: string | null;
   readonly attributes: readonly Attribute[];
@@ -74,7 +74,7 @@ export interface AgentConfig {
   readonly allowedHosts?: readonly AllowedHost[];
   /** Authentication and authorization; disabled if omitted. */
   readonly access?: AgentAccessConfig;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   /** The log file, if clients may read it. */
   readonly logFile?: string | null;
   /** The settings by name, without secrets, as served by `/flags`. */
@@ -95,7 +95,7 @@ export type RuntimeConfig =
       readonly dockerConfig: string | null;
       readonly isolation?: Isolation;
       /** Null disables image garbage collection. */
-      readonly collection?: ImageCollection | null;
+      readonly collection?: ImageGcOptions | null;
     };
 
 export interface RunningAgent {
@@ -109,44 +109,43 @@ const EXECUTOR_PATH = /^(\/slave\(1\))?\/api\/v1\/executor(?:[/?]|$)/;
 /** Where the sandbox is mounted in a container with an image. */
 const SANDBOX_MOUNT = "/mnt/mesos/sandbox";
 
-/** @throws AgentRefused, DirInUse, RuntimeFailure if the runtime is unusable, or Error if a port is in use */
+/** @throws AgentRejected, DirInUse, RuntimeFailure if the runtime is unusable, or Error if a port is in use */
 export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const workDirectory = resolve(config.workDirectory);
-  const tls = await openApiTls(config.tls, config.tracer, isExecutors);
+  const tls = await openApiTls(config.tls, config.logger, isExecutorRequest);
   const meta = join(workDirectory, "meta");
   await mkdir(meta, { recursive: true });
   // The checkpoints contain the tasks' secrets.
   await chmod(meta, 0o700);
-  const lock = await lockFolder(workDirectory);
-  sayHowLocked(lock, workDirectory, config.tracer);
+  const lock = await lockDir(workDirectory);
+  warnIfNoFlock(lock, workDirectory, config.logger);
   const gpus = await findGpus(config);
-  const isOffering =
-    config.runtime.kind === "containerd" && config.runtime.isolation?.cdiFolders !== undefined;
-  const machine = { ...(await detectMachine(workDirectory)), gpus: isOffering ? gpus.length : 0 };
-  const runtime = await runtimeOf(config, join(workDirectory, "runtime"));
-  const place = await ownPlace();
-  const steadyMs = await openSteadyClock(workDirectory, place.bootId);
-  const access = await accessOf(config, workDirectory, tls, () => agent.status());
+  const offersGpus = config.runtime.kind === "containerd" && config.runtime.isolation?.cdiDirs !== undefined;
+  const machine = { ...(await detectMachine(workDirectory)), gpus: offersGpus ? gpus.length : 0 };
+  const runtime = await buildRuntime(config, join(workDirectory, "runtime"));
+  const identity = await readMachineIdentity();
+  const steadyMs = await openSteadyClock(workDirectory, identity.bootId);
+  const access = await openAccess(config, workDirectory, tls, () => agent.status());
   const network = createUpgradeDialer({
     authorization: access.authorization,
     tls: tls?.files ?? null,
     isRevoked: access.isRevoked,
   });
   const { tokenOf } = access;
-  const names = await openContainerNames(join(workDirectory, "names.json"), config.tracer);
-  const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), names);
+  const dnsRelay = await openContainerDnsRelay(join(workDirectory, "names.json"), config.logger);
+  const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
   await hostResolver.resume();
-  const agent = agentOf(config, {
-    ...{ machine, gpus, workDirectory, runtime, place, steadyMs, network, tokenOf },
-    nameServers: names,
+  const agent = buildAgent(config, {
+    ...{ machine, gpus, workDirectory, runtime, place: identity, steadyMs, network, tokenOf },
+    nameServers: dnsRelay,
     hostResolver,
-    onNames: (told) => names.told(told),
+    onDnsContact: (contact) => dnsRelay.configure(contact),
     onRevoked: access.onRevoked,
   });
   const http = await startAgentHttp({
     agent,
     version: packageVersion(),
-    tracer: config.tracer,
+    logger: config.logger,
     host: config.listenHost,
     port: config.port,
     workDirectory,
@@ -166,15 +165,15 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     throw error;
   }
   const collection = config.runtime.kind === "containerd" ? (config.runtime.collection ?? null) : null;
-  const endCollection =
-    collection === null ? () => undefined : collectImages(collection, agent, nodeClock, config.tracer);
-  const expiries = await watchExpiries(certificateFiles(config.tls.paths, "tls"), () => [], config.tracer);
-  config.tracer.info("agent started", { port: http.port, runtime: config.runtime.kind });
+  const stopImageCollector =
+    collection === null ? () => undefined : startImageCollector(collection, agent, nodeClock, config.logger);
+  const expiries = await watchExpiries(certificateFiles(config.tls.paths, "tls"), () => [], config.logger);
+  config.logger.info("agent started", { port: http.port, runtime: config.runtime.kind });
   return {
     async stop() {
-      endCollection();
+      stopImageCollector();
       expiries.stop();
-      names.close();
+      dnsRelay.close();
       access.stop();
       await stop(agent, http);
       await lock.release();
@@ -183,16 +182,16 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   };
 }
 
-const ASKS_NOBODY = { readonly: false, readwrite: false, executor: false };
+const NO_AUTHENTICATION = { readonly: false, readwrite: false, executor: false };
 
-async function accessOf(
-  { access, masters, tracer, listenHost }: AgentConfig,
+async function openAccess(
+  { access, masters, logger, listenHost }: AgentConfig,
   workDirectory: string,
   tls: OpenTls | null,
   status: () => AgentStatus,
 ): Promise<OpenedAgentAccess> {
-  const asks = access?.asks ?? ASKS_NOBODY;
-  warnIfOpen({ what: "agent", listenHost, asks, closing: "--credential" }, tracer);
+  const asks = access?.asks ?? NO_AUTHENTICATION;
+  warnIfInsecure({ daemon: "agent", listenHost, asks, authFlag: "--credential" }, logger);
   return await openAgentAccess(
     { paths: {}, ...access, asks },
     {
@@ -202,24 +201,34 @@ async function accessOf(
       trust: () => tls?.files.current() ?? null,
     },
     workDirectory,
-    tracer,
-    (isRevoked) => tls?.port.endRevoked(isRevoked),
+    logger,
+    (isRevoked) => tls?.port.closeRevoked(isRevoked),
   );
 }
 
-interface AgentParts extends Pick<AgentOptions, "runtime" | "network" | "tokenOf" | "onNames" | "onRevoked"> {
-  readonly nameServers: NameServers;
+interface AgentParts
+  extends Pick<AgentOptions, "runtime" | "network" | "tokenOf" | "onDnsContact" | "onRevoked"> {
+  readonly nameServers: DnsServers;
   readonly hostResolver: HostResolver;
   readonly machine: DetectedMachine;
   readonly gpus: readonly string[];
   readonly workDirectory: string;
-  readonly place: PlaceRecord;
+  readonly place: MachineIdentity;
   readonly steadyMs: () => number;
 }
 
-function agentOf(
+function buildAgent(
   config: AgentConfig,
-  { machine, gpus, workDirectory, place, steadyMs, nameServers, hostResolver, ...parts }: AgentParts,
+  {
+    machine,
+    gpus,
+    workDirectory,
+    place: identity,
+    steadyMs,
+    nameServers,
+    hostResolver,
+    ...parts
+  }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
   return createAgent({
@@ -228,21 +237,21 @@ function agentOf(
     random: nodeRandom(),
     ...parts,
     disk: createNodeDisk(join(workDirectory, "meta")),
-    sandboxes: folderSandboxes(workDirectory),
-    volumes: folderVolumes(workDirectory),
+    sandboxes: createHostSandboxes(workDirectory),
+    volumes: createHostVolumes(workDirectory),
     fetcher: createFetcher({
-      cacheFolder: config.fetcherCache?.folder ?? join(workDirectory, "fetched"),
+      cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
       ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),
     }),
     networks: createNetworks({
-      folder: join(workDirectory, "networks"),
+      dir: join(workDirectory, "networks"),
       settings: config.networks,
       nameServers,
       hostResolver,
-      tracer: config.tracer,
+      logger: config.logger,
     }),
     probes: networkProbes,
-    tracer: config.tracer,
+    logger: config.logger,
     masters: config.masters,
     version: packageVersion(),
     settings: {
@@ -255,39 +264,39 @@ function agentOf(
       },
       ip: config.ip ?? machine.ip,
       port: config.port,
-      place,
+      place: identity,
       sandboxMount: SANDBOX_MOUNT,
       gpus,
       ...(config.diskWatchMs == null ? {} : { diskWatchMs: config.diskWatchMs }),
     },
-    objection: (work) => objectionTo(work, { resources, port: config.port }),
-    onEnd: ({ reason, failed, refused }) => {
-      if (refused === true) config.tracer.error("agent rejected by the master", { reason });
-      else config.tracer.info("agent stopped", { reason });
+    findIncompatibility: (work) => findRestartConflict(work, { resources, port: config.port }),
+    onExit: ({ reason, failed, refused }) => {
+      if (refused === true) config.logger.error("agent rejected by the master", { reason });
+      else config.logger.info("agent stopped", { reason });
       process.exit(failed ? EXIT.diskFailed : refused === true ? EXIT.failed : EXIT.done);
     },
   });
 }
 
 /** Mesos executors use plain HTTP, from the same machine. */
-function isExecutors({ url = "" }: IncomingMessage): boolean {
+function isExecutorRequest({ url = "" }: IncomingMessage): boolean {
   return EXECUTOR_PATH.test(url);
 }
 
 /** Returns the names of the GPUs that containers can use. */
-async function findGpus({ runtime, tracer }: AgentConfig): Promise<readonly string[]> {
+async function findGpus({ runtime, logger }: AgentConfig): Promise<readonly string[]> {
   if (runtime.kind === "process") return [];
   const { cdiGpus } = await import("../agents/runtimes/containerd/cdi.ts");
-  const { gpus, faults } = await cdiGpus(runtime.isolation?.cdiFolders ?? DEFAULT_CDI_FOLDERS);
-  for (const fault of faults) tracer.warn("runtime.cdi-file-unreadable", { fault });
+  const { gpus, errors: faults } = await cdiGpus(runtime.isolation?.cdiDirs ?? DEFAULT_CDI_DIRS);
+  for (const fault of faults) logger.warn("runtime.cdi-file-unreadable", { fault });
   return gpus;
 }
 
-async function runtimeOf(config: AgentConfig, directory: string): Promise<Runtime> {
-  const { runtime, tracer, switchUser } = config;
+async function buildRuntime(config: AgentConfig, directory: string): Promise<Runtime> {
+  const { runtime, logger, switchUser } = config;
   const plain = createProcessRuntime({
     directory: join(directory, "process"),
-    tracer,
+    logger,
     clock: nodeClock,
     switchUser,
   });
@@ -298,12 +307,12 @@ async function runtimeOf(config: AgentConfig, directory: string): Promise<Runtim
     namespace: runtime.namespace,
     ...(runtime.snapshotter === null ? {} : { snapshotter: runtime.snapshotter }),
     ...(runtime.isolation === undefined ? {} : { isolation: runtime.isolation }),
-    registries: { hostsFolder: runtime.registryHosts, dockerConfig: runtime.dockerConfig },
+    registries: { hostsDir: runtime.registryHosts, dockerConfig: runtime.dockerConfig },
     directory: join(directory, "containerd"),
-    tracer,
+    logger,
     clock: nodeClock,
   });
-  return runtimeByImage(images, plain);
+  return createCompositeRuntime(images, plain);
 }
 
 async function stop(agent: Agent, http: AgentHttp): Promise<void> {

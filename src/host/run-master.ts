@@ -1,22 +1,22 @@
 // Runs a master process: wires the master to the real clock, disk and network, and starts the HTTP API.
 import { randomUUID } from "node:crypto";
-import { Pacer } from "../access/rates.ts";
-import { expiriesOfCallers } from "../api/expiries.ts";
+import { RateLimiter } from "../access/rates.ts";
+import { credentialExpiries } from "../api/expiries.ts";
 import {
   type Advertised,
   type Api,
-  accessGate,
   type CertificateSigner,
+  createAccessGate,
   createApi,
-  pacedGate,
   type SecretBox,
   warmUp,
+  withRateLimits,
 } from "../api/index.ts";
 import type { Trust } from "../contract/cluster-request.ts";
 import type { AllowedHost } from "../contract/page-guard.ts";
 import type { Verbosity } from "../contract/verbosity.ts";
 import type { MemberId } from "../kernel/ids.ts";
-import type { Tracer } from "../kernel/ports.ts";
+import type { Logger } from "../kernel/ports.ts";
 import { createDecider, type FatalCause, type MasterMember } from "../master/master.ts";
 import type { Master } from "../master/types.ts";
 import type { Settings } from "../state/commands.ts";
@@ -25,31 +25,30 @@ import type { AccessFiles } from "./access-files.ts";
 import { type ConsensusLink, startConsensus } from "./consensus-link.ts";
 import { EXIT } from "./exit-codes.ts";
 import { certificateFiles, type ExpiryWatch, watchExpiries } from "./expiries.ts";
-import { noteFailure, openFailures } from "./failures.ts";
-import { lockFolder, sayHowLocked } from "./folder-lock.ts";
-import { type HistoryReader, historyReader } from "./history.ts";
-import { ipOfHost } from "./host-ip.ts";
-import { endRevokedConnections } from "./known-certificates.ts";
-import { type MasterAccessConfig, OPEN_TO_ALL, openMasterAccess, registerOf } from "./master-access.ts";
+import { openFailureCounts, recordFailure } from "./failures.ts";
+import { lockDir, warnIfNoFlock } from "./folder-lock.ts";
+import { createReadReplica, type ReadReplica } from "./history.ts";
+import { resolveHostIp } from "./host-ip.ts";
+import { closeRevokedConnections } from "./known-certificates.ts";
 import {
-  addressesToListenOn,
-  type NamesConfig,
-  namesContact,
-  type RunningNames,
-  startNames,
-} from "./names.ts";
+  createMasterAuthenticator,
+  type MasterAccessConfig,
+  NO_AUTHENTICATION,
+  openMasterAccess,
+} from "./master-access.ts";
+import { addressesToListenOn, type DnsConfig, dnsContact, type RunningDns, startDns } from "./names.ts";
 import { nodeClock } from "./node-clock.ts";
 import { nodeHash } from "./node-hash.ts";
 import { nodeRandom } from "./node-random.ts";
-import { opennessOf, warnIfOpen } from "./openness.ts";
+import { insecureWarning, warnIfInsecure } from "./openness.ts";
 import type { LoggingOptions } from "./pino-tracer.ts";
-import { type Pulse, startPulse } from "./pulse.ts";
+import { type LagMonitor, startLagMonitor } from "./pulse.ts";
 import type { RedisExport } from "./redis-export.ts";
 import { openStoreKey } from "./store-key.ts";
 import { parseAddress } from "./tcp-network.ts";
 import { type ApiTls, type OpenTls, openApiTls } from "./tls/api-tls.ts";
 import type { TlsPaths } from "./tls/files.ts";
-import { refusingRevoked } from "./tls/revoked-servers.ts";
+import { rejectRevokedServers } from "./tls/revoked-servers.ts";
 import { openSigner } from "./tls/signer.ts";
 import { uiFiles } from "./ui-files.ts";
 import { packageVersion } from "./version.ts";
@@ -82,7 +81,7 @@ export interface MasterConfig {
   /** A redis:// URL, or null. */
   readonly exportRedis: string | null;
   /** DNS is disabled if omitted. */
-  readonly names?: NamesConfig | null;
+  readonly names?: DnsConfig | null;
   /** See `--allowed-hosts` and `--allow-jsonp`. */
   readonly allowedHosts?: readonly AllowedHost[];
   readonly allowJsonp?: boolean;
@@ -95,7 +94,7 @@ export interface MasterConfig {
   /** If omitted, the log level cannot be changed at run time. */
   readonly verbosity?: Verbosity;
   readonly flags: Readonly<Record<string, string>>;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   /** The logging options for worker threads. */
   readonly logging: LoggingOptions;
 }
@@ -105,35 +104,45 @@ export interface RunningMaster {
 }
 
 /**
- * @throws DirInUse, LogDamage, or Error if a port is in use, `self` is not a member, or the Raft port would be exposed
+ * @throws DirInUse, LogCorruptionError, or Error if a port is in use, `self` is not a member, or the Raft port would be exposed
  * without authentication
  */
 export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
   const own = config.members.find(({ id }) => id === config.self);
   if (own === undefined)
     throw new Error(`--id ${config.self} is not among the members: give it with --member`);
-  const access = await openMasterAccess(config.access ?? OPEN_TO_ALL, config.tracer);
-  const whitelist = await watchWhitelist(config.whitelistPath ?? null, config.tracer);
-  const ip = ipOfHost(parseAddress(own.apiAddress).host);
-  const tls = await openApiTls(config.apiTls, config.tracer);
-  const signer = await signerOf(config, tls, () => master);
+  const access = await openMasterAccess(config.access ?? NO_AUTHENTICATION, config.logger);
+  const whitelist = await watchWhitelist(config.whitelistPath ?? null, config.logger);
+  const ip = resolveHostIp(parseAddress(own.apiAddress).host);
+  const tls = await openApiTls(config.apiTls, config.logger);
+  const signer = await openCertificateSigner(config, tls, () => master);
   const secrets = config.storeKey == null ? null : await openStoreKey(config.storeKey);
-  const lock = await lockFolder(config.dataDirectory);
-  sayHowLocked(lock, config.dataDirectory, config.tracer);
+  const lock = await lockDir(config.dataDirectory);
+  warnIfNoFlock(lock, config.dataDirectory, config.logger);
   const member = await startMember(config, own).catch(async (error: unknown) => {
     access.stop();
     whitelist.stop();
     await lock.release();
     throw error;
   });
-  const master = deciderOf(config, own, policySource(config.policy, whitelist), member);
+  const master = buildMaster(config, own, policySource(config.policy, whitelist), member);
   const { host, port } = parseAddress(own.apiAddress);
-  const pulse = startPulse();
+  const lagMonitor = startLagMonitor();
   const address = { host, port, ...(await ip) };
-  const { dataDirectory, logging, tracer } = config;
-  const history = historyReader({ dataDirectory, logging }, master, tracer);
-  const expiries = await expiriesOf(config, master);
-  const api = apiOf(config, { master, access, address, pulse, tls, signer, secrets, history, expiries });
+  const { dataDirectory, logging, logger } = config;
+  const history = createReadReplica({ dataDirectory, logging }, master, logger);
+  const expiries = await startExpiryWatch(config, master);
+  const api = buildApi(config, {
+    master,
+    access,
+    address,
+    lagMonitor,
+    tls,
+    signer,
+    secrets,
+    history,
+    expiries,
+  });
   master.attach(api);
   try {
     await api.listen(config.listenHost, port);
@@ -148,26 +157,26 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     throw error;
   }
   warmUp(nodeClock);
-  const stopLooking = tls === null ? () => undefined : endRevokedConnections(master, tls.port);
-  const exporting = await exportOf(config, master);
-  const names = await namesOf(config, master);
-  config.tracer.info("master started", { id: config.self, api: own.apiAddress, raft: own.raftAddress });
+  const stopRevocationChecks = tls === null ? () => undefined : closeRevokedConnections(master, tls.port);
+  const redisExport = await startExportIfEnabled(config, master);
+  const dns = await startDnsIfEnabled(config, master);
+  config.logger.info("master started", { id: config.self, api: own.apiAddress, raft: own.raftAddress });
   return {
     async stop() {
-      stopLooking();
+      stopRevocationChecks();
       expiries.stop();
       access.stop();
       whitelist.stop();
-      pulse.stop();
-      exporting?.close();
+      lagMonitor.stop();
+      redisExport?.close();
       // Awaited last: its thread cannot end during a host name lookup, and the leadership transfer must not wait for that.
-      const namesStopped = names?.stop();
+      const dnsStopped = dns?.stop();
       await history.stop();
       await master.stop();
       await member.end();
       await api.close();
       await lock.release();
-      await namesStopped;
+      await dnsStopped;
     },
   };
 }
@@ -178,17 +187,17 @@ function startMember(config: MasterConfig, own: MasterMember): Promise<Consensus
   const raft = { listenHost: config.listenHost, tls: config.raftTls, insecure: config.insecureRaft };
   return startConsensus(
     { self, members, joining, clusterName, dataDirectory, raft, archive, snapshotIntervalEntries, logging },
-    (reason) => endProcess(config, reason, "bug"),
+    (reason) => exitOnFatalError(config, reason, "bug"),
   );
 }
 
-function deciderOf(
+function buildMaster(
   config: MasterConfig,
   own: MasterMember,
   policy: () => Policy,
   { channel, opened }: ConsensusLink,
 ): Master {
-  const { self, joining, settings, tracer, snapshotIntervalEntries } = config;
+  const { self, joining, settings, logger, snapshotIntervalEntries } = config;
   return createDecider(
     {
       self,
@@ -198,9 +207,9 @@ function deciderOf(
       policy,
       clock: nodeClock,
       random: nodeRandom(),
-      tracer,
+      logger,
       newHash: nodeHash,
-      onFatal: (reason, cause) => endProcess(config, reason, cause),
+      onFatal: (reason, cause) => exitOnFatalError(config, reason, cause),
       tuning: { snapshotIntervalEntries },
     },
     channel,
@@ -218,7 +227,7 @@ function policySource(flags: Policy, whitelist: Whitelist): () => Policy {
   };
 }
 
-async function signerOf(
+async function openCertificateSigner(
   { signingKey }: MasterConfig,
   tls: OpenTls | null,
   master: () => Master,
@@ -236,94 +245,99 @@ interface ApiParts {
   readonly master: Master;
   readonly access: AccessFiles;
   readonly address: Pick<Advertised, "host" | "port" | "ip">;
-  readonly pulse: Pulse;
+  readonly lagMonitor: LagMonitor;
   readonly tls: OpenTls | null;
   readonly signer: CertificateSigner | null;
   readonly secrets: SecretBox | null;
-  readonly history: HistoryReader;
+  readonly history: ReadReplica;
   readonly expiries: ExpiryWatch;
 }
 
 /** Only the leader reports the expiries of client credentials. */
-function expiriesOf({ apiTls, raftTls, tracer }: MasterConfig, master: Master): Promise<ExpiryWatch> {
+function startExpiryWatch({ apiTls, raftTls, logger }: MasterConfig, master: Master): Promise<ExpiryWatch> {
   const files = { ...certificateFiles(apiTls.paths, "tls"), ...certificateFiles(raftTls, "raft") };
-  const ofCallers = () =>
-    master.status().ready ? expiriesOfCallers(master.state(), master.now(), Date.now()) : [];
-  return watchExpiries(files, ofCallers, tracer);
+  const clientExpiries = () =>
+    master.status().ready ? credentialExpiries(master.state(), master.now(), Date.now()) : [];
+  return watchExpiries(files, clientExpiries, logger);
 }
 
-function apiOf(config: MasterConfig, parts: ApiParts): Api {
-  const { master, access, address, pulse, tls, signer, secrets, history, expiries } = parts;
-  const { asks, signIn } = config.access ?? OPEN_TO_ALL;
-  const { names } = config;
-  const openness = { what: "master", listenHost: config.listenHost, asks, closing: "--credentials" } as const;
-  warnIfOpen(openness, config.tracer);
-  const gate = accessGate({
-    register: registerOf(access, master, signIn, config.tracer),
-    acls: access.acls,
+function buildApi(config: MasterConfig, parts: ApiParts): Api {
+  const { master, access, address, lagMonitor, tls, signer, secrets, history, expiries } = parts;
+  const { asks, signIn } = config.access ?? NO_AUTHENTICATION;
+  const { names: dns } = config;
+  const exposure = {
+    daemon: "master",
+    listenHost: config.listenHost,
     asks,
+    authFlag: "--credentials",
+  } as const;
+  warnIfInsecure(exposure, config.logger);
+  const gate = createAccessGate({
+    authenticator: createMasterAuthenticator(access, master, signIn, config.logger),
+    acls: access.acls,
+    requiresAuthentication: asks,
   });
-  const isPaced = config.access?.paths.rateLimits !== undefined;
+  const isRateLimited = config.access?.paths.rateLimits !== undefined;
   return createApi({
-    gate: isPaced ? pacedGate(gate, new Pacer(access.rateLimits), nodeClock) : gate,
-    openness: opennessOf(openness),
+    gate: isRateLimited ? withRateLimits(gate, new RateLimiter(access.rateLimits), nodeClock) : gate,
+    openness: insecureWarning(exposure),
     expiries: expiries.soon,
     master,
     clock: nodeClock,
     random: nodeRandom(),
-    tracer: config.tracer,
+    logger: config.logger,
     advertised: {
       id: randomUUID(),
       ...address,
       version: packageVersion(),
       ...(config.settings.domain === undefined ? {} : { domain: config.settings.domain }),
-      ...(names == null ? {} : { names: () => namesContact(names, master, address.host) }),
+      ...(dns == null ? {} : { names: () => dnsContact(dns, master, address.host) }),
     },
     memberApiAddress: (id) => master.members().find((member) => member.id === id)?.apiAddress || null,
     flags: config.flags,
     allowedHosts: config.allowedHosts ?? [],
     allowJsonp: config.allowJsonp === true,
-    watched: pulse,
-    dataFolder: config.dataDirectory,
+    watched: lagMonitor,
+    dataDir: config.dataDirectory,
     logFile: config.logFile ?? null,
     ...(config.verbosity === undefined ? {} : { verbosity: config.verbosity }),
-    ...(tls === null ? {} : { tls: tls.port, trust: () => trustOf(tls, master) }),
+    ...(tls === null ? {} : { tls: tls.port, trust: () => clusterTrust(tls, master) }),
     ...(signer === null ? {} : { signer }),
     ...(secrets === null ? {} : { secrets }),
     ...(signIn === undefined ? {} : { signIn }),
     history,
     lists: history,
     ui: uiFiles(),
-    failures: openFailures(config.dataDirectory),
+    failures: openFailureCounts(config.dataDirectory),
   });
 }
 
 /** Trusts the cluster's CA, without presenting this master's certificate. */
-function trustOf({ files }: OpenTls, master: Master): Trust {
+function clusterTrust({ files }: OpenTls, master: Master): Trust {
   const isRevoked = (id: string) => master.state().revokedCertificates.has(id);
-  return { ca: files.current().ca, checkServerIdentity: refusingRevoked(isRevoked) };
+  return { ca: files.current().ca, checkServerIdentity: rejectRevokedServers(isRevoked) };
 }
 
-async function exportOf(config: MasterConfig, master: Master): Promise<RedisExport | null> {
-  const { exportRedis: url, clusterName, self, tracer } = config;
+async function startExportIfEnabled(config: MasterConfig, master: Master): Promise<RedisExport | null> {
+  const { exportRedis: url, clusterName, self, logger } = config;
   if (url === null) return null;
   const { startRedisExport } = await import("./redis-export.ts");
-  return startRedisExport({ url, clusterName, self, master, tracer });
+  return startRedisExport({ url, clusterName, self, master, logger });
 }
 
-async function namesOf(config: MasterConfig, master: Master): Promise<RunningNames | null> {
-  const { names, listenHost, allowedHosts = [], logging, tracer } = config;
-  if (names == null) return null;
+async function startDnsIfEnabled(config: MasterConfig, master: Master): Promise<RunningDns | null> {
+  const { names: dns, listenHost, allowedHosts = [], logging, logger } = config;
+  if (dns == null) return null;
   const hosts = await addressesToListenOn(listenHost);
-  const settings = { ...names, hosts, allowedHosts, version: packageVersion() };
-  return startNames({ settings, logging }, master, tracer);
+  const settings = { ...dns, hosts, allowedHosts, version: packageVersion() };
+  return startDns({ settings, logging }, master, logger);
 }
 
 /** Exits without cleanup, because the failure may have left any state behind. The log's crash recovery handles that. */
-function endProcess({ dataDirectory }: MasterConfig, reason: string, cause: FatalCause): void {
-  noteFailure(dataDirectory, cause);
+function exitOnFatalError({ dataDirectory }: MasterConfig, reason: string, cause: FatalCause): void {
+  recordFailure(dataDirectory, cause);
   process.stderr.write(`tepui: this master must stop: ${reason}\n`);
-  process.exit(FATAL_EXITS[cause]);
+  process.exit(FATAL_EXIT_CODES[cause]);
 }
 
-const FATAL_EXITS = { disk: EXIT.diskFailed, diverged: EXIT.diverged, bug: EXIT.bug } as const;
+const FATAL_EXIT_CODES = { disk: EXIT.diskFailed, diverged: EXIT.diverged, bug: EXIT.bug } as const;

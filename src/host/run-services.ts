@@ -11,18 +11,18 @@ import { fetchPrincipal, resolvesSecrets } from "../frameworks/runtime/master-qu
 import { probe } from "../frameworks/runtime/probe.ts";
 import { FrameworkRuntime } from "../frameworks/runtime/runtime.ts";
 import { Store } from "../frameworks/sdk/index.ts";
-import { outsideOf } from "../frameworks/sdk/real-outside.ts";
+import { resolvePlatform } from "../frameworks/sdk/real-outside.ts";
 import { createServicesApi, type ServicesApi } from "../frameworks/services/api/api.ts";
-import { askMastersBy } from "../frameworks/services/api/ask-masters.ts";
-import { newAsk } from "../frameworks/services/checks/ask.ts";
+import { createMasterAuthorizer } from "../frameworks/services/api/ask-masters.ts";
+import { createProber } from "../frameworks/services/checks/ask.ts";
 import type { DefinitionSettings } from "../frameworks/services/definitions/index.ts";
 import { servicesFramework } from "../frameworks/services/framework.ts";
-import { Secrets } from "../frameworks/services/keeper/secrets.ts";
+import { SecretCache } from "../frameworks/services/keeper/secrets.ts";
 import type { Leadership } from "../frameworks/services/parts.ts";
 import { newPlacement } from "../frameworks/services/placement/place-instance.ts";
 import { SERVICES_STORE } from "../frameworks/services/placement/secrets.ts";
-import { addressText } from "../kernel/address.ts";
-import type { Tracer } from "../kernel/ports.ts";
+import { formatAddress } from "../kernel/address.ts";
+import type { Logger } from "../kernel/ports.ts";
 import { nodeClock } from "./node-clock.ts";
 import { nodeRandom } from "./node-random.ts";
 import { type ApiTls, openApiTls } from "./tls/api-tls.ts";
@@ -42,7 +42,7 @@ export interface ServicesConfig {
   readonly apiTls: ApiTls;
   readonly allowedHosts: readonly AllowedHost[];
   readonly verbosity: Verbosity;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
 }
 
 export interface RunningServices {
@@ -54,22 +54,22 @@ export interface RunningServices {
 
 /** @throws Error if the port is in use */
 export async function runServices(config: ServicesConfig): Promise<RunningServices> {
-  const { masters, tracer, definitions } = config;
+  const { masters, logger, definitions } = config;
   const trust = trustFromEnvironment();
-  const tls = await openApiTls(config.apiTls, tracer);
+  const tls = await openApiTls(config.apiTls, logger);
   let leadership: Leadership = { now: () => ({}), abdicate: () => undefined };
   let jobs: { readonly core: RunningJobs | undefined } | undefined;
-  const outside = outsideOf();
+  const outside = resolvePlatform();
   const store = new Store({ masters, name: SERVICES_STORE });
   const api = createServicesApi({
     secretStore: store,
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
     settings: definitions,
-    about: { version: packageVersion(), masters },
+    serverInfo: { version: packageVersion(), masters },
     clock: nodeClock,
-    tracer,
-    askMasters: askMastersBy(outside, masters),
-    trust: tls === null ? null : authorityOf(trust),
+    logger,
+    authorizer: createMasterAuthorizer(outside, masters),
+    trust: tls === null ? null : caOnly(trust),
     ...(tls === null ? {} : { tls: tls.port }),
     allowedHosts: config.allowedHosts,
     verbosity: config.verbosity,
@@ -77,10 +77,10 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   });
   const address = await listen(api, config);
   const scheme = tls === null ? "http" : "https";
-  const secrets = new Secrets({
+  const secrets = new SecretCache({
     store,
     clock: nodeClock,
-    tracer,
+    logger,
     resolvesReferences: () => resolvesSecrets(masters, outside),
   });
   const scheduler = {
@@ -91,19 +91,19 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const services = servicesFramework({
     store,
     scheduler: { ...scheduler, regionAware: true },
-    logger: tracer,
+    logger: logger,
     secrets,
     place: newPlacement(),
-    probeTask: newAsk(),
+    probeTask: createProber(),
     fetchPrincipal: () => fetchPrincipal(masters, outside),
   });
   const runtime = new FrameworkRuntime(services, {
     clock: nodeClock,
     random: nodeRandom(),
-    logger: tracer,
+    logger: logger,
     address,
     newId: randomUUID,
-    probe: (other) => probe(other, tls === null ? null : authorityOf(trust)),
+    probe: (other) => probe(other, tls === null ? null : caOnly(trust)),
   });
   jobs = runtime.add(
     jobsFramework({ store: new Store({ masters, name: JOBS_STORE_NAME }), scheduler, secrets }),
@@ -113,7 +113,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     abdicate: () => runtime.abdicate(),
   };
   runtime.start();
-  tracer.info("services started", { api: address });
+  logger.info("services started", { api: address });
   return {
     address,
     async stop() {
@@ -130,18 +130,18 @@ async function listen(
 ): Promise<string> {
   try {
     const bound = await api.listen(listenHost, port);
-    return addressText({ host: advertisedHost ?? reachable(listenHost), port: bound.port });
+    return formatAddress({ host: advertisedHost ?? reachableHost(listenHost), port: bound.port });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
     throw new Error(`port ${port} for the services API is in use; choose another with --port`);
   }
 }
 
-function reachable(listenHost: string): string {
+function reachableHost(listenHost: string): string {
   return ["0.0.0.0", "::"].includes(listenHost) ? hostname().toLowerCase() : listenHost;
 }
 
 /** Omits the client certificate, so that proxied requests are not authorized as this process. */
-function authorityOf(trust: Trust | null): Trust {
+function caOnly(trust: Trust | null): Trust {
   return trust?.ca === undefined ? {} : { ca: trust.ca };
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 
 const FILE = "steady-clock.json";
 
-interface Begun {
+interface SavedOffset {
   readonly bootId: string;
   /** The offset from the time since boot. Milliseconds. */
   readonly aheadMs: number;
@@ -17,9 +17,9 @@ interface Begun {
  * @returns a function that returns milliseconds since the epoch
  */
 export async function openSteadyClock(directory: string, bootId: string | null): Promise<() => number> {
-  const known = await read(join(directory, FILE));
-  const isSameBoot = bootId !== null && known?.bootId === bootId;
-  const aheadMs = isSameBoot ? known.aheadMs : Date.now() - sinceBootMs();
+  const saved = await read(join(directory, FILE));
+  const isSameBoot = bootId !== null && saved?.bootId === bootId;
+  const aheadMs = isSameBoot ? saved.aheadMs : Date.now() - sinceBootMs();
   if (!isSameBoot && bootId !== null) await write(join(directory, FILE), { bootId, aheadMs });
   return () => sinceBootMs() + aheadMs;
 }
@@ -30,17 +30,17 @@ function sinceBootMs(): number {
 }
 
 /** Returns undefined if the file is missing or invalid. Losing the offset is harmless. */
-async function read(path: string): Promise<Begun | undefined> {
+async function read(path: string): Promise<SavedOffset | undefined> {
   try {
-    const { bootId, aheadMs } = JSON.parse(await readFile(path, "utf8")) as Partial<Begun>;
-    const isWhole = typeof bootId === "string" && Number.isSafeInteger(aheadMs);
-    return isWhole ? { bootId, aheadMs: aheadMs as number } : undefined;
+    const { bootId, aheadMs } = JSON.parse(await readFile(path, "utf8")) as Partial<SavedOffset>;
+    const isValid = typeof bootId === "string" && Number.isSafeInteger(aheadMs);
+    return isValid ? { bootId, aheadMs: aheadMs as number } : undefined;
   } catch {
     return undefined;
   }
 }
 
-async function write(path: string, begun: Begun): Promise<void> {
-  await writeFile(`${path}.new`, JSON.stringify(begun));
+async function write(path: string, offset: SavedOffset): Promise<void> {
+  await writeFile(`${path}.new`, JSON.stringify(offset));
   await rename(`${path}.new`, path);
 }

@@ -7,14 +7,14 @@ import type { SecretBox } from "../api/index.ts";
 /** Shorter keys could be guessed. */
 const KEY_CHARACTERS_MIN = 32;
 const KEY_BYTES = 32;
-const KEY_NUMBER_BYTES = 4;
+const KEY_ID_BYTES = 4;
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const CIPHER = "aes-256-gcm";
 
 interface Key {
   /** The key id, stored with each encrypted value. */
-  readonly number: Buffer;
+  readonly id: Buffer;
   readonly bytes: Buffer;
   /** Derives the nonces of deterministic encryption. */
   readonly nonceKey: Buffer;
@@ -35,7 +35,7 @@ export async function openStoreKey(path: string): Promise<SecretBox> {
     throw new Error(
       `--store-key: ${path} has no key, or a line of fewer than ${KEY_CHARACTERS_MIN} characters. Generate one with: openssl rand -base64 32`,
     );
-  return secretBoxOf(keys);
+  return createSecretBox(keys);
 }
 
 /** Returns the content of a new key file. */
@@ -44,27 +44,27 @@ export function newStoreKey(): string {
 }
 
 /** @param texts at least one */
-export function secretBoxOf(texts: readonly string[]): SecretBox {
-  const keys = texts.map(keyOf);
+export function createSecretBox(texts: readonly string[]): SecretBox {
+  const keys = texts.map(deriveKey);
   const [current] = keys as [Key];
   return {
-    seal: (value, place) => encrypt(current, randomBytes(NONCE_BYTES), value, place),
-    sealDeterministically(value, place) {
+    seal: (value, associatedData) => encrypt(current, randomBytes(NONCE_BYTES), value, associatedData),
+    sealDeterministically(value, associatedData) {
       // A synthetic nonce repeats only together with its plaintext, which is safe for GCM.
       const digest = createHmac("sha256", current.nonceKey)
-        .update(JSON.stringify([place, value]))
+        .update(JSON.stringify([associatedData, value]))
         .digest();
-      return encrypt(current, digest.subarray(0, NONCE_BYTES), value, place);
+      return encrypt(current, digest.subarray(0, NONCE_BYTES), value, associatedData);
     },
-    open(sealed, place) {
+    open(sealed, associatedData) {
       const all = Buffer.from(sealed, "base64");
-      const key = keys.find(({ number }) => all.subarray(0, KEY_NUMBER_BYTES).equals(number));
+      const key = keys.find(({ id }) => all.subarray(0, KEY_ID_BYTES).equals(id));
       if (key === undefined) return null;
-      const nonce = all.subarray(KEY_NUMBER_BYTES, KEY_NUMBER_BYTES + NONCE_BYTES);
-      const rest = all.subarray(KEY_NUMBER_BYTES + NONCE_BYTES);
+      const nonce = all.subarray(KEY_ID_BYTES, KEY_ID_BYTES + NONCE_BYTES);
+      const rest = all.subarray(KEY_ID_BYTES + NONCE_BYTES);
       try {
         const decipher = createDecipheriv(CIPHER, key.bytes, nonce, { authTagLength: TAG_BYTES })
-          .setAAD(Buffer.from(place))
+          .setAAD(Buffer.from(associatedData))
           .setAuthTag(rest.subarray(0, TAG_BYTES));
         return Buffer.concat([decipher.update(rest.subarray(TAG_BYTES)), decipher.final()]).toString("utf8");
       } catch {
@@ -74,16 +74,16 @@ export function secretBoxOf(texts: readonly string[]): SecretBox {
   };
 }
 
-function encrypt({ number, bytes }: Key, nonce: Buffer, value: string, place: string): string {
-  const cipher = createCipheriv(CIPHER, bytes, nonce).setAAD(Buffer.from(place));
+function encrypt({ id, bytes }: Key, nonce: Buffer, value: string, associatedData: string): string {
+  const cipher = createCipheriv(CIPHER, bytes, nonce).setAAD(Buffer.from(associatedData));
   const sealed = Buffer.concat([cipher.update(value, "utf8"), cipher.final()]);
-  return Buffer.concat([number, nonce, cipher.getAuthTag(), sealed]).toString("base64");
+  return Buffer.concat([id, nonce, cipher.getAuthTag(), sealed]).toString("base64");
 }
 
-function keyOf(text: string): Key {
-  const hash = (what: string) => createHash("sha256").update(`tepui store ${what} ${text}`).digest();
+function deriveKey(text: string): Key {
+  const hash = (purpose: string) => createHash("sha256").update(`tepui store ${purpose} ${text}`).digest();
   return {
-    number: hash("number").subarray(0, KEY_NUMBER_BYTES),
+    id: hash("number").subarray(0, KEY_ID_BYTES),
     bytes: hash("key"),
     nonceKey: hash("nonce"),
   };

@@ -1,8 +1,8 @@
 // Implements the Network port between masters with length-prefixed frames over TCP (4 bytes, big-endian). An oversized
 // frame, or a peer that stops reading, closes the connection.
 import { createConnection, createServer, type Server, type Socket } from "node:net";
-import { encodeFrame, frameLength, frameReader } from "../api/agents/frames.ts";
-import { type Address, addressText, readAddress } from "../kernel/address.ts";
+import { createFrameReader, encodeFrame, frameLength } from "../api/agents/frames.ts";
+import { type Address, formatAddress, parseAddress as readAddress } from "../kernel/address.ts";
 import type { Connection, ConnectionHandler, Listener, Network } from "../kernel/ports.ts";
 
 /** Frames up to this size are copied into one buffer with their length, because one write is faster than two. Bytes. */
@@ -19,9 +19,9 @@ export const SOCKETS_MAX = 512;
 
 export const tcpNetwork: Network = {
   dial(address, handler) {
-    const place = readAddress(address, null);
-    if (!place.ok) return failedDial(handler, place.error);
-    return dialledConnection(createConnection(place.value), "connect", handler);
+    const target = readAddress(address, null);
+    if (!target.ok) return failedDial(handler, target.error);
+    return dialedConnection(createConnection(target.value), "connect", handler);
   },
   listen(address, accept) {
     const server = createServer((socket) => acceptSocket(socket, accept));
@@ -30,7 +30,7 @@ export const tcpNetwork: Network = {
 };
 
 /** @param openEvent the socket event after which frames may be sent */
-export function dialledConnection(
+export function dialedConnection(
   socket: Socket,
   openEvent: "connect" | "secureConnect",
   handler: ConnectionHandler,
@@ -40,17 +40,17 @@ export function dialledConnection(
   socket.once("close", () => clearTimeout(timer));
   const connection = frameConnection(socket, () => handler);
   let isOpen = false;
-  let closedHere = false;
+  let closedLocally = false;
   socket.once(openEvent, () => {
     clearTimeout(timer);
     isOpen = true;
-    if (!closedHere) handler.onOpen?.();
+    if (!closedLocally) handler.onOpen?.();
   });
   return {
     ...connection,
     ...(peerNames === undefined ? {} : { peerNames }),
     close() {
-      closedHere = true;
+      closedLocally = true;
       if (!isOpen) socket.destroy();
       connection.close();
     },
@@ -59,15 +59,15 @@ export function dialledConnection(
 
 /** A connection that fails immediately, for an invalid address. */
 export function failedDial(handler: ConnectionHandler, reason: string): Connection {
-  let closedHere = false;
+  let closedLocally = false;
   process.nextTick(() => {
-    if (!closedHere) handler.onClose(reason);
+    if (!closedLocally) handler.onClose(reason);
   });
   return {
     send: () => undefined,
     bufferedBytes: () => 0,
     close() {
-      closedHere = true;
+      closedLocally = true;
     },
   };
 }
@@ -99,7 +99,7 @@ export function listenOn(server: Server, address: string): Promise<Listener> {
       const bound = server.address();
       const boundPort = typeof bound === "object" && bound !== null ? bound.port : port;
       resolve({
-        address: addressText({ host, port: boundPort }),
+        address: formatAddress({ host, port: boundPort }),
         close: () =>
           new Promise((closed) => {
             server.close(() => closed());
@@ -112,15 +112,15 @@ export function listenOn(server: Server, address: string): Promise<Listener> {
 
 /** Frames over an open or connecting socket, including one that was upgraded from HTTP. */
 export function frameConnection(socket: Socket, handler: () => ConnectionHandler | undefined): Connection {
-  let closedHere = false;
+  let closedLocally = false;
   const bytesMax = (): number => Math.min(FRAME_BYTES_MAX, handler()?.frameBytesMax?.() ?? FRAME_BYTES_MAX);
-  const reader = frameReader(bytesMax, (frame) => {
-    if (!closedHere) handler()?.onFrame(frame);
+  const reader = createFrameReader(bytesMax, (frame) => {
+    if (!closedLocally) handler()?.onFrame(frame);
   });
   let failure: NodeJS.ErrnoException | undefined;
   socket.setNoDelay(true);
   socket.on("data", (bytes) => {
-    if (closedHere) return;
+    if (closedLocally) return;
     if (!reader(bytes)) socket.destroy(new Error("a frame exceeds the size limit"));
   });
   socket.on("error", (error) => {
@@ -128,11 +128,11 @@ export function frameConnection(socket: Socket, handler: () => ConnectionHandler
   });
   socket.once("close", () => {
     const reason = failure?.message || failure?.code || "closed by the peer";
-    if (!closedHere) handler()?.onClose(reason, failure?.code === "ECONNREFUSED");
+    if (!closedLocally) handler()?.onClose(reason, failure?.code === "ECONNREFUSED");
   });
   return {
     send(frame) {
-      if (closedHere || socket.destroyed) return;
+      if (closedLocally || socket.destroyed) return;
       if (socket.writableLength > UNSENT_BYTES_MAX) {
         socket.destroy(new Error("the peer is not reading"));
         return;
@@ -141,7 +141,7 @@ export function frameConnection(socket: Socket, handler: () => ConnectionHandler
     },
     bufferedBytes: () => socket.writableLength,
     close() {
-      closedHere = true;
+      closedLocally = true;
       socket.destroySoon();
     },
   };

@@ -2,7 +2,7 @@
 // encodings cannot be detected reliably and are rejected with a line number.
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
-import { lineNotText, textOf } from "../contract/text-bytes.ts";
+import { decodeText, findInvalidUtf8Line } from "../contract/text-bytes.ts";
 
 export interface Line {
   readonly text: string;
@@ -15,20 +15,20 @@ export interface Line {
  * @throws Error that names the file and the line with invalid UTF-8
  */
 export async function readText(path: string): Promise<string> {
-  const file = pathOf(path);
+  const file = toFilePath(path);
   const bytes = await readFile(file);
-  const line = lineNotText(bytes);
+  const line = findInvalidUtf8Line(bytes);
   if (line !== null) throw new Error(`${file}:${line}: not UTF-8; save the file as UTF-8`);
   // Concatenated files have byte order marks in the middle.
-  return textOf(bytes).replaceAll("\ufeff", "");
+  return decodeText(bytes).replaceAll("\ufeff", "");
 }
 
-export function pathOf(path: string): string {
+export function toFilePath(path: string): string {
   return /^file:\/\//i.test(path) ? fileURLToPath(path) : path;
 }
 
 /** Returns the trimmed, non-empty lines, without "#" comments. */
-export function linesOf(text: string): readonly Line[] {
+export function contentLines(text: string): readonly Line[] {
   return text
     .split(/\r\n|\n|\r/)
     .map((line, i) => ({ text: line.replace(/(^|\s)#.*/, "").trim(), number: i + 1 }))

@@ -3,13 +3,13 @@ import { readFile } from "node:fs/promises";
 import { extname, join, normalize } from "node:path";
 import type { UiFile, UiFiles } from "../api/types.ts";
 
-const PLACES = [
+const SEARCH_DIRS = [
   join(import.meta.dirname, "..", "ui"),
   join(import.meta.dirname, "..", "..", "node_modules", ".cache", "tepui-ui"),
 ];
 /** Matches the paths of the build's output files. */
-const FILE = /^\/+(?:assets\/)?[^/]+\.\w+$/;
-const TYPES: Readonly<Record<string, string>> = {
+const ASSET_PATH = /^\/+(?:assets\/)?[^/]+\.\w+$/;
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
   ".css": "text/css; charset=utf-8",
@@ -17,23 +17,23 @@ const TYPES: Readonly<Record<string, string>> = {
 };
 
 export function uiFiles(): UiFiles {
-  const known = new Map<string, Promise<UiFile | null>>();
+  const cache = new Map<string, Promise<UiFile | null>>();
   return (path) => {
     // Any other path is a client-side route, even if it ends like a file name, as task names can.
-    const name = FILE.test(path) ? normalize(path).replace(/^\/+/, "") : "index.html";
-    const type = TYPES[extname(name)];
+    const name = ASSET_PATH.test(path) ? normalize(path).replace(/^\/+/, "") : "index.html";
+    const type = CONTENT_TYPES[extname(name)];
     if (type === undefined || name.startsWith("..")) return Promise.resolve(null);
-    const found = known.get(name) ?? read(name, type);
+    const found = cache.get(name) ?? read(name, type);
     // Missing files are not cached, which bounds the cache.
-    found.then((file) => (file === null ? known.delete(name) : known.set(name, found)));
+    found.then((file) => (file === null ? cache.delete(name) : cache.set(name, found)));
     return found;
   };
 }
 
 async function read(name: string, type: string): Promise<UiFile | null> {
-  for (const place of PLACES) {
-    const bytes = await readFile(join(place, name)).catch(() => null);
-    if (bytes !== null) return { type, bytes, isLasting: name !== "index.html" };
+  for (const dir of SEARCH_DIRS) {
+    const bytes = await readFile(join(dir, name)).catch(() => null);
+    if (bytes !== null) return { type, bytes, isImmutable: name !== "index.html" };
   }
   return null;
 }

@@ -5,10 +5,10 @@ import { request as requestSecurely } from "node:https";
 import { SocketConnection } from "../api/agents/socket-connection.ts";
 import { AGENT_CONNECTION_PATH, AGENT_CONNECTION_UPGRADE } from "../contract/agent-protocol.ts";
 import { request } from "../contract/node-http.ts";
-import { DEFAULT_PORTS, readAddress } from "../kernel/address.ts";
+import { DEFAULT_PORTS, parseAddress } from "../kernel/address.ts";
 import type { Connection, ConnectionHandler, Network } from "../kernel/ports.ts";
 import type { LiveTlsFiles } from "./tls/live-files.ts";
-import { refusingRevoked } from "./tls/revoked-servers.ts";
+import { rejectRevokedServers } from "./tls/revoked-servers.ts";
 
 /** The timeout of the upgrade request. Milliseconds. */
 const UPGRADE_TIMEOUT_MS = 10_000;
@@ -32,7 +32,7 @@ export function createUpgradeDialer(options: UpgradeDialerOptions = {}): Pick<Ne
   return { dial: (address, handler) => new DialedConnection(address, handler, options) };
 }
 
-function reasonOf(status: number | undefined): string {
+function describeFailedUpgrade(status: number | undefined): string {
   if (status === 401)
     return "the master could not authenticate this agent, or its certificate is revoked: use --credential or --join";
   if (status === 403) return "this agent's principal may not register agents (register_agents)";
@@ -41,25 +41,25 @@ function reasonOf(status: number | undefined): string {
 
 class DialedConnection implements Connection {
   private readonly handler: ConnectionHandler;
-  private readonly abandon: () => void;
+  private readonly abort: () => void;
   private opened: SocketConnection | null = null;
   private closed = false;
-  private waiting: Uint8Array[] = [];
-  private waitingBytes = 0;
+  private queued: Uint8Array[] = [];
+  private queuedBytes = 0;
 
   constructor(address: string, handler: ConnectionHandler, options: UpgradeDialerOptions) {
     this.handler = handler;
-    const target = readAddress(address, DEFAULT_PORTS.api);
+    const target = parseAddress(address, DEFAULT_PORTS.api);
     if (!target.ok) {
-      this.abandon = () => undefined;
-      queueMicrotask(() => this.failed(target.error));
+      this.abort = () => undefined;
+      queueMicrotask(() => this.fail(target.error));
       return;
     }
     const files = options.tls?.current();
     const authorization = options.authorization?.();
     const upgrade = (files === undefined ? request : requestSecurely)({
       ...files,
-      checkServerIdentity: refusingRevoked(options.isRevoked ?? (() => false)),
+      checkServerIdentity: rejectRevokedServers(options.isRevoked ?? (() => false)),
       ...target.value,
       path: AGENT_CONNECTION_PATH,
       headers: {
@@ -70,7 +70,7 @@ class DialedConnection implements Connection {
       agent: false,
       timeout: UPGRADE_TIMEOUT_MS,
     });
-    this.abandon = () => upgrade.destroy();
+    this.abort = () => upgrade.destroy();
     upgrade.on("upgrade", (_response, socket, head) => {
       socket.setTimeout(0);
       socket.setNoDelay(true);
@@ -78,10 +78,10 @@ class DialedConnection implements Connection {
     });
     upgrade.on("response", (response) => {
       response.resume();
-      this.failed(reasonOf(response.statusCode));
+      this.fail(describeFailedUpgrade(response.statusCode));
     });
-    upgrade.on("timeout", () => this.failed("request timed out"));
-    upgrade.on("error", (error) => this.failed(error.message));
+    upgrade.on("timeout", () => this.fail("request timed out"));
+    upgrade.on("error", (error) => this.fail(error.message));
     upgrade.end();
   }
 
@@ -91,20 +91,20 @@ class DialedConnection implements Connection {
       this.opened.send(frame);
       return;
     }
-    this.waiting.push(frame);
-    this.waitingBytes += frame.byteLength;
-    if (this.waitingBytes > UNOPENED_BYTES_MAX)
-      this.failed("too much data was queued before the connection opened");
+    this.queued.push(frame);
+    this.queuedBytes += frame.byteLength;
+    if (this.queuedBytes > UNOPENED_BYTES_MAX)
+      this.fail("too much data was queued before the connection opened");
   }
 
   bufferedBytes(): number {
-    return this.opened === null ? this.waitingBytes : this.opened.bufferedBytes();
+    return this.opened === null ? this.queuedBytes : this.opened.bufferedBytes();
   }
 
   close(): void {
     if (this.closed) return;
     this.closed = true;
-    if (this.opened === null) this.abandon();
+    if (this.opened === null) this.abort();
     else this.opened.close();
   }
 
@@ -114,17 +114,17 @@ class DialedConnection implements Connection {
       return;
     }
     this.opened = connection;
-    for (const frame of this.waiting) connection.send(frame);
-    this.waiting = [];
-    this.waitingBytes = 0;
+    for (const frame of this.queued) connection.send(frame);
+    this.queued = [];
+    this.queuedBytes = 0;
     connection.attach(this.handler, head);
   }
 
-  private failed(reason: string): void {
+  private fail(reason: string): void {
     if (this.closed || this.opened !== null) return;
     this.closed = true;
-    this.waiting = [];
-    this.abandon();
+    this.queued = [];
+    this.abort();
     this.handler.onClose(reason);
   }
 }

@@ -7,19 +7,23 @@ import type { LogLevel } from "./log-levels.ts";
  * @param setLevel sets the logger's level
  * @param initial the level configured at startup
  */
-export function verbosityOf(setLevel: (level: LogLevel) => void, started: LogLevel, clock: Clock): Verbosity {
+export function createVerbosity(
+  setLevel: (level: LogLevel) => void,
+  initial: LogLevel,
+  clock: Clock,
+): Verbosity {
   let current = 0;
-  let end: Timer | null = null;
+  let resetTimer: Timer | null = null;
   const change = (level: number): void => {
     current = level;
-    setLevel(level === 0 ? started : "debug");
+    setLevel(level === 0 ? initial : "debug");
   };
   return {
     level: () => current,
     set(level, durationMs) {
-      end?.cancel();
+      resetTimer?.cancel();
       change(level);
-      end = level === 0 ? null : clock.after(durationMs, () => change(0));
+      resetTimer = level === 0 ? null : clock.after(durationMs, () => change(0));
     },
   };
 }

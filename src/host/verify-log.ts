@@ -1,18 +1,18 @@
 // Verifies a log without modifying it: checksums and their chain, continuity of indexes and terms, both copies of the
 // hard state, and every snapshot. It also replays the entries between snapshots and compares the state with the digests
 // that the cluster recorded.
-import { evolveBy, stateOf } from "../debugger/index.ts";
+import { applyEntry, stateFromSnapshot } from "../debugger/index.ts";
 import { pushAll } from "../kernel/lists.ts";
 import type { LogPoint } from "../log/index.ts";
-import { LogDamage, openSnapshot, readHardStateFile } from "../log/index.ts";
+import { LogCorruptionError, openSnapshot, readHardStateFile } from "../log/index.ts";
 import type { Entry } from "../state/codec.ts";
 import type { ClusterState } from "../state/model.ts";
 import { digest } from "../state/snapshot.ts";
 import {
-  contentOf,
+  decodeLogEntry,
   type EffectiveRecord,
   effectiveEntries,
-  LOG_FOLDER,
+  LOG_DIR,
   logRecords,
   readOptions,
   snapshotContent,
@@ -26,7 +26,7 @@ export interface Problem {
   readonly why: string;
 }
 
-export interface Verified {
+export interface VerifyResult {
   readonly problems: readonly Problem[];
   readonly segments: number;
   readonly entries: number;
@@ -44,34 +44,34 @@ export interface Verified {
 export async function verifyLog(
   dataDirectory: string,
   onProgress: (index: number, last: number) => void = () => undefined,
-): Promise<Verified> {
-  const survey = await surveyOf(dataDirectory);
-  const problems = [...survey.problems];
+): Promise<VerifyResult> {
+  const scan = await scanLog(dataDirectory);
+  const problems = [...scan.problems];
   pushAll(problems, [
     ...(await checkHardState(dataDirectory)),
-    ...(await checkSnapshots(dataDirectory, survey)),
+    ...(await checkSnapshots(dataDirectory, scan)),
   ]);
-  const replaying = new Replaying(dataDirectory, survey);
+  const replayer = new Replayer(dataDirectory, scan);
   try {
     for await (const record of effectiveEntries(dataDirectory)) {
       if (record.kind === "entry" && record.entry.index % PROGRESS_ENTRIES === 0)
-        onProgress(record.entry.index, survey.lastIndex);
-      await replaying.take(record);
+        onProgress(record.entry.index, scan.lastIndex);
+      await replayer.take(record);
     }
   } catch (error) {
     // The scan has already reported corruption that prevents reading the directory.
-    if (!(error instanceof LogDamage)) throw error;
+    if (!(error instanceof LogCorruptionError)) throw error;
   }
-  const { entries, lastTerm, firstIndex, statesCompared, digestsCompared } = replaying;
-  const { segments, lastIndex } = survey;
+  const { entries, lastTerm, firstIndex, statesCompared, digestsCompared } = replayer;
+  const { segments, lastIndex } = scan;
   return {
-    problems: [...problems, ...replaying.problems],
+    problems: [...problems, ...replayer.problems],
     segments,
     entries,
     firstIndex,
     lastIndex,
     lastTerm,
-    snapshots: survey.snapshots.length,
+    snapshots: scan.snapshots.length,
     statesCompared,
     digestsCompared,
   };
@@ -79,7 +79,7 @@ export async function verifyLog(
 
 const PROGRESS_ENTRIES = 10_000;
 
-interface Survey {
+interface LogScan {
   readonly problems: readonly Problem[];
   readonly segments: number;
   readonly lastIndex: number;
@@ -90,7 +90,7 @@ interface Survey {
 }
 
 /** One pass over all records. */
-async function surveyOf(dataDirectory: string): Promise<Survey> {
+async function scanLog(dataDirectory: string): Promise<LogScan> {
   const problems: Problem[] = [];
   const snapshots: LogPoint[] = [];
   const digests = new Map<number, string>();
@@ -104,11 +104,11 @@ async function surveyOf(dataDirectory: string): Promise<Survey> {
       if (record.kind === "damage") problems.push(damageAt(record.file, record.offset, record.why));
       if (record.kind !== "entry") continue;
       lastIndex = record.entry.index;
-      for (const event of readable(record)?.events ?? [])
+      for (const event of tryDecode(record)?.events ?? [])
         if (event.kind === "DigestRecorded") digests.set(event.index, event.digest);
     }
   } catch (error) {
-    if (!(error instanceof LogDamage)) throw error;
+    if (!(error instanceof LogCorruptionError)) throw error;
     problems.push(damageAt(error.file, error.offset, error.why));
   }
   snapshots.sort((a, b) => a.index - b.index);
@@ -118,20 +118,21 @@ async function surveyOf(dataDirectory: string): Promise<Survey> {
 async function checkHardState(dataDirectory: string): Promise<readonly Problem[]> {
   const { disk } = readOptions(dataDirectory);
   // The first log format has no such file.
-  if (!(await disk.list(LOG_FOLDER)).includes("hard-state")) return [];
+  if (!(await disk.list(LOG_DIR)).includes("hard-state")) return [];
   // A running master may be in the middle of a write.
-  for (let look = 0; look < 2; look++) if ((await readHardStateFile(disk, LOG_FOLDER)).isWhole) return [];
+  for (let attempt = 0; attempt < 2; attempt++)
+    if ((await readHardStateFile(disk, LOG_DIR)).bothValid) return [];
   const why = "one of its two slots is corrupt; the master repairs it at its next start";
-  return [{ place: `${LOG_FOLDER}/hard-state`, why }];
+  return [{ place: `${LOG_DIR}/hard-state`, why }];
 }
 
-async function checkSnapshots(dataDirectory: string, { snapshots }: Survey): Promise<readonly Problem[]> {
+async function checkSnapshots(dataDirectory: string, { snapshots }: LogScan): Promise<readonly Problem[]> {
   const problems: Problem[] = [];
   for (const point of snapshots) {
     try {
       await verifySnapshot(dataDirectory, point);
     } catch (error) {
-      if (!(error instanceof LogDamage)) throw error;
+      if (!(error instanceof LogCorruptionError)) throw error;
       problems.push(damageAt(error.file, error.offset, error.why));
     }
   }
@@ -148,7 +149,7 @@ async function verifySnapshot(dataDirectory: string, point: LogPoint): Promise<v
 }
 
 /** Replays the entries, restarting from a snapshot after each gap. */
-class Replaying {
+class Replayer {
   readonly problems: Problem[] = [];
   entries = 0;
   firstIndex = 0;
@@ -156,14 +157,14 @@ class Replaying {
   statesCompared = 0;
   digestsCompared = 0;
   readonly #dataDirectory: string;
-  readonly #survey: Survey;
+  readonly #scan: LogScan;
   #state: ClusterState | null = null;
   /** The index of the current state. Entries up to it are skipped. */
   #index = 0;
 
-  constructor(dataDirectory: string, survey: Survey) {
+  constructor(dataDirectory: string, scan: LogScan) {
     this.#dataDirectory = dataDirectory;
-    this.#survey = survey;
+    this.#scan = scan;
     this.#state = emptyState();
   }
 
@@ -173,9 +174,9 @@ class Replaying {
     this.entries++;
     if (this.firstIndex === 0) this.firstIndex = index;
     if (term < this.lastTerm)
-      this.#problem(index, `its term ${term} is lower than the previous entry's term ${this.lastTerm}`);
+      this.#report(index, `its term ${term} is lower than the previous entry's term ${this.lastTerm}`);
     this.lastTerm = Math.max(term, this.lastTerm);
-    if (index > this.#index + 1) await this.#beginBefore(index);
+    if (index > this.#index + 1) await this.#restartBefore(index);
     if (this.#state === null || index !== this.#index + 1) return;
     this.#apply(this.#state, record);
     this.#index = index;
@@ -183,12 +184,12 @@ class Replaying {
   }
 
   /** Restarts from the first snapshot that covers the entries before `index`. */
-  async #beginBefore(index: number): Promise<void> {
-    const start = this.#survey.snapshots.find((point) => point.index >= index - 1);
-    const isHistory = this.#survey.snapshots.some((point) => point.index >= index);
+  async #restartBefore(index: number): Promise<void> {
+    const start = this.#scan.snapshots.find((point) => point.index >= index - 1);
+    const isHistory = this.#scan.snapshots.some((point) => point.index >= index);
     this.#state = null;
     if (start === undefined && !isHistory)
-      this.#problem(index, "the entries before it are missing, and no snapshot covers them");
+      this.#report(index, "the entries before it are missing, and no snapshot covers them");
     if (start === undefined) return;
     this.#state = await this.#snapshotState(start);
     this.#index = start.index;
@@ -197,55 +198,55 @@ class Replaying {
   #apply(state: ClusterState, record: Extract<EffectiveRecord, { kind: "entry" }>): void {
     let content: Entry | null = null;
     try {
-      content = contentOf(record.entry);
+      content = decodeLogEntry(record.entry);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      this.#problem(record.entry.index, `its content cannot be read: ${reason}`);
+      this.#report(record.entry.index, `its content cannot be read: ${reason}`);
     }
-    if (content !== null) evolveBy(state, content);
+    if (content !== null) applyEntry(state, content);
   }
 
   async #compare(state: ClusterState, index: number, term: number): Promise<void> {
-    const recorded = this.#survey.digests.get(index);
-    const point = this.#survey.snapshots.find((each) => each.index === index);
+    const recorded = this.#scan.digests.get(index);
+    const point = this.#scan.snapshots.find((each) => each.index === index);
     if (recorded === undefined && point === undefined) return;
-    const own = digest(state, undefined, nodeHash);
+    const actual = digest(state, undefined, nodeHash);
     if (recorded !== undefined) {
       this.digestsCompared++;
-      if (recorded !== own)
-        this.#problem(index, `the state after it has digest ${own}, the cluster recorded ${recorded}`);
+      if (recorded !== actual)
+        this.#report(index, `the state after it has digest ${actual}, the cluster recorded ${recorded}`);
     }
     if (point === undefined) return;
     if (point.term !== term)
-      this.#problem(index, `it has term ${term}, but the snapshot at that index has term ${point.term}`);
+      this.#report(index, `it has term ${term}, but the snapshot at that index has term ${point.term}`);
     const snapshot = await this.#snapshotState(point);
     if (snapshot === null) return;
     this.statesCompared++;
-    if (digest(snapshot, undefined, nodeHash) !== own)
-      this.#problem(index, "the snapshot at that index differs from the replayed state");
+    if (digest(snapshot, undefined, nodeHash) !== actual)
+      this.#report(index, "the snapshot at that index differs from the replayed state");
   }
 
   /** Returns null if the snapshot is unreadable, which has already been reported. */
   async #snapshotState(point: LogPoint): Promise<ClusterState | null> {
     const content = await snapshotContent(this.#dataDirectory, point).catch(() => undefined);
-    const state = content === undefined ? undefined : stateOf(content);
+    const state = content === undefined ? undefined : stateFromSnapshot(content);
     return state?.ok === true ? state.value : null;
   }
 
-  #problem(index: number, why: string): void {
+  #report(index: number, why: string): void {
     this.problems.push({ place: `entry ${index}`, why });
   }
 }
 
 function emptyState(): ClusterState | null {
-  const state = stateOf(undefined);
+  const state = stateFromSnapshot(undefined);
   return state.ok ? state.value : null;
 }
 
 /** Null for Raft's own entries, undefined for what cannot be decoded. */
-function readable({ entry }: Extract<EffectiveRecord, { kind: "entry" }>): Entry | null | undefined {
+function tryDecode({ entry }: Extract<EffectiveRecord, { kind: "entry" }>): Entry | null | undefined {
   try {
-    return contentOf(entry);
+    return decodeLogEntry(entry);
   } catch {
     return undefined;
   }

@@ -1,14 +1,14 @@
 // Looks up pending services and jobs directly in a cluster state, for callers without a read replica.
-import { diagnosesOf, keptWaiter, type Waiter } from "../history/index.ts";
+import { diagnoseByName, findPendingWorkload, type PendingWorkload } from "../history/index.ts";
 import type { ClusterState } from "../state/model.ts";
-import { historyWords } from "./history-words.ts";
+import { historyQueryHelpers } from "./history-words.ts";
 
-export { KEEPERS, needsText, type Waiter } from "../history/index.ts";
+export { BUILT_IN_FRAMEWORKS, formatResourceRequest, type PendingWorkload } from "../history/index.ts";
 
-export function waiterCalled(state: ClusterState, name: string): Waiter | null {
-  return keptWaiter(state, name, historyWords.inflate);
+export function findWaiter(state: ClusterState, name: string): PendingWorkload | null {
+  return findPendingWorkload(state, name, historyQueryHelpers.inflate);
 }
 
-export function diagnosesCalled(state: ClusterState, name: string): ReturnType<typeof diagnosesOf> {
-  return diagnosesOf(state, name, historyWords.inflate);
+export function findDiagnoses(state: ClusterState, name: string): ReturnType<typeof diagnoseByName> {
+  return diagnoseByName(state, name, historyQueryHelpers.inflate);
 }

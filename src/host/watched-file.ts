@@ -1,7 +1,7 @@
 // A text file that is reloaded when it changes. If it becomes unreadable or invalid, the previous content stays in
 // effect.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Tracer } from "../kernel/ports.ts";
+import type { Logger } from "../kernel/ports.ts";
 import { readText } from "./text-files.ts";
 
 export const FILE_READ_INTERVAL_MS = 5_000;
@@ -23,13 +23,13 @@ export interface WatchedFile<Content> {
 export async function watchFile<Content>(
   path: string,
   parse: (text: string) => Content | Promise<Content>,
-  tracer: Tracer,
+  logger: Logger,
   intervalMs: number = FILE_READ_INTERVAL_MS,
 ): Promise<WatchedFile<Content>> {
   let text = await readText(path);
   let content = await parse(text);
-  let told = "";
-  async function readAgain(): Promise<void> {
+  let lastError = "";
+  async function reload(): Promise<void> {
     try {
       const newer = await readText(path);
       if (newer !== text) {
@@ -38,17 +38,17 @@ export async function watchFile<Content>(
         if ((await readText(path)) !== newer) return;
         content = await parse(newer);
         text = newer;
-        tracer.info("file reloaded", { path });
+        logger.info("file reloaded", { path });
       }
-      told = "";
+      lastError = "";
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (reason === told) return;
-      told = reason;
-      tracer.error("failed to reload a file; keeping its previous content", { path, reason });
+      if (reason === lastError) return;
+      lastError = reason;
+      logger.error("failed to reload a file; keeping its previous content", { path, reason });
     }
   }
-  const timer = setInterval(() => void readAgain(), intervalMs);
+  const timer = setInterval(() => void reload(), intervalMs);
   timer.unref();
   return { content: () => content, stop: () => clearInterval(timer) };
 }

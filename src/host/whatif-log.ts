@@ -3,9 +3,9 @@ import { stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Entry } from "../state/codec.ts";
 import { encodeSnapshot } from "../state/snapshot.ts";
-import { contentOf, effectiveEntries, LOG_FOLDER, stateBefore } from "./log-folder.ts";
+import { decodeLogEntry, effectiveEntries, LOG_DIR, stateBefore } from "./log-folder.ts";
 
-export interface LogPart {
+export interface LogRange {
   readonly snapshot: Uint8Array;
   readonly entries: readonly Entry[];
 }
@@ -16,8 +16,8 @@ export interface LogPart {
  * @param to the last entry to read
  * @throws Error if the range is invalid or not retained
  */
-export async function readLogPart(directory: string, from: number, to: number): Promise<LogPart> {
-  const dataDirectory = await dataDirectoryOf(directory);
+export async function readLogRange(directory: string, from: number, to: number): Promise<LogRange> {
+  const dataDirectory = await findDataDir(directory);
   const entries: Entry[] = [];
   let last = 0;
   for await (const record of effectiveEntries(dataDirectory)) {
@@ -25,7 +25,7 @@ export async function readLogPart(directory: string, from: number, to: number): 
     last = record.entry.index;
     if (last <= from) continue;
     if (last > to) break;
-    const content = contentOf(record.entry);
+    const content = decodeLogEntry(record.entry);
     if (content !== null) entries.push(content);
   }
   if (from >= last)
@@ -39,9 +39,9 @@ async function stateAfter(dataDirectory: string, index: number) {
   try {
     return await stateBefore(dataDirectory, index + 1);
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error);
+    const reason = error instanceof Error ? error.message : String(error);
     throw new Error(
-      `the state at entry ${index} cannot be rebuilt: ${why}; "tepui log ls ${dataDirectory}" shows what is retained`,
+      `the state at entry ${index} cannot be rebuilt: ${reason}; "tepui log ls ${dataDirectory}" shows what is retained`,
     );
   }
 }
@@ -50,11 +50,10 @@ async function stateAfter(dataDirectory: string, index: number) {
  * @param directory a data directory, or its log directory
  * @throws Error if there is no log
  */
-export async function dataDirectoryOf(directory: string): Promise<string> {
+export async function findDataDir(directory: string): Promise<string> {
   for (const each of [directory, dirname(directory)]) {
-    const found = await stat(join(each, LOG_FOLDER)).catch(() => undefined);
-    if (found?.isDirectory() === true && (each === directory || basename(directory) === LOG_FOLDER))
-      return each;
+    const found = await stat(join(each, LOG_DIR)).catch(() => undefined);
+    if (found?.isDirectory() === true && (each === directory || basename(directory) === LOG_DIR)) return each;
   }
   throw new Error(
     `--log ${directory}: no log found; specify the data directory of a master (its --data-dir)`,

@@ -1,9 +1,9 @@
 // Reads the `--whitelist` file, and reloads it every few seconds. It lists the hosts whose agents' resources are
 // offered.
 import { stat } from "node:fs/promises";
-import type { Tracer } from "../kernel/ports.ts";
+import type { Logger } from "../kernel/ports.ts";
 import { WHITELIST_BYTES_MAX, WHITELIST_HOSTS_MAX } from "../state/limits.ts";
-import { linesOf, pathOf, readText } from "./text-files.ts";
+import { contentLines, readText, toFilePath } from "./text-files.ts";
 
 export const WHITELIST_READ_INTERVAL_MS = 5_000;
 
@@ -20,19 +20,19 @@ export interface Whitelist {
  */
 export async function watchWhitelist(
   path: string | null,
-  tracer: Tracer,
+  logger: Logger,
   intervalMs: number = WHITELIST_READ_INTERVAL_MS,
 ): Promise<Whitelist> {
   if (path === null) return { hosts: () => null, stop: () => undefined };
   let hosts = await readHosts(path);
-  async function readAgain(file: string): Promise<void> {
+  async function reload(file: string): Promise<void> {
     try {
       hosts = await readHosts(file);
     } catch (error) {
-      tracer.warn("failed to reload the whitelist", { path: file, error: String(error) });
+      logger.warn("failed to reload the whitelist", { path: file, error: String(error) });
     }
   }
-  const timer = setInterval(() => void readAgain(path), intervalMs);
+  const timer = setInterval(() => void reload(path), intervalMs);
   timer.unref();
   return { hosts: () => hosts, stop: () => clearInterval(timer) };
 }
@@ -43,10 +43,10 @@ export async function watchWhitelist(
  * @throws Error if the file is unreadable or lists too many hosts
  */
 export async function readHosts(path: string): Promise<ReadonlySet<string>> {
-  const file = pathOf(path);
+  const file = toFilePath(path);
   const { size } = await stat(file);
   if (size > WHITELIST_BYTES_MAX) throw new Error(`${file} has more than ${WHITELIST_BYTES_MAX} bytes`);
-  const names = linesOf(await readText(file)).flatMap(({ text }) => text.split(/[\s,;"'[\]]+/));
+  const names = contentLines(await readText(file)).flatMap(({ text }) => text.split(/[\s,;"'[\]]+/));
   const hosts = new Set(names.filter((name) => name !== ""));
   if (hosts.size > WHITELIST_HOSTS_MAX)
     throw new Error(`${file} names more than ${WHITELIST_HOSTS_MAX} hosts`);

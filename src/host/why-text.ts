@@ -3,7 +3,7 @@
 
 import { pushAll } from "../kernel/lists.ts";
 import type { Readable, WhyReport } from "../state/why.ts";
-import { orderText } from "./order-text.ts";
+import { formatOperatorAction } from "./order-text.ts";
 
 type Report = Readable<WhyReport>;
 type Role = NonNullable<Report["roles"]>[number];
@@ -11,52 +11,52 @@ type Agent = Report["agents"][number];
 type Verdict = Agent["verdict"];
 type Level = Role["levels"][number];
 type OfferedPart = Extract<Verdict, { kind: "offered" }>["parts"][number];
-type RoleRefusal = Extract<Verdict, { kind: "refused" }>["reasons"][number];
-type QuotaBound = Extract<RoleRefusal["reason"], { kind: "quota" }>["bounds"][number];
-type ConstraintFailure = Extract<RoleRefusal["reason"], { kind: "constraint" }>["failures"][number];
+type RoleRejection = Extract<Verdict, { kind: "refused" }>["reasons"][number];
+type QuotaBound = Extract<RoleRejection["reason"], { kind: "quota" }>["bounds"][number];
+type ConstraintFailure = Extract<RoleRejection["reason"], { kind: "constraint" }>["failures"][number];
 
 /** How many agents are listed per kind of verdict. */
-const AGENTS_SHOWN_MAX = 10;
+const AGENTS_LISTED_MAX = 10;
 
-export function whyText(report: Report): readonly string[] {
-  const lines = [...aboutFramework(report), ...aboutTask(report)];
+export function formatWhyReport(report: Report): readonly string[] {
+  const lines = [...describeFramework(report), ...describeTask(report)];
   // A running task needs no offers, so the allocation details are omitted.
   if (report.roles !== null && report.task?.state !== "TASK_RUNNING")
     pushAll(lines, [
       "",
-      ...report.roles.flatMap((role) => aboutRole(role, report.at)),
+      ...report.roles.flatMap((role) => describeRole(role, report.at)),
       "",
-      ...aboutAgents(report),
+      ...describeAgents(report),
     ]);
   if (report.orders !== undefined)
     pushAll(lines, [
       "",
       "Recent operator actions:",
-      ...report.orders.map((order) => `  ${orderText(order)}`),
+      ...report.orders.map((order) => `  ${formatOperatorAction(order)}`),
     ]);
   return lines;
 }
 
-function aboutFramework({ framework, at }: Report): string[] {
+function describeFramework({ framework, at }: Report): string[] {
   const { id, name, connection, offers } = framework;
   const state =
     connection.kind === "connected"
       ? "is connected"
       : connection.kind === "disconnected"
-        ? `has been disconnected for ${span(at - connection.since)}: it gets no offers until it subscribes again`
-        : `completed at ${time(connection.at)}: it gets no more offers`;
+        ? `has been disconnected for ${formatSpan(at - connection.since)}: it gets no offers until it subscribes again`
+        : `completed at ${formatTime(connection.at)}: it gets no more offers`;
   const held = offers.map(
     ({ hostname, role, resources, madeAt, optimistic }) =>
-      `  it has held an ${optimistic === true ? "optimistic offer" : "offer"} on ${hostname} for role ${role} for ${span(at - madeAt)}: ${resources}`,
+      `  it has held an ${optimistic === true ? "optimistic offer" : "offer"} on ${hostname} for role ${role} for ${formatSpan(at - madeAt)}: ${resources}`,
   );
-  return [`Framework "${name}" (${id}) ${state}.`, ...shown(held)];
+  return [`Framework "${name}" (${id}) ${state}.`, ...truncateLines(held)];
 }
 
-function aboutTask({ task, at }: Report): string[] {
+function describeTask({ task, at }: Report): string[] {
   if (task === null) return [];
   const where = task.hostname ?? task.agentId;
   const lines = [
-    `Task ${task.id} is ${task.state} on ${where}, launched ${span(at - task.launchedAt)} ago: ${task.resources}.`,
+    `Task ${task.id} is ${task.state} on ${where}, launched ${formatSpan(at - task.launchedAt)} ago: ${task.resources}.`,
   ];
   if (task.group !== undefined) lines.push(groupText(task.group));
   if (task.agentConnection !== "connected") lines.push(`  its agent is ${task.agentConnection}`);
@@ -74,21 +74,21 @@ function groupText({ size, taskIds, resources }: NonNullable<NonNullable<Report[
   return `  it belongs to a task group (${names}), which needs ${resources}`;
 }
 
-function aboutRole({ role, status, share, levels, waiting }: Role, at: number): string[] {
+function describeRole({ role, status, share, levels, waiting }: Role, at: number): string[] {
   const own =
     share.resource === null
       ? "it has no resources in this role"
       : `its dominant share is ${percent(share.numerator / share.denominator)} (of all ${share.resource})`;
   const waits = waiting === undefined ? [] : [waitingText(waiting, at)];
-  return [`Role ${role}: ${STATUS_TEXTS[status]}; ${own}.`, ...waits, ...levels.map(aboutLevel)];
+  return [`Role ${role}: ${STATUS_TEXTS[status]}; ${own}.`, ...waits, ...levels.map(describeLevel)];
 }
 
 /** Only with optimistic offers. */
 function waitingText({ since, seesAllFrom }: NonNullable<Role["waiting"]>, at: number): string {
-  const waited = `  it has had no offer for ${span(at - since)}`;
+  const waited = `  it has had no offer for ${formatSpan(at - since)}`;
   return at >= seesAllFrom
     ? `${waited}: it is also offered resources that other frameworks hold unused`
-    : `${waited}: in ${span(seesAllFrom - at)} it will also be offered resources that other frameworks hold unused`;
+    : `${waited}: in ${formatSpan(seesAllFrom - at)} it will also be offered resources that other frameworks hold unused`;
 }
 
 const STATUS_TEXTS: { readonly [Status in Role["status"]]: string } = {
@@ -98,21 +98,21 @@ const STATUS_TEXTS: { readonly [Status in Role["status"]]: string } = {
   inactive: "it is not connected",
 };
 
-function aboutLevel({ name, position, chance, of, ahead, own }: Level): string {
+function describeLevel({ name, position, chance, of, ahead, own }: Level): string {
   if (position === null)
     return `  ${name} is one of ${of} in random order, first with a chance of ${percent(chance ?? 0)}${weightText(own.weight)}`;
-  const turn = `  ${name} is number ${position} of ${of}, with ${percent(own.weightedShare)}${weightText(own.weight)}`;
-  if (ahead.length === 0) return turn;
+  const rank = `  ${name} is number ${position} of ${of}, with ${percent(own.weightedShare)}${weightText(own.weight)}`;
+  if (ahead.length === 0) return rank;
   const others = ahead.map((other) => `${other.name} ${percent(other.weightedShare)}`);
   const more = position - 1 - ahead.length;
-  return `${turn}; ahead of it: ${others.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return `${rank}; ahead of it: ${others.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 function weightText(weight: number): string {
   return weight === 1 || weight === 1_000 ? "" : ` (weight ${weight / 1_000})`;
 }
 
-function aboutAgents(report: Report): string[] {
+function describeAgents(report: Report): string[] {
   const { agents } = report;
   const { machinesDown } = report;
   const down =
@@ -120,12 +120,12 @@ function aboutAgents(report: Report): string[] {
   if (agents.length === 0) return ["No agent is registered.", ...down];
   const lines: string[] = [summary(report), ...down];
   for (const kind of VERDICT_KINDS) {
-    const alike = agents.filter(({ verdict }) => verdict.kind === kind);
+    const matching = agents.filter(({ verdict }) => verdict.kind === kind);
     pushAll(
       lines,
-      shown(
-        alike.map(
-          (agent) => `  ${agentName(agent, agents)}: ${aboutAgent(agent, report)}${plannedText(agent)}`,
+      truncateLines(
+        matching.map(
+          (agent) => `  ${agentName(agent, agents)}: ${describeAgent(agent, report)}${plannedText(agent)}`,
         ),
       ),
     );
@@ -135,17 +135,17 @@ function aboutAgents(report: Report): string[] {
 
 /** The master does not know why a framework declines an offer. Usually the offer is too small. */
 function needsHint({ agents, wanted }: Report): string[] {
-  const refuses = agents.some(
+  const hasFilters = agents.some(
     ({ verdict }) =>
-      (verdict.kind === "refused" && verdict.reasons.some(isOwnRefusal)) ||
-      (verdict.kind === "closed" && verdict.own.some(isOwnRefusal)),
+      (verdict.kind === "refused" && verdict.reasons.some(isDeclineFilter)) ||
+      (verdict.kind === "closed" && verdict.own.some(isDeclineFilter)),
   );
-  return wanted === "" && refuses
+  return wanted === "" && hasFilters
     ? ['To see what its next task lacks on each agent, use --needs, such as --needs "cpus:1;mem:128".']
     : [];
 }
 
-function isOwnRefusal({ reason }: RoleRefusal): boolean {
+function isDeclineFilter({ reason }: RoleRejection): boolean {
   return reason.kind === "filter";
 }
 
@@ -159,14 +159,14 @@ const VERDICT_KINDS = ["offered", "outranked", "refused", "closed", "not-competi
 
 function summary({ agents, wanted }: Report): string {
   const offered = agents.filter(({ verdict }) => verdict.kind === "offered");
-  const made = `The next cycle would offer it ${offered.length} of ${agents.length} agents`;
-  if (wanted === "") return `${made}:`;
+  const headline = `The next cycle would offer it ${offered.length} of ${agents.length} agents`;
+  if (wanted === "") return `${headline}:`;
   const fitting = offered.filter(({ lacksFree }) => lacksFree === "").length;
   const able = agents.filter(({ lacksTotal }) => lacksTotal === "").length;
-  return `${made}; ${wanted} fits ${fitting} of these offers, and ${able} ${able === 1 ? "agent if it were" : "agents if they were"} empty:`;
+  return `${headline}; ${wanted} fits ${fitting} of these offers, and ${able} ${able === 1 ? "agent if it were" : "agents if they were"} empty:`;
 }
 
-export function aboutAgent(agent: Agent, { at }: Report): string {
+export function describeAgent(agent: Agent, { at }: Report): string {
   const { verdict, free, lacksFree, lacksTotal, holders, drawn } = agent;
   const lacking =
     lacksTotal !== ""
@@ -175,19 +175,19 @@ export function aboutAgent(agent: Agent, { at }: Report): string {
         ? `; it has ${free || "nothing"} free and lacks ${lacksFree}`
         : "";
   const held = lacksFree !== "" || isFull(verdict) ? holders.map((holder) => holderText(holder, at)) : [];
-  return `${keptOutText(agent, at) ?? verdictText(verdict, at)}${turnsText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}`;
+  return `${deactivationText(agent, at) ?? verdictText(verdict, at)}${randomOrderText(drawn)}${lacking}${held.length > 0 ? ` (${held.join(", ")})` : ""}`;
 }
 
 function plannedText({ unavailableFrom }: Agent): string {
   return unavailableFrom === null
     ? ""
-    : `; its machine is scheduled for maintenance from ${time(unavailableFrom)}`;
+    : `; its machine is scheduled for maintenance from ${formatTime(unavailableFrom)}`;
 }
 
 /** Describes a drained or deactivated agent. Returns null for any other. */
-function keptOutText({ keptOut, verdict }: Agent, at: number): string | null {
+function deactivationText({ keptOut, verdict }: Agent, at: number): string | null {
   if (keptOut === null || verdict.kind !== "closed" || verdict.reason.kind !== "inactive") return null;
-  const since = span(at - keptOut.since);
+  const since = formatSpan(at - keptOut.since);
   switch (keptOut.kind) {
     case "draining":
       return `has been draining for ${since}: its tasks are being killed, and its resources are not offered`;
@@ -199,13 +199,13 @@ function keptOutText({ keptOut, verdict }: Agent, at: number): string | null {
 }
 
 /** With the random sorter: the order that was drawn. */
-function turnsText(drawn: Agent["drawn"]): string {
+function randomOrderText(drawn: Agent["drawn"]): string {
   if (drawn === undefined) return "";
   const { turns, of, own } = drawn;
   const names = turns.map(({ frameworkId, role }) => `${frameworkId} (${role})`).join(", ");
   const more = of - turns.length;
-  const mine = own === null ? "this framework was not reached" : `this framework was number ${own}`;
-  return `; random order: ${names}${more > 0 ? ` and ${more} more` : ""}; ${mine}`;
+  const ownPosition = own === null ? "this framework was not reached" : `this framework was number ${own}`;
+  return `; random order: ${names}${more > 0 ? ` and ${more} more` : ""}; ${ownPosition}`;
 }
 
 function isFull(verdict: Verdict): boolean {
@@ -226,8 +226,8 @@ function holderText(
         ? ""
         : sharedFrom <= at
           ? ", now also offered to others"
-          : `, also offered to others in ${span(sharedFrom - at)}`;
-    parts.push(`has held offers of ${offered} for ${span(at - offeredSince)}${shared}`);
+          : `, also offered to others in ${formatSpan(sharedFrom - at)}`;
+    parts.push(`has held offers of ${offered} for ${formatSpan(at - offeredSince)}${shared}`);
   }
   return `"${name}" ${parts.join(" and ")}`;
 }
@@ -239,7 +239,7 @@ function verdictText(verdict: Verdict, at: number): string {
     case "outranked":
       return `goes to ${verdict.by} in role ${verdict.role}, which is ahead in the allocation order`;
     case "refused":
-      return refusalTexts(verdict.reasons, at);
+      return rejectionTexts(verdict.reasons, at);
     case "closed":
       return closedText(verdict, at);
     case "not-competing":
@@ -249,7 +249,8 @@ function verdictText(verdict: Verdict, at: number): string {
 
 function partText({ role, resources, optimistic, heldBack = [] }: OfferedPart): string {
   const shared = optimistic === true ? ", optimistically: others hold some of it and may use it first" : "";
-  const less = heldBack.length === 0 ? "" : ` and no more, because ${heldBack.map(boundText).join(", and ")}`;
+  const less =
+    heldBack.length === 0 ? "" : ` and no more, because ${heldBack.map(quotaBoundText).join(", and ")}`;
   return `for role ${role}: ${resources}${shared}${less}`;
 }
 
@@ -259,18 +260,18 @@ function closedText({ reason, also = [], own }: Extract<Verdict, { kind: "closed
     case "not-whitelisted":
     case "nothing-free": {
       const texts = [reason.kind, ...also].map((kind) => AGENT_REASONS[kind]);
-      return [...texts, ...(own.length > 0 ? [refusalTexts(own, at)] : [])].join("; ");
+      return [...texts, ...(own.length > 0 ? [rejectionTexts(own, at)] : [])].join("; ");
     }
     case "nobody-competes":
       return own.length > 0
-        ? refusalTexts(own, at)
+        ? rejectionTexts(own, at)
         : "cannot be offered to any active framework; agents with GPUs require the GPU_RESOURCES capability, and agents in another region REGION_AWARE";
     case "below-minimum":
-      return own.length > 0 ? refusalTexts(own, at) : "has less free than the minimum offer size";
+      return own.length > 0 ? rejectionTexts(own, at) : "has less free than the minimum offer size";
     case "all-excluded":
     case "all-refused":
       return own.length > 0
-        ? refusalTexts(own, at)
+        ? rejectionTexts(own, at)
         : "is declined or excluded by every framework that competes for it";
     case "cycle-full":
       return "will be offered in a later cycle, because this cycle reached its offer limit";
@@ -283,12 +284,12 @@ const AGENT_REASONS = {
   "nothing-free": "has nothing free",
 } as const;
 
-function refusalTexts(refusals: readonly RoleRefusal[], at: number): string {
-  return refusals.map(({ role, reason }) => refusalText(role, reason, at)).join("; ");
+function rejectionTexts(rejections: readonly RoleRejection[], at: number): string {
+  return rejections.map(({ role, reason }) => rejectionText(role, reason, at)).join("; ");
 }
 
 /** Why the agent is not offered to the role, as a predicate: "has …", "is …". */
-export function refusalText(role: string, reason: RoleRefusal["reason"], at: number): string {
+export function rejectionText(role: string, reason: RoleRejection["reason"], at: number): string {
   switch (reason.kind) {
     case "no-gpu-capability":
       return `has GPUs, which are offered to role ${role} only with the GPU_RESOURCES capability`;
@@ -297,9 +298,9 @@ export function refusalText(role: string, reason: RoleRefusal["reason"], at: num
     case "not-for-it":
       return `has nothing free for role ${role}: the remaining ${reason.free} is reserved for other roles, of a kind that the framework does not support, or a shared volume in use, which is not offered alone`;
     case "quota":
-      return `has nothing that the quotas allow for role ${role}: ${reason.bounds.map(boundText).join(", and ")}`;
+      return `has nothing that the quotas allow for role ${role}: ${reason.bounds.map(quotaBoundText).join(", and ")}`;
     case "filter":
-      return `the framework declined ${reason.filter.resources} for role ${role}; the filter expires in ${span(reason.filter.until - at)}`;
+      return `the framework declined ${reason.filter.resources} for role ${role}; the filter expires in ${formatSpan(reason.filter.until - at)}`;
     case "constraint":
       return `fails the offer constraints of role ${role}: ${reason.failures.map(failureText).join(", and ")}`;
     case "minimum":
@@ -308,25 +309,25 @@ export function refusalText(role: string, reason: RoleRefusal["reason"], at: num
 }
 
 /** Describes the quota limit or guarantee that withholds resources from a role. */
-export function boundText(bound: QuotaBound): string {
+export function quotaBoundText(bound: QuotaBound): string {
   const amount = (millis: number) => `${bound.name}:${millis / 1_000}`;
   if (bound.kind === "limit")
     return `role ${bound.role} has ${amount(bound.consumed)} of its limit ${amount(bound.limit)}`;
-  const kept = `${amount(Math.min(bound.free, bound.needed))} of the ${amount(bound.free)} that is free in the cluster`;
+  const withheld = `${amount(Math.min(bound.free, bound.needed))} of the ${amount(bound.free)} that is free in the cluster`;
   // Older leaders do not report the roles.
   const roles = (bound.roles ?? []).map(
     ({ role, guarantee, consumed }) =>
       `role ${role}, which has ${amount(consumed)} of its guarantee ${amount(guarantee)}`,
   );
-  return `${kept} is held back for ${roles.length > 0 ? roles.join(", and for ") : "guarantees of other roles"}`;
+  return `${withheld} is held back for ${roles.length > 0 ? roles.join(", and for ") : "guarantees of other roles"}`;
 }
 
 function failureText({ constraint, value }: ConstraintFailure): string {
   const { selector, predicate } = constraint;
-  const what = selector.kind === "attribute" ? `attribute ${selector.name}` : selector.kind;
-  const has =
+  const subject = selector.kind === "attribute" ? `attribute ${selector.name}` : selector.kind;
+  const actual =
     value.kind === "missing" ? "missing" : value.kind === "text" ? `"${value.text}"` : "not a text attribute";
-  return `${what} is ${has}, required: ${predicateText(predicate)}`;
+  return `${subject} is ${actual}, required: ${predicateText(predicate)}`;
 }
 
 function predicateText(predicate: ConstraintFailure["constraint"]["predicate"]): string {
@@ -352,22 +353,22 @@ function quantitiesText(quantities: Readonly<Record<string, number>>): string {
     .join("; ");
 }
 
-function shown(lines: readonly string[]): string[] {
-  const more = lines.length - AGENTS_SHOWN_MAX;
-  return more > 0 ? [...lines.slice(0, AGENTS_SHOWN_MAX), `  and ${more} more like these`] : [...lines];
+function truncateLines(lines: readonly string[]): string[] {
+  const more = lines.length - AGENTS_LISTED_MAX;
+  return more > 0 ? [...lines.slice(0, AGENTS_LISTED_MAX), `  and ${more} more like these`] : [...lines];
 }
 
 function percent(part: number): string {
   return `${(part * 100).toFixed(1)} %`;
 }
 
-function span(ms: number): string {
+function formatSpan(ms: number): string {
   const seconds = Math.max(0, ms) / 1_000;
   if (seconds < 120) return `${seconds.toFixed(seconds < 10 ? 1 : 0)} s`;
   const minutes = seconds / 60;
   return minutes < 120 ? `${Math.round(minutes)} min` : `${Math.round(minutes / 60)} h`;
 }
 
-function time(ms: number): string {
+function formatTime(ms: number): string {
   return new Date(ms).toISOString();
 }

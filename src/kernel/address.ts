@@ -13,7 +13,7 @@ export const DEFAULT_PORTS = { api: 5050, agent: 5051, raft: 5052, services: 808
 const PORT_MAX = 65_535;
 const IPV6_GROUPS = 8;
 /** Characters that are invalid in a hostname. Most would change the meaning of a URL or a list. */
-const NOT_IN_NAMES = /[\s\p{Cc}"#%*,/:;<=>?@[\\\]^{|}]/u;
+const INVALID_HOSTNAME_CHARS = /[\s\p{Cc}"#%*,/:;<=>?@[\\\]^{|}]/u;
 
 /**
  * Parses `host:port`, ignoring case, surrounding whitespace, an `http://` prefix and a trailing slash. An IPv6 address
@@ -21,45 +21,45 @@ const NOT_IN_NAMES = /[\s\p{Cc}"#%*,/:;<=>?@[\\\]^{|}]/u;
  * @param defaultPort used if the text has no port; null if the port is required
  * @returns the address, or an error message for the user
  */
-export function readAddress(text: string, defaultPort: number | null): Result<Address, string> {
-  const refused = (why: string) => err(`"${text}" is not an address of the form host:port: ${why}`);
-  const [, scheme = "http", place = ""] =
+export function parseAddress(text: string, defaultPort: number | null): Result<Address, string> {
+  const invalid = (reason: string) => err(`"${text}" is not an address of the form host:port: ${reason}`);
+  const [, scheme = "http", authority = ""] =
     /^(?:(?:([a-z][a-z\d+.-]*):)?\/\/)?(.*?)\/?$/isu.exec(text.trim()) ?? [];
-  if (scheme.toLowerCase() !== "http") return refused(`only plain HTTP is supported, not ${scheme}`);
-  const [hostText, portText] = parted(place);
-  const host = readHost(hostText);
-  if (!host.ok) return refused(host.error);
+  if (scheme.toLowerCase() !== "http") return invalid(`only plain HTTP is supported, not ${scheme}`);
+  const [hostText, portText] = splitHostPort(authority);
+  const host = parseHost(hostText);
+  if (!host.ok) return invalid(host.error);
   if (portText === null)
-    return defaultPort === null ? refused("it has no port") : ok({ host: host.value, port: defaultPort });
+    return defaultPort === null ? invalid("it has no port") : ok({ host: host.value, port: defaultPort });
   const port = Number(portText);
   if (!/^\d{1,5}$/.test(portText) || port > PORT_MAX)
-    return refused(`"${portText}" is not a port from 0 to ${PORT_MAX}`);
+    return invalid(`"${portText}" is not a port from 0 to ${PORT_MAX}`);
   return ok({ host: host.value, port });
 }
 
 /** The canonical `host:port` form, for storage, display and URLs. IPv6 addresses get brackets. */
-export function addressText({ host, port }: Address): string {
+export function formatAddress({ host, port }: Address): string {
   return `${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
 /** Converts a stored or received address to the canonical form. Returns unparsable text unchanged. */
-export function addressAsShown(text: string): string {
-  const address = readAddress(text, null);
-  return address.ok ? addressText(address.value) : text;
+export function normalizeAddress(text: string): string {
+  const address = parseAddress(text, null);
+  return address.ok ? formatAddress(address.value) : text;
 }
 
 /** Parses a hostname, an IPv4 address, or an IPv6 address with or without brackets. A port is an error. */
-export function readHost(text: string): Result<string, string> {
-  const given = text.trim().toLowerCase();
-  const host = /^\[(.*)\]$/.exec(given)?.[1] ?? given;
+export function parseHost(text: string): Result<string, string> {
+  const input = text.trim().toLowerCase();
+  const host = /^\[(.*)\]$/.exec(input)?.[1] ?? input;
   if (host === "") return err("the host is missing");
   if (host.includes("%"))
     return err(`"${host}" is scoped to one network interface: use an address that other hosts can reach`);
   const ipv6 = canonicalIpv6(host);
   if (ipv6 !== null) return ok(ipv6);
-  if (/^(\[.*\]|[^:]*):\d+$/.test(given)) return err(`"${given}" must not include a port`);
-  if (host !== given || NOT_IN_NAMES.test(host))
-    return err(`"${given}" is not a valid hostname or IP address`);
+  if (/^(\[.*\]|[^:]*):\d+$/.test(input)) return err(`"${input}" must not include a port`);
+  if (host !== input || INVALID_HOSTNAME_CHARS.test(host))
+    return err(`"${input}" is not a valid hostname or IP address`);
   return /^[\d.]+$/.test(host) && !isIpv4(host)
     ? err(`"${host}" is not a valid IPv4 address such as 10.0.0.1`)
     : ok(host);
@@ -75,13 +75,13 @@ export function ipVersionOf(host: string): 4 | 6 | null {
 }
 
 /** Splits without validating. The port is null if there is none. */
-function parted(place: string): readonly [string, string | null] {
-  const colon = place.lastIndexOf(":");
-  if (colon === -1 || place.endsWith("]") || place.includes("%")) return [place, null];
-  const [host, port] = [place.slice(0, colon).trim(), place.slice(colon + 1).trim()];
-  const isWholeIpv6 = canonicalIpv6(place) !== null;
+function splitHostPort(authority: string): readonly [string, string | null] {
+  const colon = authority.lastIndexOf(":");
+  if (colon === -1 || authority.endsWith("]") || authority.includes("%")) return [authority, null];
+  const [host, port] = [authority.slice(0, colon).trim(), authority.slice(colon + 1).trim()];
+  const isWholeIpv6 = canonicalIpv6(authority) !== null;
   const endsWithPort = /^\d{4,5}$/.test(port) && canonicalIpv6(host) !== null;
-  return isWholeIpv6 && !endsWithPort ? [place, null] : [host, port];
+  return isWholeIpv6 && !endsWithPort ? [authority, null] : [host, port];
 }
 
 function isIpv4(text: string): boolean {
@@ -93,7 +93,7 @@ function isIpv4(text: string): boolean {
 
 /** Returns the canonical form (RFC 5952), or null if the text is not an IPv6 address. */
 function canonicalIpv6(text: string): string | null {
-  const halves = withoutDots(text)
+  const halves = expandIpv4Suffix(text)
     .split("::")
     .map((half) => (half === "" ? [] : half.split(":")));
   const [before = [], after = []] = halves;
@@ -101,11 +101,11 @@ function canonicalIpv6(text: string): string | null {
   if (halves.length > 2 || (halves.length === 2 ? missing < 1 : missing !== 0)) return null;
   const groups = [...before, ...Array<string>(missing).fill("0"), ...after];
   if (!groups.every((group) => /^[\da-f]{1,4}$/i.test(group))) return null;
-  return shortened(groups.map((group) => Number.parseInt(group, 16).toString(16)).join(":"));
+  return compressZeros(groups.map((group) => Number.parseInt(group, 16).toString(16)).join(":"));
 }
 
 /** Converts a trailing IPv4 address to two hexadecimal groups. */
-function withoutDots(text: string): string {
+function expandIpv4Suffix(text: string): string {
   const last = text.slice(text.lastIndexOf(":") + 1);
   if (!text.includes(":") || !isIpv4(last)) return text;
   const [a = 0, b = 0, c = 0, d = 0] = last.split(".").map(Number);
@@ -114,7 +114,7 @@ function withoutDots(text: string): string {
 }
 
 /** Replaces the longest run of zero groups with `::`. The first run wins a tie. */
-function shortened(groups: string): string {
+function compressZeros(groups: string): string {
   const runs = groups.match(/\b0(:0)+\b/g) ?? [];
   const longest = runs.reduce((best, run) => (run.length > best.length ? run : best), "");
   if (longest === "") return groups;

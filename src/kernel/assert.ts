@@ -5,10 +5,10 @@
 export class InvariantError extends Error {
   readonly facts: Readonly<Record<string, unknown>>;
 
-  constructor(message: string, facts: Readonly<Record<string, unknown>> = {}) {
-    super(Object.keys(facts).length === 0 ? message : `${message} ${describe(facts)}`);
+  constructor(message: string, details: Readonly<Record<string, unknown>> = {}) {
+    super(Object.keys(details).length === 0 ? message : `${message} ${formatDetails(details)}`);
     this.name = "InvariantError";
-    this.facts = facts;
+    this.facts = details;
   }
 }
 
@@ -16,18 +16,18 @@ export class InvariantError extends Error {
 export function assert(
   condition: boolean,
   message: string,
-  facts: Readonly<Record<string, unknown>> = {},
+  details: Readonly<Record<string, unknown>> = {},
 ): asserts condition {
-  if (!condition) throw new InvariantError(message, facts);
+  if (!condition) throw new InvariantError(message, details);
 }
 
 /** Returns the value, or throws an InvariantError if it is undefined. For lookups that only a bug can make fail. */
-export function present<T>(
+export function assertDefined<T>(
   value: T | undefined,
   message: string,
-  facts: Readonly<Record<string, unknown>> = {},
+  details: Readonly<Record<string, unknown>> = {},
 ): T {
-  if (value === undefined) throw new InvariantError(message, facts);
+  if (value === undefined) throw new InvariantError(message, details);
   return value;
 }
 
@@ -36,6 +36,6 @@ export function assertNever(value: never): never {
   throw new InvariantError("unexpected variant", { value });
 }
 
-function describe(facts: Readonly<Record<string, unknown>>): string {
-  return JSON.stringify(facts, (_key, value) => (typeof value === "bigint" ? value.toString() : value));
+function formatDetails(details: Readonly<Record<string, unknown>>): string {
+  return JSON.stringify(details, (_key, value) => (typeof value === "bigint" ? value.toString() : value));
 }

@@ -8,7 +8,7 @@ export const BUCKET_SECONDS: readonly number[] = [
 /** The number of recent samples that are retained. */
 const RECENT_MAX = 1_000;
 
-export interface Measured {
+export interface HistogramSnapshot {
   /** Samples per bucket, not cumulative. */
   readonly buckets: readonly number[];
   readonly sumMs: number;
@@ -18,15 +18,15 @@ export interface Measured {
   readonly lastMs: number | null;
 }
 
-export const NOTHING_MEASURED: Measured = {
+export const EMPTY_HISTOGRAM: HistogramSnapshot = {
   buckets: BUCKET_SECONDS.map(() => 0).concat(0),
   sumMs: 0,
   recent: [],
   lastMs: null,
 };
 
-export class Durations {
-  readonly #buckets: number[] = [...NOTHING_MEASURED.buckets];
+export class DurationHistogram {
+  readonly #buckets: number[] = [...EMPTY_HISTOGRAM.buckets];
   readonly #recent: number[] = [];
   #sumMs = 0;
   #count = 0;
@@ -42,7 +42,7 @@ export class Durations {
     this.#lastMs = ms;
   }
 
-  measured(): Measured {
+  snapshot(): HistogramSnapshot {
     return {
       buckets: [...this.#buckets],
       sumMs: this.#sumMs,

@@ -17,19 +17,19 @@ export type EncodedMessage = string & { readonly [encoded]: true };
 export type StoredTaskInfo = EncodedMessage | { readonly [field: string]: unknown };
 
 /** A number of call arguments that is safe on every platform. */
-const CHARACTERS_AT_ONCE = 8_192;
+const CHUNK_LENGTH = 8_192;
 
-export function encodedOf(bytes: Uint8Array): EncodedMessage {
+export function toEncodedMessage(bytes: Uint8Array): EncodedMessage {
   let text = "";
-  for (let at = 0; at < bytes.length; at += CHARACTERS_AT_ONCE) {
-    const piece = bytes.length <= CHARACTERS_AT_ONCE ? bytes : bytes.subarray(at, at + CHARACTERS_AT_ONCE);
-    text += Reflect.apply(String.fromCharCode, null, piece);
+  for (let offset = 0; offset < bytes.length; offset += CHUNK_LENGTH) {
+    const chunk = bytes.length <= CHUNK_LENGTH ? bytes : bytes.subarray(offset, offset + CHUNK_LENGTH);
+    text += Reflect.apply(String.fromCharCode, null, chunk);
   }
   return text as EncodedMessage;
 }
 
-export function bytesOf(encoded: EncodedMessage): Uint8Array {
+export function encodedMessageBytes(encoded: EncodedMessage): Uint8Array {
   const bytes = new Uint8Array(encoded.length);
-  for (let at = 0; at < bytes.length; at++) bytes[at] = encoded.charCodeAt(at);
+  for (let offset = 0; offset < bytes.length; offset++) bytes[offset] = encoded.charCodeAt(offset);
   return bytes;
 }

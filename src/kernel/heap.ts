@@ -2,39 +2,39 @@
 // part of the replicated state.
 
 /** Returns true if `a` sorts before `b`. Ties are allowed. */
-export type Order<Item> = (a: Item, b: Item) => boolean;
+export type LessThan<Item> = (a: Item, b: Item) => boolean;
 
-export function heapPush<Item>(heap: Item[], item: Item, isBefore: Order<Item>): void {
-  let at = heap.length;
+export function heapPush<Item>(heap: Item[], item: Item, isBefore: LessThan<Item>): void {
+  let index = heap.length;
   heap.push(item);
-  while (at > 0) {
-    const parent = (at - 1) >> 1;
-    const above = heap[parent] as Item;
-    if (!isBefore(item, above)) break;
-    heap[at] = above;
-    at = parent;
+  while (index > 0) {
+    const parent = (index - 1) >> 1;
+    const parentItem = heap[parent] as Item;
+    if (!isBefore(item, parentItem)) break;
+    heap[index] = parentItem;
+    index = parent;
   }
-  heap[at] = item;
+  heap[index] = item;
 }
 
 /** Removes and returns the minimum, or undefined if the heap is empty. */
-export function heapPop<Item>(heap: Item[], isBefore: Order<Item>): Item | undefined {
+export function heapPop<Item>(heap: Item[], isBefore: LessThan<Item>): Item | undefined {
   const first = heap[0];
   const last = heap.pop();
   if (last === undefined || heap.length === 0) return first;
-  let at = 0;
+  let index = 0;
   for (;;) {
-    const child = firstChild(heap, at, isBefore);
+    const child = smallerChild(heap, index, isBefore);
     if (child === null || !isBefore(heap[child] as Item, last)) break;
-    heap[at] = heap[child] as Item;
-    at = child;
+    heap[index] = heap[child] as Item;
+    index = child;
   }
-  heap[at] = last;
+  heap[index] = last;
   return first;
 }
 
-function firstChild<Item>(heap: readonly Item[], at: number, isBefore: Order<Item>): number | null {
-  const left = 2 * at + 1;
+function smallerChild<Item>(heap: readonly Item[], index: number, isBefore: LessThan<Item>): number | null {
+  const left = 2 * index + 1;
   const right = left + 1;
   if (left >= heap.length) return null;
   return right < heap.length && isBefore(heap[right] as Item, heap[left] as Item) ? right : left;

@@ -2,7 +2,7 @@
 // place of milliseconds. Brands have no runtime cost. Id formats follow Mesos.
 
 declare const brand: unique symbol;
-declare const onTheWall: unique symbol;
+declare const wallClock: unique symbol;
 type Branded<Base, Name extends string> = Base & { readonly [brand]: Name };
 
 export type ClusterId = Branded<string, "ClusterId">;
@@ -37,7 +37,7 @@ export type LogIndex = Branded<number, "LogIndex">;
 /** Milliseconds: either a Unix timestamp or a monotonic clock reading, depending on the variable. */
 export type Millis = Branded<number, "Millis">;
 /** A wall-clock timestamp, for display only. The wall clock can jump, so never use it to measure a duration. */
-export type WallMillis = Millis & { readonly [onTheWall]: true };
+export type WallMillis = Millis & { readonly [wallClock]: true };
 
 /** Brands a value that is known to be valid. Only parsers should call it on external input. */
 export function asId<Id extends Branded<string, string>>(value: string): Id {

@@ -2,13 +2,13 @@
 // are copied to avoid that.
 
 /** V8 copies substrings that are shorter than this. */
-const CUT_CHARACTERS_MIN = 13;
-const CHARACTERS_AT_ONCE = 8_192;
+const SLICED_STRING_LENGTH_MIN = 13;
+const COPY_LENGTH_MAX = 8_192;
 
 /** Returns an equal string that does not reference a parent string. */
-export function ownText<Text extends string>(text: Text): Text {
-  if (text.length < CUT_CHARACTERS_MIN || text.length > CHARACTERS_AT_ONCE) return text;
+export function detachString<Text extends string>(text: Text): Text {
+  if (text.length < SLICED_STRING_LENGTH_MIN || text.length > COPY_LENGTH_MAX) return text;
   const codes: number[] = [];
-  for (let at = 0; at < text.length; at++) codes.push(text.charCodeAt(at));
+  for (let i = 0; i < text.length; i++) codes.push(text.charCodeAt(i));
   return String.fromCharCode.apply(null, codes) as Text;
 }

@@ -109,18 +109,18 @@ export interface Hash {
   digest(): Uint8Array;
 }
 
-export type NewHash = () => Hash;
+export type HashFactory = () => Hash;
 
 /** A structured logger. Calls at a disabled level are cheap because fields are passed unformatted. */
-export interface Tracer {
-  debug(event: string, facts?: Readonly<Record<string, unknown>>): void;
-  info(event: string, facts?: Readonly<Record<string, unknown>>): void;
-  warn(event: string, facts?: Readonly<Record<string, unknown>>): void;
-  error(event: string, facts?: Readonly<Record<string, unknown>>): void;
+export interface Logger {
+  debug(event: string, fields?: Readonly<Record<string, unknown>>): void;
+  info(event: string, fields?: Readonly<Record<string, unknown>>): void;
+  warn(event: string, fields?: Readonly<Record<string, unknown>>): void;
+  error(event: string, fields?: Readonly<Record<string, unknown>>): void;
 }
 
 /** Discards all log messages. */
-export const silentTracer: Tracer = {
+export const silentLogger: Logger = {
   debug: () => undefined,
   info: () => undefined,
   warn: () => undefined,

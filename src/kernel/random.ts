@@ -4,7 +4,7 @@ import type { Random } from "./ports.ts";
 
 /** Creates a deterministic generator. Different seeds give unrelated streams. */
 export function seededRandom(seed: string | number): Random {
-  let [a, b, c, d] = spread(String(seed));
+  let [a, b, c, d] = hashSeed(String(seed));
   function uint32(): number {
     const sum = (((a + b) | 0) + d) | 0;
     d = (d + 1) | 0;
@@ -41,7 +41,7 @@ export function pick<Item>(random: Random, items: readonly Item[]): Item {
 }
 
 /** A version 4 UUID whose randomness comes from the generator. */
-export function uuidFrom(random: Random): string {
+export function randomUuid(random: Random): string {
   const word = (): string => random.uint32().toString(16).padStart(8, "0");
   const hex = word() + word() + word() + word();
   const variant = ((Number.parseInt(hex.charAt(16), 16) & 0x3) | 0x8).toString(16);
@@ -49,7 +49,7 @@ export function uuidFrom(random: Random): string {
 }
 
 /** Hashes a string to the generator's initial state (FNV-1a with a different offset per word). */
-function spread(text: string): [number, number, number, number] {
+function hashSeed(text: string): [number, number, number, number] {
   const word = (offset: number): number => {
     let hash = (0x811c9dc5 ^ offset) | 0;
     for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);

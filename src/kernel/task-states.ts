@@ -1,5 +1,5 @@
 // Mesos' terminal task states. UNREACHABLE and UNKNOWN are not terminal: such a task may still be running.
-const FINAL: ReadonlySet<string> = new Set([
+const TERMINAL_STATES: ReadonlySet<string> = new Set([
   "TASK_FINISHED",
   "TASK_FAILED",
   "TASK_KILLED",
@@ -12,5 +12,5 @@ const FINAL: ReadonlySet<string> = new Set([
 
 /** A task in a terminal state never runs again. */
 export function isTerminal(state: string): boolean {
-  return FINAL.has(state);
+  return TERMINAL_STATES.has(state);
 }

@@ -13,6 +13,6 @@ export const USER_REQUESTS_MAX = 1_000;
 /** The limit per request. A framework drops the rest. */
 export const USER_REQUEST_PATHS_MAX = 16;
 
-export function userRequestText({ principal, action, about }: UserRequest): string {
+export function formatUserRequest({ principal, action, about }: UserRequest): string {
   return `${principal} ${action} ${about.join(", ")}`;
 }

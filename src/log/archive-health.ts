@@ -1,6 +1,6 @@
 // Tracks the health of the archive. After an error it schedules retries indefinitely, with exponential backoff. Failure
 // and recovery are each logged once.
-import type { Clock, Timer, Tracer } from "../kernel/ports.ts";
+import type { Clock, Logger, Timer } from "../kernel/ports.ts";
 import { ARCHIVE_RETRY_MS_MAX, ARCHIVE_RETRY_MS_MIN } from "./limits.ts";
 
 export type ArchiveHealth =
@@ -8,26 +8,26 @@ export type ArchiveHealth =
   /** `sinceMs` is the Unix time of the first error, and `why` is the message of the latest one. */
   | { readonly kind: "failing"; readonly why: string; readonly sinceMs: number; readonly tries: number };
 
-interface Failing {
+interface FailureState {
   readonly sinceMs: number;
   why: string;
   isNoSpace: boolean;
   tries: number;
 }
 
-export class HealthOfArchive {
+export class ArchiveHealthTracker {
   readonly #clock: Clock;
-  readonly #tracer: Tracer;
+  readonly #logger: Logger;
   readonly #retry: () => void;
-  #failing: Failing | undefined;
+  #failing: FailureState | undefined;
   /** Set while waiting for the next retry. */
-  #pause: Timer | undefined;
+  #retryTimer: Timer | undefined;
   #isStopped = false;
 
   /** @param retry called when a retry is due; it must result in a call to `recordFailure` or `recordSuccess` */
-  constructor(clock: Clock, tracer: Tracer, retry: () => void) {
+  constructor(clock: Clock, logger: Logger, retry: () => void) {
     this.#clock = clock;
-    this.#tracer = tracer;
+    this.#logger = logger;
     this.#retry = retry;
   }
 
@@ -42,45 +42,45 @@ export class HealthOfArchive {
   }
 
   /** True if the last write found the disk full. The remaining space is then left to the log. */
-  get lacksSpace(): boolean {
+  get isDiskFull(): boolean {
     return this.#failing?.isNoSpace === true;
   }
 
   /** False between an error and the next retry. */
-  get mayTry(): boolean {
-    return this.#pause === undefined;
+  get canAttempt(): boolean {
+    return this.#retryTimer === undefined;
   }
 
-  failed(error: unknown): void {
+  recordFailure(error: unknown): void {
     const why = error instanceof Error ? error.message : String(error);
     const isNoSpace = isNoSpaceError(error);
     if (this.#failing === undefined) {
       this.#failing = { sinceMs: this.#clock.wallMs(), why, isNoSpace, tries: 0 };
       const consequence = "compression is suspended until a retry succeeds";
-      this.#tracer.warn("log.archiveFailed", { why, consequence });
+      this.#logger.warn("log.archiveFailed", { why, consequence });
     }
     this.#failing.why = why;
     this.#failing.isNoSpace = isNoSpace;
-    if (this.#pause === undefined && !this.#isStopped) this.#wait(this.#failing);
+    if (this.#retryTimer === undefined && !this.#isStopped) this.#scheduleRetry(this.#failing);
   }
 
-  works(): void {
+  recordSuccess(): void {
     if (this.#failing === undefined) return;
     const { sinceMs, tries } = this.#failing;
     this.#failing = undefined;
-    this.#tracer.info("log.archiveRecovered", { afterMs: this.#clock.wallMs() - sinceMs, tries });
+    this.#logger.info("log.archiveRecovered", { afterMs: this.#clock.wallMs() - sinceMs, tries });
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#pause?.cancel();
+    this.#retryTimer?.cancel();
   }
 
-  #wait(failing: Failing): void {
+  #scheduleRetry(failing: FailureState): void {
     const delayMs = Math.min(ARCHIVE_RETRY_MS_MAX, ARCHIVE_RETRY_MS_MIN * 2 ** failing.tries);
     failing.tries += 1;
-    this.#pause = this.#clock.after(delayMs, () => {
-      this.#pause = undefined;
+    this.#retryTimer = this.#clock.after(delayMs, () => {
+      this.#retryTimer = undefined;
       this.#retry();
     });
   }

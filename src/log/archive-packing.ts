@@ -1,9 +1,9 @@
 // Compresses an archived file into a new file.
 import type { Disk, DiskFile } from "../kernel/ports.ts";
-import { PACKED_PIECE_BYTES } from "./limits.ts";
-import { type Compressor, Packer } from "./packed.ts";
+import { COMPRESSION_CHUNK_BYTES } from "./limits.ts";
+import { ChunkCompressor, type Compressor } from "./packed.ts";
 
-export interface Packing {
+export interface CompressFileOptions {
   readonly disk: Disk;
   readonly from: string;
   readonly to: string;
@@ -16,11 +16,11 @@ export interface Packing {
  * Removes an incomplete output file, because the disk may be full and the log needs the space.
  * @returns the number of bytes durably written, or undefined if stopped early
  */
-export async function packFile(packing: Packing): Promise<number | undefined> {
-  const { disk, from, to } = packing;
+export async function compressFile(options: CompressFileOptions): Promise<number | undefined> {
+  const { disk, from, to } = options;
   try {
     const bytes = await withFile(disk, from, (source) =>
-      withFile(disk, to, (target) => copyPacked(packing, source, target)),
+      withFile(disk, to, (target) => copyCompressed(options, source, target)),
     );
     if (bytes === undefined) await disk.remove(to);
     return bytes;
@@ -30,20 +30,20 @@ export async function packFile(packing: Packing): Promise<number | undefined> {
   }
 }
 
-async function copyPacked(
-  { compressor, isStopped }: Packing,
+async function copyCompressed(
+  { compressor, isStopped }: CompressFileOptions,
   source: DiskFile,
   target: DiskFile,
 ): Promise<number | undefined> {
   await target.truncate(0);
   let end = 0;
-  const packer = new Packer(compressor, async (bytes) => {
+  const packer = new ChunkCompressor(compressor, async (bytes) => {
     await target.write(end, bytes);
     end += bytes.length;
   });
   const size = await source.size();
-  for (let at = 0; at < size && !isStopped(); at += PACKED_PIECE_BYTES)
-    await packer.write(await source.read(at, PACKED_PIECE_BYTES));
+  for (let offset = 0; offset < size && !isStopped(); offset += COMPRESSION_CHUNK_BYTES)
+    await packer.write(await source.read(offset, COMPRESSION_CHUNK_BYTES));
   if (isStopped()) return undefined;
   await packer.finish();
   await target.sync();
@@ -51,7 +51,7 @@ async function copyPacked(
 }
 
 /** Returns the size of an existing file in bytes. */
-export function sizeOf(disk: Disk, path: string): Promise<number> {
+export function fileSize(disk: Disk, path: string): Promise<number> {
   return withFile(disk, path, (file) => file.size());
 }
 

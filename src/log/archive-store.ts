@@ -1,12 +1,12 @@
 // Names, lists and reads the files in the archive: compacted segments, and the snapshots from which they can be
 // replayed.
 import type { Disk } from "../kernel/ports.ts";
-import { LogDamage } from "./errors.ts";
+import { LogCorruptionError } from "./errors.ts";
 import { hex16 } from "./format.ts";
 import type { Compressor } from "./packed.ts";
-import { unpack } from "./packed.ts";
+import { decompressChunks } from "./packed.ts";
 
-export const ARCHIVE_FOLDER = "archive";
+export const ARCHIVE_DIR = "archive";
 
 export interface ArchivedFile {
   readonly kind: "segment" | "snapshot";
@@ -23,8 +23,8 @@ export interface ArchivedFile {
 
 /** `<order>-<detail>-<since>.log` or `.snap`, 16 hex digits each, and the compressor's suffix. */
 export function archivedName(file: Omit<ArchivedFile, "path">): string {
-  const end = file.kind === "segment" ? "log" : "snap";
-  return `${hex16(file.order)}-${hex16(file.detail)}-${hex16(file.sinceMs)}.${end}${file.suffix}`;
+  const extension = file.kind === "segment" ? "log" : "snap";
+  return `${hex16(file.order)}-${hex16(file.detail)}-${hex16(file.sinceMs)}.${extension}${file.suffix}`;
 }
 
 function parseArchivedName(directory: string, name: string): ArchivedFile | undefined {
@@ -39,24 +39,24 @@ function parseArchivedName(directory: string, name: string): ArchivedFile | unde
 export async function listArchive(
   disk: Disk,
   logDirectory: string,
-): Promise<{ readonly files: ArchivedFile[]; readonly superfluous: string[] }> {
-  const directory = `${logDirectory}/${ARCHIVE_FOLDER}`;
+): Promise<{ readonly files: ArchivedFile[]; readonly obsolete: string[] }> {
+  const directory = `${logDirectory}/${ARCHIVE_DIR}`;
   const newest = new Map<string, ArchivedFile>();
-  const superfluous: string[] = [];
+  const obsolete: string[] = [];
   for (const name of await disk.list(directory)) {
     const file = parseArchivedName(directory, name);
     if (file === undefined) {
-      if (name.endsWith(".tmp")) superfluous.push(`${directory}/${name}`);
+      if (name.endsWith(".tmp")) obsolete.push(`${directory}/${name}`);
       continue;
     }
     const key = `${file.kind}-${file.order}-${file.detail}`;
     const other = newest.get(key);
     const isBetter = other === undefined || other.suffix === "";
-    if (other !== undefined) superfluous.push(isBetter ? other.path : file.path);
+    if (other !== undefined) obsolete.push(isBetter ? other.path : file.path);
     if (isBetter) newest.set(key, file);
   }
   const files = [...newest.values()].sort((a, b) => a.order - b.order || a.detail - b.detail);
-  return { files, superfluous };
+  return { files, obsolete };
 }
 
 /** Returns the decompressed content, or undefined if the file has been deleted. Rejects with LogCorruptionError. */
@@ -67,9 +67,9 @@ export async function readArchived(
 ): Promise<Uint8Array | undefined> {
   const bytes = await disk.read(path);
   if (bytes === undefined || suffix === "") return bytes;
-  const compressor = compressors.find((each) => each.suffix === suffix);
+  const compressor = compressors.find((candidate) => candidate.suffix === suffix);
   if (compressor === undefined)
-    throw new LogDamage(
+    throw new LogCorruptionError(
       path,
       0,
       `this program cannot read ${suffix} files`,
@@ -77,17 +77,17 @@ export async function readArchived(
     );
   const readAt = async (offset: number, length: number): Promise<Uint8Array> =>
     bytes.subarray(offset, offset + length);
-  const pieces: Uint8Array[] = [];
-  for await (const piece of unpack(path, readAt, compressor)) pieces.push(piece);
-  return joined(pieces);
+  const chunks: Uint8Array[] = [];
+  for await (const chunk of decompressChunks(path, readAt, compressor)) chunks.push(chunk);
+  return concat(chunks);
 }
 
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    whole.set(piece, at);
-    at += piece.length;
+function concat(chunks: readonly Uint8Array[]): Uint8Array {
+  const result = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    result.set(chunk, offset);
+    offset += chunk.length;
   }
-  return whole;
+  return result;
 }

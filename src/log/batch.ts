@@ -4,6 +4,7 @@ import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";
 import { crc32c } from "./crc32c.ts";
 import {
+  alignToSector,
   BATCH_HEADER_BYTES,
   countZeroSectors,
   ENTRY_PREFIX_BYTES,
@@ -14,7 +15,6 @@ import {
   RECORD_HEADER_BYTES,
   RECORD_KINDS,
   SECTOR_BYTES,
-  sectorEnd,
   setUint53,
   viewOf,
 } from "./format.ts";
@@ -29,7 +29,7 @@ export interface BatchStart {
   readonly commit: LogIndex;
 }
 
-const FIRST_BUFFER_BYTES = 64 * 1024;
+const INITIAL_BUFFER_BYTES = 64 * 1024;
 
 /** Bytes that a record takes in a batch. */
 export function entryRecordBytes(entry: LogEntry): number {
@@ -40,12 +40,12 @@ export const SMALL_RECORD_BYTES_MAX = RECORD_HEADER_BYTES + HARD_STATE_BYTES_MAX
 
 /** A batch owns its buffer and is reused. */
 export class Batch {
-  #bytes = new Uint8Array(FIRST_BUFFER_BYTES);
+  #bytes = new Uint8Array(INITIAL_BUFFER_BYTES);
   #view = viewOf(this.#bytes);
   #end = 0;
   #chain = 0;
   #start: BatchStart | undefined;
-  #settled: Settled = settledPromise();
+  #completion: Deferred = createDeferred();
   /** The highest entry index since the batch's last reset record, or 0 if there are no entries. */
   maxIndex = 0;
   /** True if the batch contains a reset record, which makes all earlier segments obsolete. */
@@ -54,11 +54,11 @@ export class Batch {
   hardState: HardState | undefined;
 
   /** Clears the batch for reuse. */
-  begin(start: BatchStart): void {
+  reset(start: BatchStart): void {
     this.#start = start;
     this.#chain = start.chain;
     this.#end = SECTOR_BYTES + BATCH_HEADER_BYTES;
-    this.#settled = settledPromise();
+    this.#completion = createDeferred();
     this.maxIndex = 0;
     this.hasReset = false;
     this.hardState = undefined;
@@ -80,8 +80,8 @@ export class Batch {
   }
 
   /** Settles when the batch is durable or the write has failed. Shared by all appends in the batch. */
-  get settled(): Settled {
-    return this.#settled;
+  get completion(): Deferred {
+    return this.#completion;
   }
 
   get start(): BatchStart {
@@ -91,18 +91,18 @@ export class Batch {
 
   addEntry(entry: LogEntry): void {
     const body = ENTRY_PREFIX_BYTES + entry.payload.length;
-    const at = this.#beginRecord(RECORD_KINDS.entry, body);
-    setUint53(this.#view, at, entry.index);
-    setUint53(this.#view, at + 8, entry.term);
-    this.#bytes.set(entry.payload, at + ENTRY_PREFIX_BYTES);
+    const offset = this.#beginRecord(RECORD_KINDS.entry, body);
+    setUint53(this.#view, offset, entry.index);
+    setUint53(this.#view, offset + 8, entry.term);
+    this.#bytes.set(entry.payload, offset + ENTRY_PREFIX_BYTES);
     this.#endRecord(body);
     this.maxIndex = Math.max(this.maxIndex, entry.index);
   }
 
   addHardState(state: HardState): void {
     this.#reserve(SMALL_RECORD_BYTES_MAX);
-    const at = this.#end + RECORD_HEADER_BYTES;
-    const body = encodeHardStateRecord(this.#view, at, state);
+    const offset = this.#end + RECORD_HEADER_BYTES;
+    const body = encodeHardStateRecord(this.#view, offset, state);
     this.#beginRecord(RECORD_KINDS.hardState, body);
     this.#endRecord(body);
     this.hardState = state;
@@ -110,16 +110,16 @@ export class Batch {
 
   /** The record is padded with a zero for older readers, which parse unknown record kinds as entries. */
   addCommit(index: LogIndex): void {
-    const at = this.#beginRecord(RECORD_KINDS.commit, 16);
-    setUint53(this.#view, at, index);
-    setUint53(this.#view, at + 8, 0);
+    const offset = this.#beginRecord(RECORD_KINDS.commit, 16);
+    setUint53(this.#view, offset, index);
+    setUint53(this.#view, offset + 8, 0);
     this.#endRecord(16);
   }
 
   addReset(point: LogPoint): void {
-    const at = this.#beginRecord(RECORD_KINDS.reset, 16);
-    setUint53(this.#view, at, point.index);
-    setUint53(this.#view, at + 8, point.term);
+    const offset = this.#beginRecord(RECORD_KINDS.reset, 16);
+    setUint53(this.#view, offset, point.index);
+    setUint53(this.#view, offset + 8, point.term);
     this.#endRecord(16);
     this.maxIndex = 0;
     this.hasReset = true;
@@ -143,7 +143,7 @@ export class Batch {
 
   /** Pads with zeros to the next sector boundary and returns that buffer offset. */
   #pad(): number {
-    const padded = sectorEnd(this.#end);
+    const padded = alignToSector(this.#end);
     this.#reserve(padded - this.#end);
     this.#bytes.fill(0, this.#end, padded);
     return padded;
@@ -166,22 +166,22 @@ export class Batch {
   }
 
   #reserve(bytes: number): void {
-    const wanted = this.#end + bytes;
-    if (wanted <= this.#bytes.length) return;
-    const grown = new Uint8Array(Math.max(this.#bytes.length * 2, sectorEnd(wanted)));
+    const required = this.#end + bytes;
+    if (required <= this.#bytes.length) return;
+    const grown = new Uint8Array(Math.max(this.#bytes.length * 2, alignToSector(required)));
     grown.set(this.#bytes.subarray(0, this.#end));
     this.#bytes = grown;
     this.#view = viewOf(grown);
   }
 }
 
-export interface Settled {
+export interface Deferred {
   readonly promise: Promise<void>;
   readonly resolve: () => void;
   readonly reject: (reason: Error) => void;
 }
 
-function settledPromise(): Settled {
+function createDeferred(): Deferred {
   let resolve: () => void = () => undefined;
   let reject: (reason: Error) => void = () => undefined;
   const promise = new Promise<void>((whenDone, whenFailed) => {

@@ -5,8 +5,8 @@
 const REFLECTED_POLYNOMIAL = 0x82f63b78;
 const SLICES = 16;
 const TABLES = makeTables();
-const [t0, t1, t2, t3, t4, t5, t6, t7] = eightFrom(0);
-const [t8, t9, t10, t11, t12, t13, t14, t15] = eightFrom(8);
+const [t0, t1, t2, t3, t4, t5, t6, t7] = eightTables(0);
+const [t8, t9, t10, t11, t12, t13, t14, t15] = eightTables(8);
 
 /**
  * Returns the checksum of bytes[start, end), in [0, 2^32). Pass the checksum of the preceding bytes as `seed` to
@@ -14,15 +14,15 @@ const [t8, t9, t10, t11, t12, t13, t14, t15] = eightFrom(8);
  */
 export function crc32c(bytes: Uint8Array, start: number, end: number, seed = 0): number {
   let crc = ~seed;
-  let at = start;
+  let i = start;
   if (end - start >= SLICES) {
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    for (; at + SLICES <= end; at += SLICES) {
-      const first = firstHalf(crc ^ view.getInt32(at, true), view.getInt32(at + 4, true));
-      crc = first ^ secondHalf(view.getInt32(at + 8, true), view.getInt32(at + 12, true));
+    for (; i + SLICES <= end; i += SLICES) {
+      const first = firstHalf(crc ^ view.getInt32(i, true), view.getInt32(i + 4, true));
+      crc = first ^ secondHalf(view.getInt32(i + 8, true), view.getInt32(i + 12, true));
     }
   }
-  for (; at < end; at++) crc = (t0[(crc ^ (bytes[at] as number)) & 0xff] as number) ^ (crc >>> 8);
+  for (; i < end; i++) crc = (t0[(crc ^ (bytes[i] as number)) & 0xff] as number) ^ (crc >>> 8);
   return ~crc >>> 0;
 }
 
@@ -60,9 +60,9 @@ function makeTables(): Int32Array {
     for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 1 ? (crc >>> 1) ^ REFLECTED_POLYNOMIAL : crc >>> 1;
     all[byte] = crc;
   }
-  for (let at = 256; at < all.length; at++) {
-    const before = all[at - 256] as number;
-    all[at] = (all[before & 0xff] as number) ^ (before >>> 8);
+  for (let i = 256; i < all.length; i++) {
+    const before = all[i - 256] as number;
+    all[i] = (all[before & 0xff] as number) ^ (before >>> 8);
   }
   return all;
 }
@@ -79,7 +79,7 @@ type Tables = readonly [
 ];
 
 /** Returns eight separate tables, because indexing them is faster than indexing one table with offsets. */
-function eightFrom(first: number): Tables {
+function eightTables(first: number): Tables {
   const table = (slice: number) => TABLES.subarray(slice * 256, slice * 256 + 256);
   return [
     table(first),

@@ -2,7 +2,7 @@
 // failure the process must exit, because a failed fsync leaves the disk's contents unknown.
 
 /** Durable data differs from what was written. Opening the log fails instead of guessing (design invariant 1). */
-export class LogDamage extends Error {
+export class LogCorruptionError extends Error {
   readonly file: string;
   /** Bytes from the start of the file. */
   readonly offset: number;
@@ -21,7 +21,7 @@ export class LogDamage extends Error {
 }
 
 /** The file is intact, but this program cannot read its format version. Log repair never touches such a file. */
-export class UnsupportedLogFormat extends LogDamage {
+export class UnsupportedLogFormatError extends LogCorruptionError {
   constructor(file: string, version: number, supported: number) {
     const advice =
       version > supported
@@ -33,7 +33,7 @@ export class UnsupportedLogFormat extends LogDamage {
 }
 
 /** A write, fsync, rename or removal failed. The log rejects all further calls, and the process must restart. */
-export class LogFailure extends Error {
+export class LogIoError extends Error {
   readonly operation: string;
 
   constructor(operation: string, cause: unknown) {

@@ -77,7 +77,7 @@ export function hex16(value: number): string {
 }
 
 /** Rounds the offset up to a multiple of the sector size. */
-export function sectorEnd(offset: number): number {
+export function alignToSector(offset: number): number {
   return Math.ceil(offset / SECTOR_BYTES) * SECTOR_BYTES;
 }
 
@@ -244,15 +244,15 @@ export function decodeHardState(
 
 /** True if bytes[start, end) are all zero. */
 export function isZero(bytes: Uint8Array, start: number, end: number): boolean {
-  for (let at = start; at < end; at++) if (bytes[at] !== 0) return false;
+  for (let offset = start; offset < end; offset++) if (bytes[offset] !== 0) return false;
   return true;
 }
 
 /** Counts the all-zero sectors that start in [start, end). `end` may cut the last one short. */
 export function countZeroSectors(bytes: Uint8Array, start: number, end: number): number {
   let count = 0;
-  for (let at = start; at < end; at += SECTOR_BYTES) {
-    if (isZero(bytes, at, Math.min(at + SECTOR_BYTES, end))) count++;
+  for (let offset = start; offset < end; offset += SECTOR_BYTES) {
+    if (isZero(bytes, offset, Math.min(offset + SECTOR_BYTES, end))) count++;
   }
   return count;
 }

@@ -1,13 +1,13 @@
 // Stores the id of the log's Raft group in a separate one-sector file, so that it survives log corruption. The file is
 // replaced atomically and ignored if unreadable. The log treats the id as opaque.
-import { encodedOf } from "../kernel/encoded.ts";
+import { toEncodedMessage } from "../kernel/encoded.ts";
 import type { Disk } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
 import { SECTOR_BYTES } from "./format.ts";
 import { GROUP_CHARACTERS_MAX } from "./limits.ts";
 import { TEMPORARY_SUFFIX } from "./snapshot-format.ts";
 
-const MAGIC = bytesOf("TEPUIGRP");
+const MAGIC = asciiBytes("TEPUIGRP");
 const GROUP_VERSION = 1;
 const VERSION_AT = MAGIC.length;
 const LENGTH_AT = VERSION_AT + 1;
@@ -54,7 +54,7 @@ function encode(name: string): Uint8Array {
   bytes.set(MAGIC);
   bytes[VERSION_AT] = GROUP_VERSION;
   bytes[LENGTH_AT] = name.length;
-  bytes.set(bytesOf(name), NAME_AT);
+  bytes.set(asciiBytes(name), NAME_AT);
   new DataView(bytes.buffer).setUint32(CHECKSUM_AT, crc32c(bytes, 0, CHECKSUM_AT), true);
   return bytes;
 }
@@ -63,11 +63,11 @@ function decode(bytes: Uint8Array): string | undefined {
   if (bytes.length < SECTOR_BYTES || !MAGIC.every((byte, at) => bytes[at] === byte)) return undefined;
   const checksum = new DataView(bytes.buffer, bytes.byteOffset).getUint32(CHECKSUM_AT, true);
   if (checksum !== crc32c(bytes, 0, CHECKSUM_AT) || bytes[VERSION_AT] !== GROUP_VERSION) return undefined;
-  const name = encodedOf(bytes.subarray(NAME_AT, NAME_AT + (bytes[LENGTH_AT] ?? 0)));
+  const name = toEncodedMessage(bytes.subarray(NAME_AT, NAME_AT + (bytes[LENGTH_AT] ?? 0)));
   return isGroupName(name) ? name : undefined;
 }
 
 /** @param text ASCII */
-function bytesOf(text: string): Uint8Array {
+function asciiBytes(text: string): Uint8Array {
   return Uint8Array.from(text, (character) => character.charCodeAt(0));
 }

@@ -4,7 +4,7 @@
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
-import { UnsupportedLogFormat } from "./errors.ts";
+import { UnsupportedLogFormatError } from "./errors.ts";
 import {
   decodeHardState,
   encodeHardState,
@@ -33,10 +33,10 @@ export interface HardStateSlot {
   readonly end: DurableEnd;
 }
 
-export interface FoundHardState {
+export interface HardStateSlots {
   readonly newest: HardStateSlot | undefined;
   /** True if both slots are valid, which guarantees that `newest` is the last durable write. */
-  readonly isWhole: boolean;
+  readonly bothValid: boolean;
 }
 
 export const NO_END: DurableEnd = { sequence: 0, offset: 0 };
@@ -55,14 +55,14 @@ export function hardStatePath(directory: string): string {
 }
 
 /** Reads the valid slots without modifying the file. A missing file has none. Rejects with UnsupportedLogFormatError. */
-export async function readHardStateFile(disk: Disk, directory: string): Promise<FoundHardState> {
+export async function readHardStateFile(disk: Disk, directory: string): Promise<HardStateSlots> {
   const path = hardStatePath(directory);
   const bytes = (await salvage(disk, path))?.bytes;
   const slots =
     bytes === undefined ? [] : [0, SLOT_DISTANCE_BYTES].map((offset) => decodeSlot(path, bytes, offset));
-  const whole = slots.filter((slot) => slot !== undefined);
-  whole.sort((a, b) => b.number - a.number);
-  return { newest: whole[0], isWhole: whole.length === 2 };
+  const valid = slots.filter((slot) => slot !== undefined);
+  valid.sort((a, b) => b.number - a.number);
+  return { newest: valid[0], bothValid: valid.length === 2 };
 }
 
 /** The hard state file of an open log. The owner must serialize writes. */
@@ -82,7 +82,7 @@ export class HardStateFile {
   static async open(
     disk: Disk,
     directory: string,
-    found: FoundHardState,
+    found: HardStateSlots,
     hardState: HardState,
   ): Promise<HardStateFile> {
     const file = await disk.open(hardStatePath(directory));
@@ -149,7 +149,7 @@ function decodeSlot(path: string, file: Uint8Array, at: number): HardStateSlot |
   if (view.getUint32(0, true) !== MAGIC_LOW || view.getUint32(4, true) !== MAGIC_HIGH) return undefined;
   if (view.getUint32(SECTOR_BYTES - 4, true) !== crc32c(bytes, 0, SECTOR_BYTES - 4)) return undefined;
   const version = view.getUint32(8, true);
-  if (version > SLOT_VERSION) throw new UnsupportedLogFormat(path, version, SLOT_VERSION);
+  if (version > SLOT_VERSION) throw new UnsupportedLogFormatError(path, version, SLOT_VERSION);
   if (version !== SLOT_VERSION) return undefined;
   return {
     number: getUint53(view, 16),

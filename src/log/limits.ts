@@ -17,9 +17,9 @@ export interface LogLimits {
   /** The payload size of a checksummed snapshot block, which is also the unit of reading. */
   readonly snapshotBlockBytes: number;
   /** The number of snapshots to retain. */
-  readonly snapshotsKept: number;
+  readonly snapshotsRetained: number;
   /** The number of quarantined corrupt files to retain. */
-  readonly damagedFilesKept: number;
+  readonly corruptFilesRetained: number;
 }
 
 const MIB = 1024 * 1024;
@@ -31,26 +31,26 @@ export const DEFAULT_LOG_LIMITS: LogLimits = {
   pendingBytesMax: 128 * MIB,
   preallocateBytes: MIB,
   snapshotBlockBytes: 256 * 1024,
-  snapshotsKept: 2,
-  damagedFilesKept: 16,
+  snapshotsRetained: 2,
+  corruptFilesRetained: 16,
 };
 
 /** The length limit of a member id in UTF-16 code units. The id must fit in a segment header. */
 export const MEMBER_ID_UNITS_MAX = 200;
 
 /** After a read error, a file is read in blocks of this size to locate the bad block. */
-export const UNREADABLE_PIECE_BYTES = 4096;
+export const SALVAGE_BLOCK_BYTES = 4096;
 /** Read attempts per block before it counts as lost. */
-export const UNREADABLE_TRIES_MAX = 3;
+export const SALVAGE_ATTEMPTS_MAX = 3;
 
 /** The length limit of a Raft group id. */
 export const GROUP_CHARACTERS_MAX = 64;
 
 /** The chunk size for compressing archived and exported files. */
-export const PACKED_PIECE_BYTES = MIB;
+export const COMPRESSION_CHUNK_BYTES = MIB;
 /** The initial retry delay of the archive. It doubles after each failure. */
 export const ARCHIVE_RETRY_MS_MIN = 1000;
 /** The maximum retry delay of the archive. */
 export const ARCHIVE_RETRY_MS_MAX = 300_000;
 /** The upper bound on a chunk's size after compression. */
-export const PACKED_PIECE_BYTES_MAX = 2 * MIB;
+export const COMPRESSED_CHUNK_BYTES_MAX = 2 * MIB;

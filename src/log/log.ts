@@ -2,17 +2,17 @@
 import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";
 import { asIndex } from "../kernel/ids.ts";
-import type { Disk, Tracer } from "../kernel/ports.ts";
+import type { Disk, Logger } from "../kernel/ports.ts";
 import type { Archive } from "./archive.ts";
 import type { ArchiveHealth } from "./archive-health.ts";
-import { LogFailure } from "./errors.ts";
+import { LogIoError } from "./errors.ts";
 import { isGroupName, writeGroupFile } from "./group-file.ts";
 import type { LogLimits } from "./limits.ts";
 import { MEMBER_ID_UNITS_MAX } from "./limits.ts";
-import { oneAtATime } from "./one-at-a-time.ts";
-import type { Position } from "./position.ts";
+import { createSerialQueue } from "./one-at-a-time.ts";
+import type { TermIndex } from "./position.ts";
 import type { Segment } from "./recovery.ts";
-import type { LogWritten, SegmentWriter } from "./segment-writer.ts";
+import type { LogWriteStats, SegmentWriter } from "./segment-writer.ts";
 import type { SnapshotReader } from "./snapshot-reader.ts";
 import type { SnapshotSink, Snapshots } from "./snapshots.ts";
 import type { HardState, HardStateUpdate, LogEntry, LogPoint, SnapshotMeta } from "./types.ts";
@@ -25,13 +25,13 @@ export interface AppendRequest {
   readonly commit?: LogIndex;
 }
 
-export interface LogParts {
+export interface LogDependencies {
   readonly disk: Disk;
   readonly directory: string;
   readonly limits: LogLimits;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly segments: Segment[];
-  readonly position: Position;
+  readonly position: TermIndex;
   readonly writer: SegmentWriter;
   readonly snapshots: Snapshots;
   /** Receives compacted segments. Without an archive they are deleted. */
@@ -40,34 +40,34 @@ export interface LogParts {
 
 /** After a LogIoError every call fails, and the process must exit (design invariant 1). */
 export class Log {
-  readonly #parts: LogParts;
-  readonly #exclusively = oneAtATime();
+  readonly #deps: LogDependencies;
+  readonly #exclusively = createSerialQueue();
 
-  constructor(parts: LogParts) {
-    this.#parts = parts;
+  constructor(deps: LogDependencies) {
+    this.#deps = deps;
   }
 
   /** The index of the last appended entry, durable or not, or the snapshot's index if no entry follows it. */
   get lastIndex(): LogIndex {
-    return this.#parts.position.last;
+    return this.#deps.position.last;
   }
 
   /** Returns the term of an entry or of the position just before the first entry, and undefined for other indexes. */
   termAt(index: LogIndex): Term | undefined {
-    return this.#parts.position.termAt(index);
+    return this.#deps.position.termAt(index);
   }
 
   get snapshot(): SnapshotMeta | undefined {
-    return this.#parts.snapshots.newest;
+    return this.#deps.snapshots.newest;
   }
 
   /** Bytes appended but not yet durable. Used for flow control. */
   get pendingBytes(): number {
-    return this.#parts.writer.pendingBytes;
+    return this.#deps.writer.pendingBytes;
   }
 
-  get written(): LogWritten {
-    return this.#parts.writer.written;
+  get written(): LogWriteStats {
+    return this.#deps.writer.written;
   }
 
   /**
@@ -77,7 +77,7 @@ export class Log {
   append(request: AppendRequest): Promise<void> {
     const entries = request.entries ?? [];
     this.#checkEntries(entries);
-    return this.#parts.writer.append(entries, this.#nextHardState(request.hardState), request.commit);
+    return this.#deps.writer.append(entries, this.#nextHardState(request.hardState), request.commit);
   }
 
   /**
@@ -88,32 +88,32 @@ export class Log {
     point: LogPoint,
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   ): Promise<SnapshotMeta> {
-    this.#checkAlive();
-    return this.#parts.snapshots.write(point, chunks);
+    this.#throwIfFailed();
+    return this.#deps.snapshots.write(point, chunks);
   }
 
   /** Starts receiving a snapshot from the leader. Call `resetTo` after `finish`. */
   async beginSnapshotReceive(point: LogPoint): Promise<SnapshotSink> {
-    this.#checkAlive();
-    return this.#parts.snapshots.beginReceive(point);
+    this.#throwIfFailed();
+    return this.#deps.snapshots.beginReceive(point);
   }
 
   /** Opens the newest snapshot, if any, for sequential or random reads. The reader must be closed. */
   readSnapshot(): Promise<SnapshotReader | undefined> {
-    return this.#parts.snapshots.read();
+    return this.#deps.snapshots.read();
   }
 
   /**
    * Removes the segments that contain only entries below `firstRetained`, which must be at most the snapshot's index
    * plus one.
    */
-  compact(firstKept: LogIndex): Promise<void> {
+  compact(firstRetained: LogIndex): Promise<void> {
     const covered = this.snapshot?.index ?? 0;
-    assert(firstKept <= covered + 1, "cannot compact entries that no snapshot covers", {
-      firstKept,
+    assert(firstRetained <= covered + 1, "cannot compact entries that no snapshot covers", {
+      firstKept: firstRetained,
       covered,
     });
-    return this.#removeSegments((segment) => segment.maxIndex < firstKept);
+    return this.#removeSegments((segment) => segment.maxIndex < firstRetained);
   }
 
   /**
@@ -123,19 +123,19 @@ export class Log {
    */
   writeGroup(name: string): Promise<void> {
     assert(isGroupName(name), "invalid group id", { name });
-    this.#checkAlive();
-    const { disk, directory } = this.#parts;
+    this.#throwIfFailed();
+    const { disk, directory } = this.#deps;
     return this.#guard("group file write", () => writeGroupFile(disk, directory, name));
   }
 
   /** Undefined without an archive. */
   get archiveHealth(): ArchiveHealth | undefined {
-    return this.#parts.archive?.health;
+    return this.#deps.archive?.health;
   }
 
   /** Resolves when the archive, if there is a healthy one, has compressed all segments compacted so far. */
-  async archived(): Promise<void> {
-    await this.#parts.archive?.settled();
+  async waitForArchive(): Promise<void> {
+    await this.#deps.archive?.settled();
   }
 
   /**
@@ -147,8 +147,8 @@ export class Log {
     assert(index === point.index && term === point.term, "the log can only be reset to the newest snapshot", {
       ...point,
     });
-    if (this.#parts.position.termAt(point.index) === point.term) return { keptEntries: true };
-    await this.#parts.writer.reset(point);
+    if (this.#deps.position.termAt(point.index) === point.term) return { keptEntries: true };
+    await this.#deps.writer.reset(point);
     await this.#removeSegments((segment) => segment.maxIndex === 0);
     return { keptEntries: false };
   }
@@ -156,30 +156,30 @@ export class Log {
   /** Waits for pending appends, records the durable end and closes the files. */
   async close(): Promise<void> {
     try {
-      await this.#parts.writer.append([], undefined);
+      await this.#deps.writer.append([], undefined);
     } finally {
-      await this.#parts.writer.close();
-      await this.#parts.archive?.close();
+      await this.#deps.writer.close();
+      await this.#deps.archive?.close();
     }
   }
 
   /** Removes segments oldest first and syncs after each, so that a crash leaves no gap. Never removes the newest. */
-  #removeSegments(isSuperfluous: (segment: Segment) => boolean): Promise<void> {
-    const { segments, tracer } = this.#parts;
+  #removeSegments(isObsolete: (segment: Segment) => boolean): Promise<void> {
+    const { segments, logger } = this.#deps;
     return this.#exclusively(async () => {
-      this.#checkAlive();
+      this.#throwIfFailed();
       for (let oldest = segments[0]; oldest !== undefined && segments.length > 1; oldest = segments[0]) {
-        if (!isSuperfluous(oldest)) return;
+        if (!isObsolete(oldest)) return;
         await this.#guard("removal", () => this.#remove(oldest));
         segments.shift();
-        tracer.debug("log.segmentRemoved", { path: oldest.path });
+        logger.debug("log.segmentRemoved", { path: oldest.path });
       }
     });
   }
 
   async #remove(segment: Segment): Promise<void> {
-    const { disk, directory, archive } = this.#parts;
-    if (archive !== undefined) return archive.takeSegment(segment);
+    const { disk, directory, archive } = this.#deps;
+    if (archive !== undefined) return archive.addSegment(segment);
     await disk.remove(segment.path);
     await disk.syncDirectory(directory);
   }
@@ -188,19 +188,19 @@ export class Log {
     try {
       await action();
     } catch (error) {
-      throw this.#parts.writer.fail(new LogFailure(operation, error));
+      throw this.#deps.writer.fail(new LogIoError(operation, error));
     }
   }
 
-  #checkAlive(): void {
-    if (this.#parts.writer.failure !== undefined) throw this.#parts.writer.failure;
+  #throwIfFailed(): void {
+    if (this.#deps.writer.failure !== undefined) throw this.#deps.writer.failure;
   }
 
   #checkEntries(entries: readonly LogEntry[]): void {
-    const { position, limits } = this.#parts;
+    const { position, limits } = this.#deps;
     const first = entries[0];
     if (first === undefined) return;
-    const covered = this.#covered();
+    const covered = this.#lastImmutableIndex();
     assert(first.index > covered, "cannot replace an entry that a snapshot covers", {
       index: first.index,
       covered,
@@ -210,8 +210,8 @@ export class Log {
       last: position.last,
     });
     let term = position.termAt(first.index - 1) ?? 0;
-    for (const [at, entry] of entries.entries()) {
-      assert(entry.index === first.index + at, "entries are not in sequence", { index: entry.index });
+    for (const [i, entry] of entries.entries()) {
+      assert(entry.index === first.index + i, "entries are not in sequence", { index: entry.index });
       assert(entry.term >= term, "entry terms must not decrease", { index: entry.index, term: entry.term });
       assert(entry.payload.length <= limits.entryBytesMax, "an entry is too large", { index: entry.index });
       term = entry.term;
@@ -222,8 +222,8 @@ export class Log {
    * Returns the last index that can no longer be replaced. A snapshot from the leader becomes the newest before
    * `resetTo` discards the conflicting or outdated entries. Until then those entries may be replaced.
    */
-  #covered(): LogIndex {
-    const { position } = this.#parts;
+  #lastImmutableIndex(): LogIndex {
+    const { position } = this.#deps;
     const { snapshot } = this;
     if (snapshot === undefined || position.termAt(snapshot.index) !== snapshot.term) return position.base;
     return asIndex(Math.max(snapshot.index, position.base));
@@ -231,13 +231,13 @@ export class Log {
 
   #nextHardState(next: HardStateUpdate | undefined): HardState | undefined {
     if (next === undefined) return undefined;
-    const { term, votedFor, healing, lostEnd } = this.#parts.writer.hardState;
+    const { term, votedFor, healing, lostEnd } = this.#deps.writer.hardState;
     assert(next.term >= term, "the term must not decrease", { term, next: next.term });
     assert((next.votedFor ?? "").length <= MEMBER_ID_UNITS_MAX, "a member's id is too long");
     if (next.term === term && votedFor !== null)
       assert(next.votedFor === votedFor, "the vote must not change within a term", { term });
-    const heals = next.healing ?? healing;
-    const end = heals && lostEnd !== undefined ? { lostEnd } : {};
-    return { term: next.term, votedFor: next.votedFor, healing: heals, ...end };
+    const isRepairing = next.healing ?? healing;
+    const end = isRepairing && lostEnd !== undefined ? { lostEnd } : {};
+    return { term: next.term, votedFor: next.votedFor, healing: isRepairing, ...end };
   }
 }

@@ -2,11 +2,11 @@
 // checksum, so batches after the corruption are still readable. A member that knows its last entry can check whether
 // another log is at least as up to date.
 import type { Disk } from "../kernel/ports.ts";
-import type { FoundLog } from "./assess.ts";
+import type { ScannedLog } from "./assess.ts";
 import { decodeBatchHeader, decodeSegmentHeader, SECTOR_BYTES, viewOf } from "./format.ts";
 import { salvage } from "./salvage.ts";
 import { scanSegment } from "./segment-scan.ts";
-import { judgeTail, laterBatch } from "./tail.ts";
+import { classifyTail, findLaterBatch } from "./tail.ts";
 import type { HardState, LogPoint } from "./types.ts";
 
 /**
@@ -14,29 +14,30 @@ import type { HardState, LogPoint } from "./types.ts";
  * repaired. Returns undefined if that entry may itself be corrupt.
  * @param known the hard state before this corruption was recorded
  */
-export async function lostEndOf(
+export async function findLostEnd(
   disk: Disk,
-  found: FoundLog,
+  scanned: ScannedLog,
   known: HardState,
 ): Promise<LogPoint | undefined> {
-  const end = await endOf(disk, found);
+  const end = await findLastEntry(disk, scanned);
   if (!known.healing || end === undefined) return end;
   return known.lostEnd === undefined ? undefined : later(known.lostEnd, end);
 }
 
-async function endOf(disk: Disk, { recovered, slots }: FoundLog): Promise<LogPoint | undefined> {
-  const newest = recovered.damage?.useless.at(-1) ?? recovered.segments.at(-1);
+async function findLastEntry(disk: Disk, { recovered, slots }: ScannedLog): Promise<LogPoint | undefined> {
+  const newest = recovered.damage?.unusable.at(-1) ?? recovered.segments.at(-1);
   const read = newest === undefined ? undefined : await salvage(disk, newest.path);
   if (newest === undefined || read === undefined || read.unreadable !== undefined) return undefined;
   const { sequence, offset } = slots.newest?.end ?? { sequence: 0, offset: 0 };
-  const isWhole = newest.sequence > sequence || (newest.sequence === sequence && read.bytes.length >= offset);
-  return isWhole
-    ? lastPointIn(read.bytes, newest.sequence, newest.sequence === sequence ? offset : 0)
+  const isComplete =
+    newest.sequence > sequence || (newest.sequence === sequence && read.bytes.length >= offset);
+  return isComplete
+    ? lastPointInSegment(read.bytes, newest.sequence, newest.sequence === sequence ? offset : 0)
     : undefined;
 }
 
 /** @param durable the number of bytes known to have been durable */
-export function lastPointIn(bytes: Uint8Array, sequence: number, durable = 0): LogPoint | undefined {
+export function lastPointInSegment(bytes: Uint8Array, sequence: number, durable = 0): LogPoint | undefined {
   if (bytes.length < SECTOR_BYTES) return undefined;
   const decoded = decodeSegmentHeader(bytes);
   if (decoded.kind !== "header") return undefined;
@@ -55,11 +56,11 @@ export function lastPointIn(bytes: Uint8Array, sequence: number, durable = 0): L
   let [from, { chain }] = [SECTOR_BYTES, decoded.header];
   for (;;) {
     const end = scanSegment(bytes, sequence, chain, visitor, from);
-    const isEnd = end.stop === undefined || judgeTail(bytes, sequence, end).kind !== "damage";
+    const isEnd = end.stop === undefined || classifyTail(bytes, sequence, end).kind !== "damage";
     if (isEnd) return end.offset >= durable ? last : undefined;
     // The contents of the corrupt batch are unknown, so only a later entry can establish the end of the log.
     last = undefined;
-    const next = laterBatch(bytes, sequence, end.offset + SECTOR_BYTES);
+    const next = findLaterBatch(bytes, sequence, end.offset + SECTOR_BYTES);
     const header = next === undefined ? undefined : decodeBatchHeader(bytes, viewOf(bytes), next);
     if (next === undefined || header === undefined) return undefined;
     [from, chain] = [next, header.chain];

@@ -1,9 +1,9 @@
 // Runs asynchronous actions sequentially, in submission order.
 
 /** Runs the action after all earlier ones have settled. */
-export type OneAtATime = <Value>(action: () => Promise<Value>) => Promise<Value>;
+export type SerialQueue = <Value>(action: () => Promise<Value>) => Promise<Value>;
 
-export function oneAtATime(): OneAtATime {
+export function createSerialQueue(): SerialQueue {
   let last: Promise<unknown> = Promise.resolve();
   return (action) => {
     const next = last.then(action, action);

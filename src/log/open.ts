@@ -2,25 +2,25 @@
 // and ensures that all returned data is durable.
 import { assert, InvariantError } from "../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../kernel/ids.ts";
-import type { Disk, DiskFile, Tracer } from "../kernel/ports.ts";
-import { silentTracer } from "../kernel/ports.ts";
+import type { Disk, DiskFile, Logger } from "../kernel/ports.ts";
+import { silentLogger } from "../kernel/ports.ts";
 import type { ArchiveOptions } from "./archive.ts";
 import { Archive } from "./archive.ts";
-import type { FoundLog } from "./assess.ts";
-import { findDamage, isOutOfReach, newestHardState, withoutEntries } from "./assess.ts";
+import type { ScannedLog } from "./assess.ts";
+import { findCorruption, hasGapAfterSnapshot, newestHardState, withoutEntries } from "./assess.ts";
 import { SMALL_RECORD_BYTES_MAX } from "./batch.ts";
-import { LogDamage, LogFailure } from "./errors.ts";
+import { LogCorruptionError, LogIoError } from "./errors.ts";
 import { BATCH_HEADER_BYTES, SECTOR_BYTES } from "./format.ts";
 import { readGroupFile } from "./group-file.ts";
 import { HardStateFile, NO_END, readHardStateFile } from "./hard-state-file.ts";
 import type { LogLimits } from "./limits.ts";
 import { DEFAULT_LOG_LIMITS } from "./limits.ts";
 import { Log } from "./log.ts";
-import { lostEndOf } from "./lost-end.ts";
-import { PutAside } from "./put-aside.ts";
+import { findLostEnd } from "./lost-end.ts";
+import { Quarantine } from "./put-aside.ts";
 import type { Recovered } from "./recovery.ts";
 import { recoverSegments } from "./recovery.ts";
-import type { WriterPlace } from "./segment-writer.ts";
+import type { WriterContext } from "./segment-writer.ts";
 import { SegmentWriter } from "./segment-writer.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import type { FoundSnapshots } from "./snapshot-store.ts";
@@ -33,11 +33,11 @@ export interface OpenOptions {
   /** The log's directory. Created if it does not exist. */
   readonly directory: string;
   readonly limits?: Partial<LogLimits>;
-  readonly tracer?: Tracer;
+  readonly logger?: Logger;
   /** Archives compacted files. Without this option they are deleted. */
   readonly archive?: ArchiveOptions;
   /** How to handle corrupt or missing durable data. Defaults to "refuse". */
-  readonly repair?: RepairChoice | ((damaged: DamagedLog) => Promise<RepairChoice>);
+  readonly repair?: RepairChoice | ((corrupt: CorruptLog) => Promise<RepairChoice>);
 }
 
 /**
@@ -50,8 +50,8 @@ export interface OpenOptions {
 export type RepairChoice = "refuse" | "cut" | "salvage";
 
 /** The readable part of a corrupt log, before any repair. */
-export interface DamagedLog {
-  readonly damage: LogDamage;
+export interface CorruptLog {
+  readonly damage: LogCorruptionError;
   /** The entries before the corruption. */
   readonly entries: readonly LogEntry[];
   /** Opens the newest valid snapshot. The reader must be closed. */
@@ -87,39 +87,39 @@ export async function openLog(options: OpenOptions): Promise<OpenedLog> {
   try {
     return await open(options);
   } catch (error) {
-    if (error instanceof LogDamage || error instanceof LogFailure || error instanceof InvariantError)
+    if (error instanceof LogCorruptionError || error instanceof LogIoError || error instanceof InvariantError)
       throw error;
-    throw new LogFailure("opening", error);
+    throw new LogIoError("opening", error);
   }
 }
 
 async function open(options: OpenOptions): Promise<OpenedLog> {
-  const { disk, directory, tracer = silentTracer } = options;
-  const limits = checkedLimits(options.limits ?? {});
+  const { disk, directory, logger = silentLogger } = options;
+  const limits = resolveLimits(options.limits ?? {});
   await disk.makeDirectory(directory);
-  const found = await look(disk, directory);
-  const damage = findDamage(found);
-  const choice = damage === undefined ? "refuse" : await chosen(options, found, damage);
-  const known = newestHardState(found, damage, choice === "salvage");
-  const hardState = damage === undefined ? known : await healingFrom(disk, found, known);
-  const hardStateFile = await HardStateFile.open(disk, directory, found.slots, hardState);
+  const scanned = await scanDirectory(disk, directory);
+  const corruption = findCorruption(scanned);
+  const choice = corruption === undefined ? "refuse" : await chooseRepair(options, scanned, corruption);
+  const known = newestHardState(scanned, corruption, choice === "salvage");
+  const hardState = corruption === undefined ? known : await markForRepair(disk, scanned, known);
+  const hardStateFile = await HardStateFile.open(disk, directory, scanned.slots, hardState);
   // Persist the repair flag before truncating, so that after a crash the shorter log is not mistaken for a complete
   // one.
-  if (damage !== undefined) await hardStateFile.writeBoth(hardState, NO_END);
-  const mended = await mend(disk, found, damage, limits.damagedFilesKept);
-  const place = { disk, directory, limits, tracer };
-  const archive = options.archive === undefined ? undefined : await Archive.open(place, options.archive);
-  return start(place, found, mended, { hardState, file: hardStateFile }, archive);
+  if (corruption !== undefined) await hardStateFile.writeBoth(hardState, NO_END);
+  const repairResult = await repairFiles(disk, scanned, corruption, limits.corruptFilesRetained);
+  const context = { disk, directory, limits, logger };
+  const archive = options.archive === undefined ? undefined : await Archive.open(context, options.archive);
+  return start(context, scanned, repairResult, { hardState, file: hardStateFile }, archive);
 }
 
-async function healingFrom(disk: Disk, found: FoundLog, known: HardState): Promise<HardState> {
+async function markForRepair(disk: Disk, scanned: ScannedLog, known: HardState): Promise<HardState> {
   const { term, votedFor } = known;
-  const lostEnd = await lostEndOf(disk, found, known);
+  const lostEnd = await findLostEnd(disk, scanned, known);
   return { term, votedFor, healing: true, ...(lostEnd === undefined ? {} : { lostEnd }) };
 }
 
 /** Reads and verifies every file in the directory. */
-async function look(disk: Disk, directory: string): Promise<FoundLog> {
+async function scanDirectory(disk: Disk, directory: string): Promise<ScannedLog> {
   const slots = await readHardStateFile(disk, directory);
   const snapshots = await findSnapshot(disk, directory);
   const group = await readGroupFile(disk, directory);
@@ -127,19 +127,24 @@ async function look(disk: Disk, directory: string): Promise<FoundLog> {
 }
 
 /** Rejects with the corruption error if the choice is "refuse". */
-async function chosen(options: OpenOptions, found: FoundLog, damage: LogDamage): Promise<RepairChoice> {
+async function chooseRepair(
+  options: OpenOptions,
+  scanned: ScannedLog,
+  corruption: LogCorruptionError,
+): Promise<RepairChoice> {
   const { disk, directory, repair = "refuse" } = options;
-  const { newest } = found.snapshots;
+  const { newest } = scanned.snapshots;
   const path = newest === undefined ? undefined : snapshotPath(directory, newest);
   const readSnapshot = async (): Promise<SnapshotReader | undefined> =>
     path === undefined ? undefined : SnapshotReader.open(disk, path);
-  const { entries } = found.recovered;
-  const choice = typeof repair === "string" ? repair : await repair({ damage, entries, readSnapshot });
-  if (choice === "refuse") throw damage;
+  const { entries } = scanned.recovered;
+  const choice =
+    typeof repair === "string" ? repair : await repair({ damage: corruption, entries, readSnapshot });
+  if (choice === "refuse") throw corruption;
   return choice;
 }
 
-interface Mended {
+interface RepairResult {
   readonly recovered: Recovered;
   /** The newest segment, open for appending. */
   readonly file: DiskFile | undefined;
@@ -147,67 +152,67 @@ interface Mended {
 }
 
 /** Quarantines corrupt files, truncates the tail and removes temporary files. */
-async function mend(
+async function repairFiles(
   disk: Disk,
-  found: FoundLog,
-  damage: LogDamage | undefined,
-  kept: number,
-): Promise<Mended> {
-  const { directory, snapshots } = found;
-  const aside = await PutAside.begin(disk, directory);
-  const isUseless = damage !== undefined && isOutOfReach(found);
-  const recovered = isUseless ? withoutEntries(found.recovered) : found.recovered;
-  const { segments, damage: segmentDamage } = found.recovered;
-  const useless = [...(isUseless ? segments : []), ...(segmentDamage?.useless ?? [])];
-  for (const { path } of useless.reverse()) await aside.file(path);
-  for (const { error } of snapshots.damaged) await aside.file(error.file);
+  scanned: ScannedLog,
+  corruption: LogCorruptionError | undefined,
+  retainCount: number,
+): Promise<RepairResult> {
+  const { directory, snapshots } = scanned;
+  const quarantine = await Quarantine.open(disk, directory);
+  const isUnusable = corruption !== undefined && hasGapAfterSnapshot(scanned);
+  const recovered = isUnusable ? withoutEntries(scanned.recovered) : scanned.recovered;
+  const { segments, damage: segmentCorruption } = scanned.recovered;
+  const unusable = [...(isUnusable ? segments : []), ...(segmentCorruption?.unusable ?? [])];
+  for (const { path } of unusable.reverse()) await quarantine.move(path);
+  for (const { error } of snapshots.corrupt) await quarantine.move(error.file);
   const last = recovered.segments.at(-1);
-  if (segmentDamage?.isWithinLast === true && last !== undefined) await aside.copy(last.path);
-  await aside.end(kept);
-  const repaired = [...(isUseless ? [] : recovered.repaired), ...skipped(snapshots)];
-  if (damage !== undefined) {
-    const { file, offset, why } = damage;
-    repaired.unshift({ kind: "damageCut", file, offset, why, putAside: aside.names });
+  if (segmentCorruption?.isWithinLast === true && last !== undefined) await quarantine.copy(last.path);
+  await quarantine.finish(retainCount);
+  const repaired = [...(isUnusable ? [] : recovered.repaired), ...skippedSnapshots(snapshots)];
+  if (corruption !== undefined) {
+    const { file, offset, why } = corruption;
+    repaired.unshift({ kind: "damageCut", file, offset, why, putAside: quarantine.names });
   }
-  return { recovered, repaired, file: await cutTail(disk, directory, recovered) };
+  return { recovered, repaired, file: await truncateTail(disk, directory, recovered) };
 }
 
 async function start(
-  place: WriterPlace,
-  found: FoundLog,
-  { recovered, file, repaired }: Mended,
+  context: WriterContext,
+  scanned: ScannedLog,
+  { recovered, file, repaired }: RepairResult,
   { hardState, file: hardStateFile }: { readonly hardState: HardState; readonly file: HardStateFile },
   archive: Archive | undefined,
 ): Promise<OpenedLog> {
-  const { disk, directory, limits, tracer } = place;
-  const { newest } = found.snapshots;
+  const { disk, directory, limits, logger } = context;
+  const { newest } = scanned.snapshots;
   const { segments, position, end } = recovered;
   const sequence = segments.at(-1)?.sequence;
   await hardStateFile.writeBoth(hardState, sequence === undefined ? NO_END : { sequence, offset: end });
-  const writer = new SegmentWriter(place, { ...recovered, hardState, hardStateFile, file });
-  const dropped = conflicting(newest, recovered);
+  const writer = new SegmentWriter(context, { ...recovered, hardState, hardStateFile, file });
+  const dropped = conflictingSnapshot(newest, recovered);
   // This batch proves to the next start that all earlier batches were durable.
   const isSame = isSameHardState(hardState, recovered.hardState);
-  const begun = writer.append([], isSame ? undefined : hardState);
-  await (dropped === undefined ? begun : Promise.all([begun, writer.reset(dropped)]));
+  const firstAppend = writer.append([], isSame ? undefined : hardState);
+  await (dropped === undefined ? firstAppend : Promise.all([firstAppend, writer.reset(dropped)]));
   const all: Repair[] = [...repaired];
   if (dropped !== undefined) all.push({ kind: "entriesDropped", snapshot: dropped });
-  trace(tracer, all);
-  const fail = (failure: LogFailure): LogFailure => writer.fail(failure);
+  logRepairs(logger, all);
+  const fail = (failure: LogIoError): LogIoError => writer.fail(failure);
   const remove =
-    archive === undefined ? undefined : (point: LogPoint) => archive.takeSnapshot(point, segments);
+    archive === undefined ? undefined : (point: LogPoint) => archive.addSnapshot(point, segments);
   const snapshots = new Snapshots({ disk, directory, limits, fail, remove }, newest);
-  const log = new Log({ disk, directory, limits, tracer, segments, position, writer, snapshots, archive });
+  const log = new Log({ disk, directory, limits, logger, segments, position, writer, snapshots, archive });
   const entries = dropped === undefined ? recovered.entries : [];
   const commit = asIndex(Math.min(recovered.commit, log.lastIndex));
-  return { log, hardState, snapshot: newest, entries, commit, repaired: all, group: found.group };
+  return { log, hardState, snapshot: newest, entries, commit, repaired: all, group: scanned.group };
 }
 
-function trace(tracer: Tracer, repaired: readonly Repair[]): void {
-  for (const { kind, ...facts } of repaired) {
-    if (kind === "zerosCut") tracer.debug(`log.${kind}`, facts);
-    else if (kind === "damageCut") tracer.error(`log.${kind}`, facts);
-    else tracer.warn(`log.${kind}`, facts);
+function logRepairs(logger: Logger, repaired: readonly Repair[]): void {
+  for (const { kind, ...fields } of repaired) {
+    if (kind === "zerosCut") logger.debug(`log.${kind}`, fields);
+    else if (kind === "damageCut") logger.error(`log.${kind}`, fields);
+    else logger.warn(`log.${kind}`, fields);
   }
 }
 
@@ -220,7 +225,7 @@ function isSameHardState(a: HardState, b: HardState): boolean {
  * Returns the snapshot's position if the entries do not match it. This happens after a crash between installing a
  * snapshot and `resetTo`.
  */
-function conflicting(snapshot: SnapshotMeta | undefined, recovered: Recovered): LogPoint | undefined {
+function conflictingSnapshot(snapshot: SnapshotMeta | undefined, recovered: Recovered): LogPoint | undefined {
   const { position } = recovered;
   if (snapshot === undefined) return undefined;
   const { index, term } = snapshot;
@@ -229,17 +234,21 @@ function conflicting(snapshot: SnapshotMeta | undefined, recovered: Recovered): 
   return { index, term };
 }
 
-function skipped(found: FoundSnapshots): Repair[] {
-  return found.damaged.map(({ error }) => ({ kind: "snapshotSkipped", file: error.file, why: error.why }));
+function skippedSnapshots(scanned: FoundSnapshots): Repair[] {
+  return scanned.corrupt.map(({ error }) => ({ kind: "snapshotSkipped", file: error.file, why: error.why }));
 }
 
 /**
  * Truncates the tail, removes temporary files and opens the newest segment. The last batch is rewritten: if its fsync
  * had failed, it could still be readable from the page cache, and a later fsync would succeed without writing it.
  */
-async function cutTail(disk: Disk, directory: string, recovered: Recovered): Promise<DiskFile | undefined> {
+async function truncateTail(
+  disk: Disk,
+  directory: string,
+  recovered: Recovered,
+): Promise<DiskFile | undefined> {
   await removeTemporaries(disk, directory);
-  if (recovered.unborn !== undefined) await disk.remove(recovered.unborn);
+  if (recovered.incompleteSegment !== undefined) await disk.remove(recovered.incompleteSegment);
   await disk.syncDirectory(directory);
   const newest = recovered.segments.at(-1);
   if (newest === undefined) return undefined;
@@ -253,8 +262,8 @@ async function cutTail(disk: Disk, directory: string, recovered: Recovered): Pro
   return file;
 }
 
-function checkedLimits(given: Partial<LogLimits>): LogLimits {
-  const limits = { ...DEFAULT_LOG_LIMITS, ...given };
+function resolveLimits(overrides: Partial<LogLimits>): LogLimits {
+  const limits = { ...DEFAULT_LOG_LIMITS, ...overrides };
   const overhead = BATCH_HEADER_BYTES + SMALL_RECORD_BYTES_MAX;
   assert(limits.entryBytesMax + overhead <= limits.batchBytesMax, "the largest entry must fit in a batch", {
     ...limits,
@@ -267,7 +276,7 @@ function checkedLimits(given: Partial<LogLimits>): LogLimits {
     },
   );
   assert(limits.segmentBytesMax < 2 ** 32, "segment offsets must fit in 32 bits", { ...limits });
-  assert(limits.snapshotsKept >= 1 && limits.snapshotBlockBytes >= 1, "invalid snapshot limits", {
+  assert(limits.snapshotsRetained >= 1 && limits.snapshotBlockBytes >= 1, "invalid snapshot limits", {
     ...limits,
   });
   return limits;

@@ -2,28 +2,28 @@
 // is preceded by a zstd skippable frame (RFC 8878, section 3.1.2) with the lengths and a chained checksum. With zstd,
 // the result is also readable by `zstd -d`.
 import { crc32c } from "./crc32c.ts";
-import { LogDamage } from "./errors.ts";
+import { LogCorruptionError } from "./errors.ts";
 import { viewOf } from "./format.ts";
-import { PACKED_PIECE_BYTES, PACKED_PIECE_BYTES_MAX } from "./limits.ts";
+import { COMPRESSED_CHUNK_BYTES_MAX, COMPRESSION_CHUNK_BYTES } from "./limits.ts";
 
 /** Implemented by the platform. Both methods run off the calling thread. */
 export interface Compressor {
   /** The file suffix, including the dot. Selects the compressor when reading. */
   readonly suffix: string;
-  compress(piece: Uint8Array): Promise<Uint8Array>;
+  compress(chunk: Uint8Array): Promise<Uint8Array>;
   /** Rejects if the input is invalid or decompresses to more than `bytesMax`. */
-  decompress(packed: Uint8Array, bytesMax: number): Promise<Uint8Array>;
+  decompress(compressed: Uint8Array, bytesMax: number): Promise<Uint8Array>;
 }
 
 const SKIPPABLE_MAGIC = 0x184d2a5e;
-const HEAD_BYTES = 24;
-const PAYLOAD_BYTES = HEAD_BYTES - 8;
+const HEADER_BYTES = 24;
+const PAYLOAD_BYTES = HEADER_BYTES - 8;
 
 /** Buffers bytes into chunks and writes each chunk compressed. */
-export class Packer {
+export class ChunkCompressor {
   readonly #compressor: Compressor;
   readonly #out: (bytes: Uint8Array) => Promise<void>;
-  readonly #piece = new Uint8Array(PACKED_PIECE_BYTES);
+  readonly #buffer = new Uint8Array(COMPRESSION_CHUNK_BYTES);
   #filled = 0;
   #chain = 0;
   /** Bytes written so far. */
@@ -35,39 +35,39 @@ export class Packer {
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    for (let at = 0; at < chunk.length; ) {
-      const taken = Math.min(chunk.length - at, PACKED_PIECE_BYTES - this.#filled);
-      this.#piece.set(chunk.subarray(at, at + taken), this.#filled);
-      this.#filled += taken;
-      at += taken;
-      if (this.#filled === PACKED_PIECE_BYTES) await this.#flush();
+    for (let offset = 0; offset < chunk.length; ) {
+      const count = Math.min(chunk.length - offset, COMPRESSION_CHUNK_BYTES - this.#filled);
+      this.#buffer.set(chunk.subarray(offset, offset + count), this.#filled);
+      this.#filled += count;
+      offset += count;
+      if (this.#filled === COMPRESSION_CHUNK_BYTES) await this.#flush();
     }
   }
 
   /** Writes the last chunk and the end marker. A stream without the marker counts as truncated. */
   async finish(): Promise<void> {
     if (this.#filled > 0) await this.#flush();
-    await this.#put(new Uint8Array(0), 0);
+    await this.#writeFrame(new Uint8Array(0), 0);
   }
 
   async #flush(): Promise<void> {
-    const raw = this.#piece.slice(0, this.#filled);
+    const raw = this.#buffer.slice(0, this.#filled);
     this.#filled = 0;
-    await this.#put(await this.#compressor.compress(raw), raw.length);
+    await this.#writeFrame(await this.#compressor.compress(raw), raw.length);
   }
 
-  async #put(packed: Uint8Array, rawBytes: number): Promise<void> {
-    const whole = new Uint8Array(HEAD_BYTES + packed.length);
-    const view = viewOf(whole);
+  async #writeFrame(compressed: Uint8Array, rawBytes: number): Promise<void> {
+    const frame = new Uint8Array(HEADER_BYTES + compressed.length);
+    const view = viewOf(frame);
     view.setUint32(0, SKIPPABLE_MAGIC, true);
     view.setUint32(4, PAYLOAD_BYTES, true);
-    view.setUint32(8, packed.length, true);
+    view.setUint32(8, compressed.length, true);
     view.setUint32(12, rawBytes, true);
-    whole.set(packed, HEAD_BYTES);
-    this.#chain = checksum(whole, view, this.#chain);
+    frame.set(compressed, HEADER_BYTES);
+    this.#chain = checksum(frame, view, this.#chain);
     view.setUint32(20, this.#chain, true);
-    this.bytes += whole.length;
-    await this.#out(whole);
+    this.bytes += frame.length;
+    await this.#out(frame);
   }
 }
 
@@ -75,53 +75,55 @@ export class Packer {
 export type ReadAt = (offset: number, length: number) => Promise<Uint8Array>;
 
 /** Yields the decompressed chunks from offset `start`. Rejects with LogCorruptionError if any byte has changed. */
-export async function* unpack(
+export async function* decompressChunks(
   file: string,
   readAt: ReadAt,
   compressor: Compressor,
   start = 0,
 ): AsyncGenerator<Uint8Array> {
   let chain = 0;
-  for (let at = start; ; ) {
-    const head = await readAt(at, HEAD_BYTES);
-    const packedBytes = checkedLength(file, at, head);
-    const whole = await readAt(at, HEAD_BYTES + packedBytes);
-    const view = viewOf(whole);
-    if (whole.length < HEAD_BYTES + packedBytes)
-      throw new LogDamage(file, at, "the file ends in the middle of a chunk");
-    chain = checksum(whole, view, chain);
-    if (chain !== view.getUint32(20, true)) throw new LogDamage(file, at, "a checksum does not match");
+  for (let offset = start; ; ) {
+    const header = await readAt(offset, HEADER_BYTES);
+    const compressedBytes = parseChunkLength(file, offset, header);
+    const frame = await readAt(offset, HEADER_BYTES + compressedBytes);
+    const view = viewOf(frame);
+    if (frame.length < HEADER_BYTES + compressedBytes)
+      throw new LogCorruptionError(file, offset, "the file ends in the middle of a chunk");
+    chain = checksum(frame, view, chain);
+    if (chain !== view.getUint32(20, true))
+      throw new LogCorruptionError(file, offset, "a checksum does not match");
     const rawBytes = view.getUint32(12, true);
-    if (packedBytes === 0 && rawBytes === 0) return;
-    yield await unpackOne(file, at, compressor, whole.subarray(HEAD_BYTES), rawBytes);
-    at += whole.length;
+    if (compressedBytes === 0 && rawBytes === 0) return;
+    yield await decompressChunk(file, offset, compressor, frame.subarray(HEADER_BYTES), rawBytes);
+    offset += frame.length;
   }
 }
 
-function checkedLength(file: string, at: number, head: Uint8Array): number {
-  if (head.length < HEAD_BYTES) throw new LogDamage(file, at, "the end marker is missing");
-  const view = viewOf(head);
+function parseChunkLength(file: string, offset: number, header: Uint8Array): number {
+  if (header.length < HEADER_BYTES) throw new LogCorruptionError(file, offset, "the end marker is missing");
+  const view = viewOf(header);
   if (view.getUint32(0, true) !== SKIPPABLE_MAGIC || view.getUint32(4, true) !== PAYLOAD_BYTES)
-    throw new LogDamage(file, at, "invalid chunk header");
-  const packedBytes = view.getUint32(8, true);
-  if (packedBytes > PACKED_PIECE_BYTES_MAX) throw new LogDamage(file, at, "a chunk exceeds the size limit");
-  return packedBytes;
+    throw new LogCorruptionError(file, offset, "invalid chunk header");
+  const compressedBytes = view.getUint32(8, true);
+  if (compressedBytes > COMPRESSED_CHUNK_BYTES_MAX)
+    throw new LogCorruptionError(file, offset, "a chunk exceeds the size limit");
+  return compressedBytes;
 }
 
-async function unpackOne(
+async function decompressChunk(
   file: string,
-  at: number,
+  offset: number,
   compressor: Compressor,
-  packed: Uint8Array,
+  compressed: Uint8Array,
   rawBytes: number,
 ): Promise<Uint8Array> {
-  const raw = await compressor.decompress(packed, PACKED_PIECE_BYTES).catch(() => undefined);
-  if (raw?.length !== rawBytes) throw new LogDamage(file, at, "a chunk cannot be decompressed");
+  const raw = await compressor.decompress(compressed, COMPRESSION_CHUNK_BYTES).catch(() => undefined);
+  if (raw?.length !== rawBytes) throw new LogCorruptionError(file, offset, "a chunk cannot be decompressed");
   return raw;
 }
 
 /** Covers the lengths and the content, and is seeded with the previous chunk's checksum. */
-function checksum(whole: Uint8Array, view: DataView, chain: number): number {
+function checksum(frame: Uint8Array, view: DataView, chain: number): number {
   view.setUint32(16, 0, true);
-  return crc32c(whole, HEAD_BYTES, whole.length, crc32c(whole, 8, 20, chain));
+  return crc32c(frame, HEADER_BYTES, frame.length, crc32c(frame, 8, 20, chain));
 }

@@ -10,7 +10,7 @@ interface TermRun {
 }
 
 /** The indexes in (base, last] and their terms. */
-export class Position {
+export class TermIndex {
   #base: number;
   #baseTerm: Term | undefined;
   #last: number;
@@ -39,9 +39,9 @@ export class Position {
   termAt(index: number): Term | undefined {
     if (index > this.#last) return undefined;
     if (index <= this.#base) return index === this.#base ? this.#baseTerm : undefined;
-    let at = this.#runs.length - 1;
-    while (at > 0 && (this.#runs[at] as TermRun).first > index) at--;
-    return this.#runs[at]?.term;
+    let i = this.#runs.length - 1;
+    while (i > 0 && (this.#runs[i] as TermRun).first > index) i--;
+    return this.#runs[i]?.term;
   }
 
   /** If the index is already in the log, replaces that entry and drops all later ones. */

@@ -7,7 +7,7 @@ import { salvage } from "./salvage.ts";
 const SUFFIX = ".damaged";
 
 /** Numbers the quarantined files and limits how many are retained. Used once per `openLog` call. */
-export class PutAside {
+export class Quarantine {
   readonly names: string[] = [];
   readonly #disk: Disk;
   readonly #directory: string;
@@ -19,13 +19,13 @@ export class PutAside {
     this.#number = number;
   }
 
-  static async begin(disk: Disk, directory: string): Promise<PutAside> {
-    const numbers = (await disk.list(directory)).map(numberOf);
-    return new PutAside(disk, directory, maxOf(numbers, 0));
+  static async open(disk: Disk, directory: string): Promise<Quarantine> {
+    const numbers = (await disk.list(directory)).map(quarantineNumber);
+    return new Quarantine(disk, directory, maxOf(numbers, 0));
   }
 
   /** Durable only after the directory is synced. */
-  async file(path: string): Promise<void> {
+  async move(path: string): Promise<void> {
     await this.#disk.rename(path, this.#name(path));
   }
 
@@ -40,11 +40,11 @@ export class PutAside {
   }
 
   /** Syncs the directory and deletes all but the newest `retainCount` quarantined files. */
-  async end(kept: number): Promise<void> {
+  async finish(retainCount: number): Promise<void> {
     await this.#disk.syncDirectory(this.#directory);
-    const all = (await this.#disk.list(this.#directory)).filter((name) => numberOf(name) > 0);
-    all.sort((a, b) => numberOf(b) - numberOf(a));
-    for (const name of all.slice(kept)) await this.#disk.remove(`${this.#directory}/${name}`);
+    const all = (await this.#disk.list(this.#directory)).filter((name) => quarantineNumber(name) > 0);
+    all.sort((a, b) => quarantineNumber(b) - quarantineNumber(a));
+    for (const name of all.slice(retainCount)) await this.#disk.remove(`${this.#directory}/${name}`);
   }
 
   #name(path: string): string {
@@ -56,7 +56,7 @@ export class PutAside {
 }
 
 /** Returns the number in `<name>.<number>.damaged`, or 0 for any other name. */
-function numberOf(name: string): number {
+function quarantineNumber(name: string): number {
   const parts = /\.(\d{1,9})\.damaged$/.exec(name);
   return parts === null ? 0 : Number(parts[1]);
 }

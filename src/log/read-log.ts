@@ -3,7 +3,7 @@ import { asIndex, asTerm, type LogIndex } from "../kernel/ids.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import type { ArchivedFile } from "./archive-store.ts";
 import { listArchive, readArchived } from "./archive-store.ts";
-import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
+import { LogCorruptionError, UnsupportedLogFormatError } from "./errors.ts";
 import type { SegmentHeader } from "./format.ts";
 import { decodeSegmentHeader, isZero, SECTOR_BYTES, SEGMENT_FORMAT_VERSION } from "./format.ts";
 import type { Compressor } from "./packed.ts";
@@ -14,7 +14,7 @@ import type { ScanEnd } from "./segment-scan.ts";
 import { scanSegment } from "./segment-scan.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import { listSnapshots, snapshotPath } from "./snapshot-store.ts";
-import { laterBatch } from "./tail.ts";
+import { findLaterBatch } from "./tail.ts";
 import type { HardState, LogEntry, LogPoint } from "./types.ts";
 
 /** Records are returned in write order. A later entry with the same or a lower index replaces an earlier one. */
@@ -59,25 +59,25 @@ export interface ReadOptions {
 export async function* readLog(options: ReadOptions): AsyncGenerator<LogRecord, void, undefined> {
   const { disk, directory, compressors = [], from = 0 } = options;
   const archived = compressors.length === 0 ? [] : (await listArchive(disk, directory)).files;
-  for (const each of archived) if (each.kind === "snapshot") yield archivedSnapshot(each);
+  for (const item of archived) if (item.kind === "snapshot") yield archivedSnapshot(item);
   for (const point of (await listSnapshots(disk, directory)).reverse())
     yield { kind: "snapshot", file: snapshotPath(directory, point), point, isArchived: false };
-  const segments = await listTwice(disk, directory);
+  const segments = await listSegmentsWithRetry(disk, directory);
   const first = segments[0]?.sequence ?? Number.POSITIVE_INFINITY;
-  const continuity = new Continuity();
+  const continuity = new ContinuityChecker();
   // List the archive again to find segments that were moved there between the two listings.
   const known = compressors.length === 0 ? [] : (await listArchive(disk, directory)).files;
   const old = known.filter(({ kind, order }) => kind === "segment" && order < first);
-  const begin = holderOf(from, [
+  const start = findSegmentFor(from, [
     ...old.map(({ detail }) => detail),
     ...segments.map(({ firstIndex }) => firstIndex),
   ]);
-  for (const each of old.slice(begin)) yield* readArchivedSegment(options, each, continuity);
-  yield* readSegments(disk, segments.slice(Math.max(0, begin - old.length)), continuity);
+  for (const item of old.slice(start)) yield* readArchivedSegment(options, item, continuity);
+  yield* readSegments(disk, segments.slice(Math.max(0, start - old.length)), continuity);
 }
 
 /** Returns the position of the last segment whose first index is at most `index`. */
-function holderOf(index: number, firstIndexes: readonly number[]): number {
+function findSegmentFor(index: number, firstIndexes: readonly number[]): number {
   return Math.max(
     0,
     firstIndexes.findLastIndex((first) => first <= index),
@@ -93,7 +93,7 @@ export async function openSnapshot(
   { index, term }: LogPoint,
 ): Promise<SnapshotReader | undefined> {
   const isListed = async (): Promise<boolean> =>
-    (await listSnapshots(disk, directory)).some((each) => each.index === index && each.term === term);
+    (await listSnapshots(disk, directory)).some((item) => item.index === index && item.term === term);
   if (await isListed()) {
     try {
       return await SnapshotReader.open(disk, snapshotPath(directory, { index, term }));
@@ -103,11 +103,11 @@ export async function openSnapshot(
     }
   }
   const archived = (await listArchive(disk, directory)).files.find(
-    (each) => each.kind === "snapshot" && each.order === index && each.detail === term,
+    (item) => item.kind === "snapshot" && item.order === index && item.detail === term,
   );
   const bytes = archived === undefined ? undefined : await readArchived(disk, archived, compressors);
   if (archived === undefined || bytes === undefined) return undefined;
-  return SnapshotReader.over(archived.path, inMemory(bytes));
+  return SnapshotReader.fromFile(archived.path, inMemoryFile(bytes));
 }
 
 function archivedSnapshot({ path, order, detail }: ArchivedFile): LogRecord {
@@ -118,22 +118,22 @@ function archivedSnapshot({ path, order, detail }: ArchivedFile): LogRecord {
 async function* readArchivedSegment(
   { disk, directory, compressors = [] }: ReadOptions,
   file: ArchivedFile,
-  continuity: Continuity,
+  continuity: ContinuityChecker,
 ): AsyncGenerator<LogRecord> {
   try {
-    const bytes = await readMoving(disk, directory, file, compressors);
+    const bytes = await readArchivedWithRetry(disk, directory, file, compressors);
     if (bytes === undefined) return;
     const read = readSegment(file.path, file.order, bytes, { isNewest: false, isArchived: true });
     yield* continuity.check(file.path, file.order, read);
     yield* read.records;
   } catch (error) {
-    if (!(error instanceof LogDamage) || error instanceof UnsupportedLogFormat) throw error;
+    if (!(error instanceof LogCorruptionError) || error instanceof UnsupportedLogFormatError) throw error;
     yield { kind: "damage", file: error.file, offset: error.offset, why: error.why };
   }
 }
 
 /** Reads an archived file that may have been compressed, and therefore renamed, since it was listed. */
-async function readMoving(
+async function readArchivedWithRetry(
   disk: Disk,
   directory: string,
   file: ArchivedFile,
@@ -142,26 +142,26 @@ async function readMoving(
   const bytes = await readArchived(disk, file, compressors);
   if (bytes !== undefined || file.suffix !== "") return bytes;
   const { files } = await listArchive(disk, directory);
-  const again = files.find((each) => each.kind === file.kind && each.order === file.order);
-  return again === undefined ? undefined : readArchived(disk, again, compressors);
+  const renamed = files.find((item) => item.kind === file.kind && item.order === file.order);
+  return renamed === undefined ? undefined : readArchived(disk, renamed, compressors);
 }
 
 async function* readSegments(
   disk: Disk,
   segments: readonly Segment[],
-  continuity: Continuity,
+  continuity: ContinuityChecker,
 ): AsyncGenerator<LogRecord> {
-  for (const [at, { path, sequence }] of segments.entries()) {
+  for (const [i, { path, sequence }] of segments.entries()) {
     const salvaged = await salvage(disk, path);
     if (salvaged === undefined) continue;
-    const isNewest = at === segments.length - 1;
+    const isNewest = i === segments.length - 1;
     const read = readSalvaged(path, sequence, salvaged, isNewest);
-    const broken = continuity.check(path, sequence, read);
+    const gaps = continuity.check(path, sequence, read);
     // Report a discontinuity before the segment's own records.
-    yield* broken;
-    if (broken.length > 0) return;
+    yield* gaps;
+    if (gaps.length > 0) return;
     yield* read.records;
-    if (!read.goOn) return;
+    if (!read.canContinue) return;
   }
 }
 
@@ -171,12 +171,12 @@ function readSalvaged(
   sequence: number,
   { bytes, unreadable }: Salvaged,
   isNewest: boolean,
-): ReadSegment {
+): SegmentContents {
   if (unreadable === undefined) return readSegment(path, sequence, bytes, { isNewest, isArchived: false });
   const { offset, why } = unreadable;
   const prefix = bytes.subarray(0, offset);
   const { records } = readSegment(path, sequence, prefix, { isNewest: true, isArchived: false });
-  return damage(
+  return endWithCorruption(
     records.filter(({ kind }) => kind !== "damage"),
     path,
     offset,
@@ -185,30 +185,30 @@ function readSalvaged(
 }
 
 /** A listing that races with compaction may show a false gap, so retry once. */
-async function listTwice(disk: Disk, directory: string): Promise<readonly Segment[]> {
+async function listSegmentsWithRetry(disk: Disk, directory: string): Promise<readonly Segment[]> {
   try {
     return await listSegments(disk, directory);
   } catch (error) {
-    if (error instanceof LogDamage) return listSegments(disk, directory);
+    if (error instanceof LogCorruptionError) return listSegments(disk, directory);
     throw error;
   }
 }
 
-interface ReadSegment {
+interface SegmentContents {
   readonly records: readonly LogRecord[];
-  readonly goOn: boolean;
+  readonly canContinue: boolean;
   /** The checksum of the last record, or undefined if the segment is incomplete. */
   readonly chain: number | undefined;
 }
 
 /** Checks each segment's header against the end of the previous segment. */
-class Continuity {
+class ContinuityChecker {
   #sequence = 0;
   #chain: number | undefined;
   #last = 0;
 
   /** Returns a corruption record if the segment provably does not continue the previous one. */
-  check(file: string, sequence: number, { records, chain }: ReadSegment): readonly LogRecord[] {
+  check(file: string, sequence: number, { records, chain }: SegmentContents): readonly LogRecord[] {
     const [head] = records;
     if (head?.kind !== "segment") return [];
     const { header } = head;
@@ -232,15 +232,15 @@ function readSegment(
   sequence: number,
   bytes: Uint8Array,
   { isNewest, isArchived }: { readonly isNewest: boolean; readonly isArchived: boolean },
-): ReadSegment {
+): SegmentContents {
   if (bytes.length < SECTOR_BYTES || isZero(bytes, 0, SECTOR_BYTES))
     return isNewest
-      ? { records: [], goOn: false, chain: undefined }
-      : damage([], file, 0, "the segment has no header");
+      ? { records: [], canContinue: false, chain: undefined }
+      : endWithCorruption([], file, 0, "the segment has no header");
   const decoded = decodeSegmentHeader(bytes);
   if (decoded.kind === "unsupported")
-    throw new UnsupportedLogFormat(file, decoded.version, SEGMENT_FORMAT_VERSION);
-  if (decoded.kind === "bad") return damage([], file, 0, decoded.why);
+    throw new UnsupportedLogFormatError(file, decoded.version, SEGMENT_FORMAT_VERSION);
+  if (decoded.kind === "bad") return endWithCorruption([], file, 0, decoded.why);
   const { header } = decoded;
   const records: LogRecord[] = [{ kind: "segment", file, header, bytes: bytes.length, isArchived }];
   const end = scanSegment(bytes, sequence, decoded.header.chain, {
@@ -250,32 +250,41 @@ function readSegment(
     commit: (index) => records.push({ kind: "commit", index }),
   });
   const why = end.stop?.why;
-  if (why === undefined || mayBeUnfinished(bytes, sequence, end, isNewest))
-    return { records, goOn: true, chain: end.chain };
-  return damage(records, file, end.offset, why);
+  if (why === undefined || mayBeTornWrite(bytes, sequence, end, isNewest))
+    return { records, canContinue: true, chain: end.chain };
+  return endWithCorruption(records, file, end.offset, why);
 }
 
 /**
  * A reader can see any part of a write in progress, so only a later batch proves that the newest segment is corrupt.
  */
-function mayBeUnfinished(bytes: Uint8Array, sequence: number, end: ScanEnd, isNewest: boolean): boolean {
+function mayBeTornWrite(bytes: Uint8Array, sequence: number, end: ScanEnd, isNewest: boolean): boolean {
   if (!isNewest) return isZero(bytes, end.offset, bytes.length);
-  return laterBatch(bytes, sequence, end.offset + SECTOR_BYTES) === undefined;
+  return findLaterBatch(bytes, sequence, end.offset + SECTOR_BYTES) === undefined;
 }
 
-function damage(records: readonly LogRecord[], file: string, offset: number, why: string): ReadSegment {
-  return { records: [...records, { kind: "damage", file, offset, why }], goOn: false, chain: undefined };
+function endWithCorruption(
+  records: readonly LogRecord[],
+  file: string,
+  offset: number,
+  why: string,
+): SegmentContents {
+  return {
+    records: [...records, { kind: "damage", file, offset, why }],
+    canContinue: false,
+    chain: undefined,
+  };
 }
 
 /** A read-only file backed by a buffer. */
-function inMemory(bytes: Uint8Array): DiskFile {
-  const nothing = async (): Promise<void> => undefined;
+function inMemoryFile(bytes: Uint8Array): DiskFile {
+  const noop = async (): Promise<void> => undefined;
   return {
     size: async () => bytes.length,
     read: async (offset, length) => bytes.subarray(offset, offset + length),
-    write: nothing,
-    truncate: nothing,
-    sync: nothing,
-    close: nothing,
+    write: noop,
+    truncate: noop,
+    sync: noop,
+    close: noop,
   };
 }

@@ -4,7 +4,7 @@
 import type { LogIndex } from "../kernel/ids.ts";
 import { asIndex, asTerm } from "../kernel/ids.ts";
 import type { Disk } from "../kernel/ports.ts";
-import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
+import { LogCorruptionError, UnsupportedLogFormatError } from "./errors.ts";
 import type { SegmentHeader } from "./format.ts";
 import {
   decodeSegmentHeader,
@@ -13,11 +13,11 @@ import {
   SECTOR_BYTES,
   SEGMENT_FORMAT_VERSION,
 } from "./format.ts";
-import { Position } from "./position.ts";
+import { TermIndex } from "./position.ts";
 import { salvage } from "./salvage.ts";
 import type { RecordVisitor, ScanEnd } from "./segment-scan.ts";
 import { scanSegment } from "./segment-scan.ts";
-import { judgeTail, laterBatch } from "./tail.ts";
+import { classifyTail, findLaterBatch } from "./tail.ts";
 import type { HardState, LogEntry, LogPoint, Repair } from "./types.ts";
 
 /** A segment on the disk. */
@@ -46,22 +46,22 @@ export interface Recovered {
   readonly commit: LogIndex;
   /** False if the newest hard state record may have been lost to corruption. */
   readonly isHardStateKnown: boolean;
-  readonly position: Position;
+  readonly position: TermIndex;
   readonly entries: LogEntry[];
   /** The path of the newest segment if its first write never became durable. It must be removed. */
-  readonly unborn: string | undefined;
+  readonly incompleteSegment: string | undefined;
   readonly repaired: Repair[];
   /** If set, the other fields describe the log before the corruption. */
-  readonly damage: SegmentDamage | undefined;
+  readonly damage: SegmentCorruption | undefined;
 }
 
 /** Any defect other than a torn write at the end of the newest segment. */
-export interface SegmentDamage {
-  readonly error: LogDamage;
+export interface SegmentCorruption {
+  readonly error: LogCorruptionError;
   /** True if the corrupt segment is the last of `segments`, because its beginning is valid. */
   readonly isWithinLast: boolean;
   /** Segments that must be discarded entirely. */
-  readonly useless: readonly Segment[];
+  readonly unusable: readonly Segment[];
 }
 
 export const NO_HARD_STATE: HardState = { term: asTerm(0), votedFor: null, healing: false };
@@ -69,15 +69,15 @@ export const NO_HARD_STATE: HardState = { term: asTerm(0), votedFor: null, heali
 export async function recoverSegments(disk: Disk, directory: string): Promise<Recovered> {
   const segments = await sortedSegments(disk, directory);
   const recovery = new Recovery(segments.at(-1)?.sequence ?? 0);
-  for (const [at, segment] of segments.entries()) {
-    const isNewest = at === segments.length - 1;
-    const error = gapBefore(segments, at) ?? (await takeFrom(disk, segment, isNewest, recovery));
+  for (const [i, segment] of segments.entries()) {
+    const isNewest = i === segments.length - 1;
+    const error = gapBefore(segments, i) ?? (await replaySegment(disk, segment, isNewest, recovery));
     if (error === undefined) continue;
     const newest = segments.at(-1);
     const tail = isNewest || newest === undefined ? undefined : await salvage(disk, newest.path);
-    recovery.damaged(
+    recovery.recordCorruption(
       error,
-      segments.slice(at),
+      segments.slice(i),
       newest,
       tail?.unreadable === undefined ? tail?.bytes : undefined,
     );
@@ -87,25 +87,26 @@ export async function recoverSegments(disk: Disk, directory: string): Promise<Re
 }
 
 /** Unreadable data may have been durable, so it counts as corruption and never as a torn write. */
-async function takeFrom(
+async function replaySegment(
   disk: Disk,
   segment: Segment,
   isNewest: boolean,
   recovery: Recovery,
-): Promise<LogDamage | undefined> {
+): Promise<LogCorruptionError | undefined> {
   const read = await salvage(disk, segment.path);
-  if (read === undefined) throw new LogDamage(segment.path, 0, "the segment was removed while being read");
+  if (read === undefined)
+    throw new LogCorruptionError(segment.path, 0, "the segment was removed while being read");
   const { bytes, unreadable } = read;
-  if (unreadable === undefined) return recovery.take(segment, bytes, isNewest);
-  recovery.take(segment, bytes.subarray(0, unreadable.offset), false, bytes.length);
-  return new LogDamage(segment.path, unreadable.offset, `read error: ${unreadable.why}`);
+  if (unreadable === undefined) return recovery.replay(segment, bytes, isNewest);
+  recovery.replay(segment, bytes.subarray(0, unreadable.offset), false, bytes.length);
+  return new LogCorruptionError(segment.path, unreadable.offset, `read error: ${unreadable.why}`);
 }
 
 /** Lists the segments in write order. Rejects with LogCorruptionError if there is a gap. */
 export async function listSegments(disk: Disk, directory: string): Promise<Segment[]> {
   const segments = await sortedSegments(disk, directory);
-  for (const at of segments.keys()) {
-    const gap = gapBefore(segments, at);
+  for (const i of segments.keys()) {
+    const gap = gapBefore(segments, i);
     if (gap !== undefined) throw gap;
   }
   return segments;
@@ -120,19 +121,19 @@ async function sortedSegments(disk: Disk, directory: string): Promise<Segment[]>
   return segments.sort((a, b) => a.sequence - b.sequence);
 }
 
-function gapBefore(segments: readonly Segment[], at: number): LogDamage | undefined {
-  const [before, segment] = [segments[at - 1], segments[at]];
+function gapBefore(segments: readonly Segment[], i: number): LogCorruptionError | undefined {
+  const [before, segment] = [segments[i - 1], segments[i]];
   if (before === undefined || segment === undefined || segment.sequence === before.sequence + 1)
     return undefined;
-  const why = `the previous segment is missing; the last one before the gap is ${before.path}`;
-  return new LogDamage(segment.path, 0, why);
+  const reason = `the previous segment is missing; the last one before the gap is ${before.path}`;
+  return new LogCorruptionError(segment.path, 0, reason);
 }
 
 /** Replays segments in order. */
 class Recovery implements RecordVisitor {
   readonly #segments: Segment[] = [];
   readonly #repaired: Repair[] = [];
-  #position: Position | undefined;
+  #position: TermIndex | undefined;
   #hardState = NO_HARD_STATE;
   #commit = asIndex(0);
   #entries: LogEntry[] = [];
@@ -140,8 +141,8 @@ class Recovery implements RecordVisitor {
   #end = 0;
   #fileBytes = 0;
   #lastWrite: Recovered["lastWrite"] = { offset: 0, bytes: new Uint8Array(0) };
-  #unborn: string | undefined;
-  #damage: SegmentDamage | undefined;
+  #incompleteSegment: string | undefined;
+  #corruption: SegmentCorruption | undefined;
   #isHardStateKnown = true;
   #path = "";
   #maxIndex = 0;
@@ -155,15 +156,15 @@ class Recovery implements RecordVisitor {
    * @param fileBytes the file size, if `bytes` is only a prefix
    * @returns the corruption, if any. The records before it have been replayed.
    */
-  take(
+  replay(
     segment: Segment,
     bytes: Uint8Array,
     isNewest: boolean,
     fileBytes = bytes.length,
-  ): LogDamage | undefined {
+  ): LogCorruptionError | undefined {
     this.#path = segment.path;
     const header = this.#header(segment, bytes, isNewest);
-    if (header instanceof LogDamage || header === undefined) return header;
+    if (header instanceof LogCorruptionError || header === undefined) return header;
     this.#maxIndex = 0;
     const end = scanSegment(bytes, segment.sequence, header.chain, this);
     segment.maxIndex = this.#maxIndex;
@@ -172,18 +173,18 @@ class Recovery implements RecordVisitor {
     this.#end = end.offset;
     this.#fileBytes = fileBytes;
     this.#lastWrite = { offset: end.lastBatch, bytes: bytes.subarray(end.lastBatch, end.offset) };
-    return end.stop === undefined ? undefined : this.#stopped(segment, bytes, end, isNewest);
+    return end.stop === undefined ? undefined : this.#onScanStopped(segment, bytes, end, isNewest);
   }
 
   /** @param tail the bytes of the newest segment, unless that is the corrupt one */
-  damaged(
-    error: LogDamage,
+  recordCorruption(
+    error: LogCorruptionError,
     from: readonly Segment[],
     newest: Segment | undefined,
     tail: Uint8Array | undefined,
   ): void {
     const isWithinLast = this.#segments.at(-1) === from[0];
-    this.#damage = { error, isWithinLast, useless: isWithinLast ? from.slice(1) : from };
+    this.#corruption = { error, isWithinLast, unusable: isWithinLast ? from.slice(1) : from };
     const known = newest === undefined || tail === undefined ? undefined : hardStateOf(newest, tail);
     if (known !== undefined) this.#hardState = known;
     this.#isHardStateKnown = known !== undefined;
@@ -200,18 +201,18 @@ class Recovery implements RecordVisitor {
       hardState: this.#hardState,
       commit: this.#commit,
       isHardStateKnown: this.#isHardStateKnown,
-      position: this.#position ?? new Position({ index: asIndex(0), term: asTerm(0) }),
+      position: this.#position ?? new TermIndex({ index: asIndex(0), term: asTerm(0) }),
       entries: this.#entries,
-      unborn: this.#unborn,
+      incompleteSegment: this.#incompleteSegment,
       repaired: this.#repaired,
-      damage: this.#damage,
+      damage: this.#corruption,
     };
   }
 
   entry(entry: LogEntry): void {
-    const position = this.#begun();
+    const position = this.#requirePosition();
     if (entry.index > position.last + 1)
-      throw new LogDamage(this.#path, 0, `entry ${entry.index} follows entry ${position.last}`);
+      throw new LogCorruptionError(this.#path, 0, `entry ${entry.index} follows entry ${position.last}`);
     position.append(entry.index, entry.term);
     const keep = Math.max(0, entry.index - firstOf(this.#entries, entry.index));
     this.#entries.length = Math.min(keep, this.#entries.length);
@@ -229,28 +230,36 @@ class Recovery implements RecordVisitor {
 
   reset(point: LogPoint): void {
     this.#commit = point.index;
-    this.#begun().reset(point);
+    this.#requirePosition().reset(point);
     this.#entries = [];
     for (const segment of this.#segments) segment.maxIndex = 0;
     this.#maxIndex = 0;
   }
 
   /** Returns the verified header, or undefined if the segment's first write never became durable. */
-  #header(segment: Segment, bytes: Uint8Array, isNewest: boolean): SegmentHeader | LogDamage | undefined {
-    if (isNewest && wasNeverBegun(bytes, segment.sequence)) return this.#drop(segment);
+  #header(
+    segment: Segment,
+    bytes: Uint8Array,
+    isNewest: boolean,
+  ): SegmentHeader | LogCorruptionError | undefined {
+    if (isNewest && isFirstWriteTorn(bytes, segment.sequence)) return this.#drop(segment);
     if (bytes.length < SECTOR_BYTES)
-      return new LogDamage(segment.path, bytes.length, "the header is truncated");
+      return new LogCorruptionError(segment.path, bytes.length, "the header is truncated");
     const decoded = decodeSegmentHeader(bytes);
     if (decoded.kind === "unsupported")
-      throw new UnsupportedLogFormat(segment.path, decoded.version, SEGMENT_FORMAT_VERSION);
-    if (decoded.kind === "bad") return new LogDamage(segment.path, 0, decoded.why);
-    return this.#connect(segment, decoded.header);
+      throw new UnsupportedLogFormatError(segment.path, decoded.version, SEGMENT_FORMAT_VERSION);
+    if (decoded.kind === "bad") return new LogCorruptionError(segment.path, 0, decoded.why);
+    return this.#checkContinuity(segment, decoded.header);
   }
 
-  #drop(segment: Segment): LogDamage | undefined {
+  #drop(segment: Segment): LogCorruptionError | undefined {
     if (this.#segments.length === 0 && segment.sequence > 1)
-      return new LogDamage(segment.path, 0, "the segment is empty and the previous segment is missing");
-    this.#unborn = segment.path;
+      return new LogCorruptionError(
+        segment.path,
+        0,
+        "the segment is empty and the previous segment is missing",
+      );
+    this.#incompleteSegment = segment.path;
     this.#lastSequence = segment.sequence - 1;
     this.#repaired.push({
       kind: "segmentRemoved",
@@ -261,39 +270,48 @@ class Recovery implements RecordVisitor {
   }
 
   /** Checks that the header continues the previous segment. The first header defines the start of the log. */
-  #connect(segment: Segment, header: SegmentHeader): SegmentHeader | LogDamage {
+  #checkContinuity(segment: Segment, header: SegmentHeader): SegmentHeader | LogCorruptionError {
     if (header.sequence !== segment.sequence)
-      return new LogDamage(segment.path, 16, `the header has sequence number ${header.sequence}`);
+      return new LogCorruptionError(segment.path, 16, `the header has sequence number ${header.sequence}`);
     if (this.#position === undefined) {
-      this.#position = new Position({ index: asIndex(header.firstIndex - 1), term: header.previousTerm });
+      this.#position = new TermIndex({ index: asIndex(header.firstIndex - 1), term: header.previousTerm });
       this.#hardState = header.hardState;
       this.#commit = header.commit;
       return header;
     }
     if (header.chain !== this.#chain || header.firstIndex !== this.#position.last + 1)
-      return new LogDamage(segment.path, 40, "the previous segment is missing records that were durable");
+      return new LogCorruptionError(
+        segment.path,
+        40,
+        "the previous segment is missing records that were durable",
+      );
     return header;
   }
 
-  #stopped(segment: Segment, bytes: Uint8Array, end: ScanEnd, isNewest: boolean): LogDamage | undefined {
-    const why = end.stop?.why ?? "";
+  #onScanStopped(
+    segment: Segment,
+    bytes: Uint8Array,
+    end: ScanEnd,
+    isNewest: boolean,
+  ): LogCorruptionError | undefined {
+    const reason = end.stop?.why ?? "";
     if (!isNewest) {
       if (isZero(bytes, end.offset, bytes.length)) return undefined;
-      return new LogDamage(segment.path, end.offset, `${why}, and a later segment follows`);
+      return new LogCorruptionError(segment.path, end.offset, `${reason}, and a later segment follows`);
     }
-    const verdict = judgeTail(bytes, segment.sequence, end);
-    if (verdict.kind === "damage") return new LogDamage(segment.path, end.offset, verdict.why);
-    const place = { file: segment.path, offset: end.offset, bytes: bytes.length - end.offset };
+    const verdict = classifyTail(bytes, segment.sequence, end);
+    if (verdict.kind === "damage") return new LogCorruptionError(segment.path, end.offset, verdict.why);
+    const location = { file: segment.path, offset: end.offset, bytes: bytes.length - end.offset };
     this.#repaired.push(
       verdict.kind === "zeros"
-        ? { kind: "zerosCut", ...place }
-        : { kind: "tailCut", ...place, why: verdict.why },
+        ? { kind: "zerosCut", ...location }
+        : { kind: "tailCut", ...location, why: verdict.why },
     );
     return undefined;
   }
 
-  #begun(): Position {
-    if (this.#position === undefined) throw new LogDamage(this.#path, 0, "records before a header");
+  #requirePosition(): TermIndex {
+    if (this.#position === undefined) throw new LogCorruptionError(this.#path, 0, "records before a header");
     return this.#position;
   }
 }
@@ -302,20 +320,20 @@ class Recovery implements RecordVisitor {
  * A segment's header and first batch are written together. If the header sector is zero or truncated and no second
  * batch proves that the write was synced, nothing in the segment was acknowledged.
  */
-function wasNeverBegun(bytes: Uint8Array, sequence: number): boolean {
+function isFirstWriteTorn(bytes: Uint8Array, sequence: number): boolean {
   if (bytes.length < SECTOR_BYTES) return true;
   if (!isZero(bytes, 0, SECTOR_BYTES)) return false;
-  return laterBatch(bytes, sequence, 2 * SECTOR_BYTES) === undefined;
+  return findLaterBatch(bytes, sequence, 2 * SECTOR_BYTES) === undefined;
 }
 
 /** Reads the hard state from the newest segment only. Returns undefined if that segment is corrupt too. */
 function hardStateOf(newest: Segment, bytes: Uint8Array): HardState | undefined {
-  const alone = new Recovery(newest.sequence);
-  if (alone.take(newest, bytes, true) !== undefined) return undefined;
-  const { unborn, hardState } = alone.result();
-  return unborn === undefined ? hardState : undefined;
+  const recovery = new Recovery(newest.sequence);
+  if (recovery.replay(newest, bytes, true) !== undefined) return undefined;
+  const { incompleteSegment, hardState } = recovery.result();
+  return incompleteSegment === undefined ? hardState : undefined;
 }
 
-function firstOf(entries: readonly LogEntry[], otherwise: LogIndex): number {
-  return entries[0]?.index ?? otherwise;
+function firstOf(entries: readonly LogEntry[], fallback: LogIndex): number {
+  return entries[0]?.index ?? fallback;
 }

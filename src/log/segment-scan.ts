@@ -4,6 +4,7 @@ import { asIndex, asTerm, type LogIndex } from "../kernel/ids.ts";
 import { crc32c } from "./crc32c.ts";
 import type { BatchHeader } from "./format.ts";
 import {
+  alignToSector,
   BATCH_HEADER_BYTES,
   decodeBatchHeader,
   decodeHardStateRecord,
@@ -13,7 +14,6 @@ import {
   RECORD_HEADER_BYTES,
   RECORD_KINDS,
   SECTOR_BYTES,
-  sectorEnd,
   viewOf,
 } from "./format.ts";
 import type { HardState, LogEntry, LogPoint } from "./types.ts";
@@ -62,7 +62,7 @@ export function scanSegment(
     visitRecords(bytes, view, offset, offset + batch.header.bytes, visitor);
     chain = batch.chain;
     lastBatch = offset === SECTOR_BYTES ? 0 : offset;
-    offset = sectorEnd(offset + batch.header.bytes);
+    offset = alignToSector(offset + batch.header.bytes);
   }
   return { lastBatch, offset, chain, stop: undefined };
 }
@@ -71,23 +71,27 @@ type CheckedBatch =
   | { readonly kind: "batch"; readonly header: BatchHeader; readonly chain: number }
   | { readonly kind: "stop"; readonly why: string; readonly header: BatchHeader | undefined };
 
-interface Place {
+interface BatchPosition {
   readonly sequence: number;
   readonly offset: number;
   readonly chain: number;
 }
 
-function checkBatch(bytes: Uint8Array, view: DataView, place: Place): CheckedBatch {
-  const header = decodeBatchHeader(bytes, view, place.offset);
+function checkBatch(bytes: Uint8Array, view: DataView, expected: BatchPosition): CheckedBatch {
+  const header = decodeBatchHeader(bytes, view, expected.offset);
   if (header === undefined) return { kind: "stop", why: "no batch header", header };
-  if (header.sequence !== place.sequence || header.offset !== place.offset || header.chain !== place.chain)
+  if (
+    header.sequence !== expected.sequence ||
+    header.offset !== expected.offset ||
+    header.chain !== expected.chain
+  )
     return { kind: "stop", why: "the batch does not continue the previous one", header };
-  const end = place.offset + header.bytes;
+  const end = expected.offset + header.bytes;
   if (header.bytes < BATCH_HEADER_BYTES || end > bytes.length)
     return { kind: "stop", why: "the file ends within a batch", header };
-  const chain = checkRecords(bytes, view, place.offset + BATCH_HEADER_BYTES, end, place.chain);
+  const chain = checkRecords(bytes, view, expected.offset + BATCH_HEADER_BYTES, end, expected.chain);
   if (chain === undefined) return { kind: "stop", why: "the checksum of a record does not match", header };
-  if (!isZero(bytes, end, Math.min(sectorEnd(end), bytes.length)))
+  if (!isZero(bytes, end, Math.min(alignToSector(end), bytes.length)))
     return { kind: "stop", why: "the padding after a batch is not zero", header };
   return { kind: "batch", header, chain };
 }
@@ -100,14 +104,14 @@ function checkRecords(
   end: number,
   chain: number,
 ): number | undefined {
-  let at = start;
-  while (at < end) {
-    if (at + RECORD_HEADER_BYTES > end) return undefined;
-    const next = at + RECORD_HEADER_BYTES + view.getUint32(at + 4, true);
+  let offset = start;
+  while (offset < end) {
+    if (offset + RECORD_HEADER_BYTES > end) return undefined;
+    const next = offset + RECORD_HEADER_BYTES + view.getUint32(offset + 4, true);
     if (next > end) return undefined;
-    chain = crc32c(bytes, at + 4, next, chain);
-    if (chain !== view.getUint32(at, true)) return undefined;
-    at = next;
+    chain = crc32c(bytes, offset + 4, next, chain);
+    if (chain !== view.getUint32(offset, true)) return undefined;
+    offset = next;
   }
   return chain;
 }
@@ -119,23 +123,23 @@ function visitRecords(
   end: number,
   visitor: RecordVisitor,
 ): void {
-  let at = offset + BATCH_HEADER_BYTES;
-  while (at < end) {
-    const bodyBytes = view.getUint32(at + 4, true);
-    visitRecord(bytes, view, at, bodyBytes, visitor);
-    at += RECORD_HEADER_BYTES + bodyBytes;
+  let recordOffset = offset + BATCH_HEADER_BYTES;
+  while (recordOffset < end) {
+    const bodyBytes = view.getUint32(recordOffset + 4, true);
+    visitRecord(bytes, view, recordOffset, bodyBytes, visitor);
+    recordOffset += RECORD_HEADER_BYTES + bodyBytes;
   }
 }
 
 function visitRecord(
   bytes: Uint8Array,
   view: DataView,
-  at: number,
+  offset: number,
   bodyBytes: number,
   visitor: RecordVisitor,
 ): void {
-  const body = at + RECORD_HEADER_BYTES;
-  const kind = view.getUint32(at + 8, true);
+  const body = offset + RECORD_HEADER_BYTES;
+  const kind = view.getUint32(offset + 8, true);
   if (kind === RECORD_KINDS.hardState) {
     visitor.hardState(decodeHardStateRecord(view, body, bodyBytes));
     return;

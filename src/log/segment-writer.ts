@@ -2,14 +2,14 @@
 // are written in append order. After the first failure, nothing more is written.
 import { assert } from "../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../kernel/ids.ts";
-import type { Disk, DiskFile, Tracer } from "../kernel/ports.ts";
+import type { Disk, DiskFile, Logger } from "../kernel/ports.ts";
 import { Batch, entryRecordBytes, SMALL_RECORD_BYTES_MAX } from "./batch.ts";
-import { LogFailure } from "./errors.ts";
-import { sectorEnd, segmentName } from "./format.ts";
+import { LogIoError } from "./errors.ts";
+import { alignToSector, segmentName } from "./format.ts";
 import type { DurableEnd, HardStateFile } from "./hard-state-file.ts";
 import { NO_END } from "./hard-state-file.ts";
 import type { LogLimits } from "./limits.ts";
-import type { Position } from "./position.ts";
+import type { TermIndex } from "./position.ts";
 import type { Segment } from "./recovery.ts";
 import type { HardState, LogEntry, LogPoint } from "./types.ts";
 
@@ -24,32 +24,32 @@ export interface WriterStart {
   readonly hardState: HardState;
   /** The last commit index written, or 0. */
   readonly commit: LogIndex;
-  readonly position: Position;
+  readonly position: TermIndex;
   /** The next segment gets this sequence number plus one. */
   readonly lastSequence: number;
   readonly hardStateFile: HardStateFile;
 }
 
-export interface WriterPlace {
+export interface WriterContext {
   readonly disk: Disk;
   readonly directory: string;
   readonly limits: LogLimits;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
 }
 
-const IDLE_BATCHES_KEPT = 2;
+const BATCH_POOL_SIZE = 2;
 
 /** Totals since the log was opened. */
-export interface LogWritten {
+export interface LogWriteStats {
   /** Each batch is one write and one fsync. */
   readonly batches: number;
   readonly bytes: number;
 }
 
 export class SegmentWriter {
-  readonly #place: WriterPlace;
+  readonly #context: WriterContext;
   readonly #segments: Segment[];
-  readonly #position: Position;
+  readonly #position: TermIndex;
   #file: DiskFile | undefined;
   #end: number;
   #allocated: number;
@@ -59,15 +59,15 @@ export class SegmentWriter {
   #lastSequence: number;
   readonly #hardStateFile: HardStateFile;
   #queue: Batch[] = [];
-  #idle: Batch[] = [];
-  #open: Batch | undefined;
+  #pool: Batch[] = [];
+  #openBatch: Batch | undefined;
   #pendingBytes = 0;
-  #written: LogWritten = { batches: 0, bytes: 0 };
+  #written: LogWriteStats = { batches: 0, bytes: 0 };
   #running: Promise<void> | undefined;
-  #failure: LogFailure | undefined;
+  #failure: LogIoError | undefined;
 
-  constructor(place: WriterPlace, start: WriterStart) {
-    this.#place = place;
+  constructor(context: WriterContext, start: WriterStart) {
+    this.#context = context;
     this.#segments = start.segments;
     this.#position = start.position;
     this.#file = start.file;
@@ -86,7 +86,7 @@ export class SegmentWriter {
   }
 
   /** Totals of durable writes. */
-  get written(): LogWritten {
+  get written(): LogWriteStats {
     return this.#written;
   }
 
@@ -94,12 +94,12 @@ export class SegmentWriter {
     return this.#hardState;
   }
 
-  get failure(): LogFailure | undefined {
+  get failure(): LogIoError | undefined {
     return this.#failure;
   }
 
   /** Makes all further appends fail. */
-  fail(failure: LogFailure): LogFailure {
+  fail(failure: LogIoError): LogIoError {
     this.#failure ??= failure;
     return this.#failure;
   }
@@ -111,15 +111,15 @@ export class SegmentWriter {
     commit: LogIndex = this.#committed,
   ): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    let batch = this.#batchWithRoom(0);
+    let batch = this.#batchWithSpace(0);
     if (hardState !== undefined) {
-      batch = this.#batchWithRoom(SMALL_RECORD_BYTES_MAX);
+      batch = this.#batchWithSpace(SMALL_RECORD_BYTES_MAX);
       this.#record(batch, () => batch.addHardState(hardState));
       this.#hardState = hardState;
     }
     for (const entry of entries) batch = this.#appendEntry(entry);
     if (commit > this.#committed) {
-      batch = this.#batchWithRoom(SMALL_RECORD_BYTES_MAX);
+      batch = this.#batchWithSpace(SMALL_RECORD_BYTES_MAX);
       this.#record(batch, () => batch.addCommit(commit));
       this.#committed = commit;
     }
@@ -128,7 +128,7 @@ export class SegmentWriter {
 
   reset(point: LogPoint): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const batch = this.#batchWithRoom(SMALL_RECORD_BYTES_MAX);
+    const batch = this.#batchWithSpace(SMALL_RECORD_BYTES_MAX);
     this.#record(batch, () => batch.addReset(point));
     this.#position.reset(point);
     return this.#flush(batch);
@@ -138,7 +138,7 @@ export class SegmentWriter {
   async close(): Promise<void> {
     while (this.#running !== undefined) await this.#running;
     const isClean = this.#failure === undefined;
-    this.fail(new LogFailure("use", "the log is closed"));
+    this.fail(new LogIoError("use", "the log is closed"));
     const file = this.#file;
     this.#file = undefined;
     try {
@@ -146,13 +146,13 @@ export class SegmentWriter {
       await this.#hardStateFile.close();
       await file?.close();
     } catch (error) {
-      throw new LogFailure("close", error);
+      throw new LogIoError("close", error);
     }
   }
 
   #appendEntry(entry: LogEntry): Batch {
     const bytes = entryRecordBytes(entry);
-    const batch = this.#batchWithRoom(bytes);
+    const batch = this.#batchWithSpace(bytes);
     this.#position.append(entry.index, entry.term);
     batch.addEntry(entry);
     this.#chain = batch.chain;
@@ -168,14 +168,15 @@ export class SegmentWriter {
   }
 
   /** Returns the open batch, or starts a new one if the record does not fit. */
-  #batchWithRoom(bytes: number): Batch {
-    const { batchBytesMax, pendingBytesMax } = this.#place.limits;
+  #batchWithSpace(bytes: number): Batch {
+    const { batchBytesMax, pendingBytesMax } = this.#context.limits;
     assert(this.#pendingBytes + bytes <= pendingBytesMax, "too many appended bytes are not yet durable", {
       pendingBytes: this.#pendingBytes,
     });
-    if (this.#open !== undefined && this.#open.bytes + bytes <= batchBytesMax) return this.#open;
-    const batch = this.#idle.pop() ?? new Batch();
-    batch.begin({
+    if (this.#openBatch !== undefined && this.#openBatch.bytes + bytes <= batchBytesMax)
+      return this.#openBatch;
+    const batch = this.#pool.pop() ?? new Batch();
+    batch.reset({
       firstIndex: asIndex(this.#position.last + 1),
       previousTerm: this.#position.lastTerm,
       chain: this.#chain,
@@ -183,13 +184,13 @@ export class SegmentWriter {
       commit: this.#committed,
     });
     this.#queue.push(batch);
-    this.#open = batch;
+    this.#openBatch = batch;
     return batch;
   }
 
   /** Defers the write by one microtask, so that appends from the same tick share a batch. */
   #flush(batch: Batch): Promise<void> {
-    const settled = batch.settled.promise;
+    const settled = batch.completion.promise;
     this.#running ??= Promise.resolve().then(() => this.#run());
     return settled;
   }
@@ -197,7 +198,7 @@ export class SegmentWriter {
   async #run(): Promise<void> {
     try {
       for (let batch = this.#queue.shift(); batch !== undefined; batch = this.#queue.shift()) {
-        if (batch === this.#open) this.#open = undefined;
+        if (batch === this.#openBatch) this.#openBatch = undefined;
         await this.#commit(batch);
       }
     } catch (error) {
@@ -207,38 +208,38 @@ export class SegmentWriter {
   }
 
   async #commit(batch: Batch): Promise<void> {
-    const { settled, recordBytes } = batch;
+    const { completion: settled, recordBytes } = batch;
     try {
       await this.#write(batch);
       if (this.#failure !== undefined) throw this.#failure;
     } catch (error) {
-      settled.reject(this.fail(error instanceof LogFailure ? error : new LogFailure("write", error)));
+      settled.reject(this.fail(error instanceof LogIoError ? error : new LogIoError("write", error)));
       throw error;
     }
     this.#pendingBytes -= recordBytes;
     this.#written = { batches: this.#written.batches + 1, bytes: this.#written.bytes + recordBytes };
     assert(this.#pendingBytes >= 0, "more bytes are durable than were appended");
-    if (this.#idle.length < IDLE_BATCHES_KEPT) this.#idle.push(batch);
+    if (this.#pool.length < BATCH_POOL_SIZE) this.#pool.push(batch);
     settled.resolve();
   }
 
   #failAll(error: unknown): void {
-    const failure = this.fail(error instanceof LogFailure ? error : new LogFailure("write", error));
-    this.#place.tracer.error("log.failed", { operation: failure.operation, why: failure.message });
-    for (const batch of this.#queue) batch.settled.reject(failure);
+    const failure = this.fail(error instanceof LogIoError ? error : new LogIoError("write", error));
+    this.#context.logger.error("log.failed", { operation: failure.operation, why: failure.message });
+    for (const batch of this.#queue) batch.completion.reject(failure);
     this.#queue = [];
-    this.#open = undefined;
+    this.#openBatch = undefined;
   }
 
   async #write(batch: Batch): Promise<void> {
-    const { segmentBytesMax } = this.#place.limits;
+    const { segmentBytesMax } = this.#context.limits;
     if (batch.hardState !== undefined) await this.#hardStateFile.write(batch.hardState, this.#durableEnd());
-    if (this.#file === undefined || this.#end + sectorEnd(batch.bytes) > segmentBytesMax)
-      await this.#beginSegment(batch);
+    if (this.#file === undefined || this.#end + alignToSector(batch.bytes) > segmentBytesMax)
+      await this.#startSegment(batch);
     else await this.#writeTo(this.#file, batch);
     const segment = this.#segments.at(-1);
     assert(segment !== undefined, "there is no segment after writing a batch");
-    if (batch.hasReset) for (const each of this.#segments) each.maxIndex = 0;
+    if (batch.hasReset) for (const older of this.#segments) older.maxIndex = 0;
     segment.maxIndex = Math.max(segment.maxIndex, batch.maxIndex);
   }
 
@@ -252,27 +253,27 @@ export class SegmentWriter {
     }
     await file.write(this.#end, bytes);
     this.#end += bytes.length;
-    await this.#allocate(file);
+    await this.#preallocate(file);
     await file.sync();
   }
 
-  async #beginSegment(batch: Batch): Promise<void> {
+  async #startSegment(batch: Batch): Promise<void> {
     const sequence = this.#lastSequence + 1;
-    const path = `${this.#place.directory}/${segmentName(sequence, batch.start.firstIndex)}`;
+    const path = `${this.#context.directory}/${segmentName(sequence, batch.start.firstIndex)}`;
     await this.#file?.close();
-    const file = await this.#place.disk.open(path);
+    const file = await this.#context.disk.open(path);
     this.#file = file;
     const bytes = batch.sealAsSegment(sequence);
     await file.write(0, bytes);
     this.#end = bytes.length;
     this.#allocated = bytes.length;
-    await this.#allocate(file);
+    await this.#preallocate(file);
     await file.sync();
-    await this.#place.disk.syncDirectory(this.#place.directory);
+    await this.#context.disk.syncDirectory(this.#context.directory);
     this.#segments.push({ path, sequence, firstIndex: batch.start.firstIndex, maxIndex: 0 });
     this.#lastSequence = sequence;
     await this.#hardStateFile.advance(this.#durableEnd());
-    this.#place.tracer.debug("log.segmentStarted", { path });
+    this.#context.logger.debug("log.segmentStarted", { path });
   }
 
   #durableEnd(): DurableEnd {
@@ -281,8 +282,8 @@ export class SegmentWriter {
   }
 
   /** Preallocates zeros, so that subsequent fsyncs need not update the file size. */
-  async #allocate(file: DiskFile): Promise<void> {
-    const { preallocateBytes, segmentBytesMax } = this.#place.limits;
+  async #preallocate(file: DiskFile): Promise<void> {
+    const { preallocateBytes, segmentBytesMax } = this.#context.limits;
     if (this.#end <= this.#allocated || preallocateBytes === 0) return;
     const until = Math.min(this.#end + preallocateBytes, segmentBytesMax);
     if (until > this.#end) await file.write(this.#end, new Uint8Array(until - this.#end));

@@ -1,7 +1,7 @@
 // Reads a snapshot one block at a time, verifying each block.
 import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
-import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
+import { LogCorruptionError, UnsupportedLogFormatError } from "./errors.ts";
 import type { SnapshotHeader, SnapshotTrailer } from "./snapshot-format.ts";
 import {
   addToChecksum,
@@ -33,20 +33,20 @@ export class SnapshotReader {
 
   /** Rejects with LogCorruptionError if the header, trailer or size is invalid. Blocks are verified when read. */
   static async open(disk: Disk, path: string): Promise<SnapshotReader> {
-    return SnapshotReader.over(path, await disk.open(path));
+    return SnapshotReader.fromFile(path, await disk.open(path));
   }
 
   /** Like `open`, for a file that is already open. Closes the file on failure. */
-  static async over(path: string, file: DiskFile): Promise<SnapshotReader> {
+  static async fromFile(path: string, file: DiskFile): Promise<SnapshotReader> {
     try {
       const size = await file.size();
       const header = decodeSnapshotHeader(await file.read(0, SNAPSHOT_HEADER_BYTES));
-      if (typeof header === "string") throw new LogDamage(path, 0, header);
+      if (typeof header === "string") throw new LogCorruptionError(path, 0, header);
       if (header.version !== SNAPSHOT_VERSION)
-        throw new UnsupportedLogFormat(path, header.version, SNAPSHOT_VERSION);
+        throw new UnsupportedLogFormatError(path, header.version, SNAPSHOT_VERSION);
       const trailerAt = Math.max(0, size - TRAILER_BYTES);
       const trailer = decodeTrailer(await file.read(trailerAt, TRAILER_BYTES));
-      if (typeof trailer === "string") throw new LogDamage(path, trailerAt, trailer);
+      if (typeof trailer === "string") throw new LogCorruptionError(path, trailerAt, trailer);
       checkSize(path, size, header, trailer);
       return new SnapshotReader(path, file, header, trailer);
     } catch (error) {
@@ -65,12 +65,16 @@ export class SnapshotReader {
   async *chunks(): AsyncIterable<Uint8Array> {
     let checksum = 0;
     for (let block = 0; block < this.#trailer.blocks; block++) {
-      const read = await this.#block(block);
+      const read = await this.#readBlock(block);
       checksum = addToChecksum(checksum, read.checksum);
       yield read.content;
     }
     if (checksum !== this.#trailer.checksum)
-      throw new LogDamage(this.path, SNAPSHOT_HEADER_BYTES, "the snapshot's checksum does not match");
+      throw new LogCorruptionError(
+        this.path,
+        SNAPSHOT_HEADER_BYTES,
+        "the snapshot's checksum does not match",
+      );
   }
 
   /** Reads up to `length` bytes of content from `offset`. Rejects with LogCorruptionError. */
@@ -81,7 +85,7 @@ export class SnapshotReader {
     const result = new Uint8Array(end - offset);
     const { blockBytes } = this.#header;
     for (let block = Math.floor(offset / blockBytes); block * blockBytes < end; block++) {
-      const { content } = await this.#block(block);
+      const { content } = await this.#readBlock(block);
       const start = block * blockBytes;
       const from = Math.max(offset, start);
       result.set(content.subarray(from - start, end - start), from - offset);
@@ -98,14 +102,14 @@ export class SnapshotReader {
     await this.#file.close();
   }
 
-  async #block(block: number): Promise<{ content: Uint8Array; checksum: number }> {
+  async #readBlock(block: number): Promise<{ content: Uint8Array; checksum: number }> {
     const { blockBytes } = this.#header;
     const contentBytes = Math.min(blockBytes, this.meta.bytes - block * blockBytes);
-    const at = SNAPSHOT_HEADER_BYTES + block * (BLOCK_HEADER_BYTES + blockBytes);
-    const frame = await this.#file.read(at, BLOCK_HEADER_BYTES + contentBytes);
+    const offset = SNAPSHOT_HEADER_BYTES + block * (BLOCK_HEADER_BYTES + blockBytes);
+    const frame = await this.#file.read(offset, BLOCK_HEADER_BYTES + contentBytes);
     const checksum = checkBlock(frame, contentBytes, block);
     if (checksum === undefined)
-      throw new LogDamage(this.path, at, `the checksum of block ${block} does not match`);
+      throw new LogCorruptionError(this.path, offset, `the checksum of block ${block} does not match`);
     return { content: frame.subarray(BLOCK_HEADER_BYTES), checksum };
   }
 }
@@ -114,5 +118,9 @@ function checkSize(path: string, size: number, header: SnapshotHeader, trailer: 
   const blocks = header.blockBytes === 0 ? 0 : Math.ceil(trailer.bytes / header.blockBytes);
   const expected = SNAPSHOT_HEADER_BYTES + blocks * BLOCK_HEADER_BYTES + trailer.bytes + TRAILER_BYTES;
   if (blocks !== trailer.blocks || size !== expected)
-    throw new LogDamage(path, size, `the file has ${size} bytes, but its trailer implies ${expected}`);
+    throw new LogCorruptionError(
+      path,
+      size,
+      `the file has ${size} bytes, but its trailer implies ${expected}`,
+    );
 }

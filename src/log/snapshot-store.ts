@@ -1,7 +1,7 @@
 // Lists, verifies and prunes the snapshot files in a directory.
 import type { Disk } from "../kernel/ports.ts";
-import { LogDamage, UnsupportedLogFormat } from "./errors.ts";
-import { isMediumError } from "./salvage.ts";
+import { LogCorruptionError, UnsupportedLogFormatError } from "./errors.ts";
+import { isMediaError } from "./salvage.ts";
 import { parseSnapshotName, SNAPSHOT_SUFFIX, snapshotName, TEMPORARY_SUFFIX } from "./snapshot-format.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import type { LogPoint, SnapshotMeta } from "./types.ts";
@@ -10,11 +10,11 @@ export interface FoundSnapshots {
   /** The newest valid snapshot. */
   readonly newest: SnapshotMeta | undefined;
   /** Corrupt snapshots that are newer than `newest`. */
-  readonly damaged: readonly DamagedSnapshot[];
+  readonly corrupt: readonly CorruptSnapshot[];
 }
 
-export interface DamagedSnapshot extends LogPoint {
-  readonly error: LogDamage;
+export interface CorruptSnapshot extends LogPoint {
+  readonly error: LogCorruptionError;
 }
 
 /** Returns the positions of the snapshots, newest first, without verifying them. */
@@ -29,13 +29,13 @@ export async function listSnapshots(disk: Disk, directory: string): Promise<LogP
 
 /** Verifies snapshots, newest first, until it finds a valid one. */
 export async function findSnapshot(disk: Disk, directory: string): Promise<FoundSnapshots> {
-  const damaged: DamagedSnapshot[] = [];
+  const corrupt: CorruptSnapshot[] = [];
   for (const point of await listSnapshots(disk, directory)) {
     const checked = await checkSnapshot(disk, directory, point);
-    if (!(checked instanceof LogDamage)) return { newest: checked, damaged };
-    damaged.push({ ...point, error: checked });
+    if (!(checked instanceof LogCorruptionError)) return { newest: checked, corrupt };
+    corrupt.push({ ...point, error: checked });
   }
-  return { newest: undefined, damaged };
+  return { newest: undefined, corrupt };
 }
 
 export function snapshotPath(directory: string, point: LogPoint): string {
@@ -46,10 +46,10 @@ export function snapshotPath(directory: string, point: LogPoint): string {
 export async function pruneSnapshots(
   disk: Disk,
   directory: string,
-  kept: number,
+  retainCount: number,
   remove: (point: LogPoint) => Promise<void> = (point) => disk.remove(snapshotPath(directory, point)),
 ): Promise<void> {
-  const old = (await listSnapshots(disk, directory)).slice(kept).reverse();
+  const old = (await listSnapshots(disk, directory)).slice(retainCount).reverse();
   for (const point of old) await remove(point);
   if (old.length > 0) await disk.syncDirectory(directory);
 }
@@ -66,7 +66,7 @@ async function checkSnapshot(
   disk: Disk,
   directory: string,
   point: LogPoint,
-): Promise<SnapshotMeta | LogDamage> {
+): Promise<SnapshotMeta | LogCorruptionError> {
   const path = snapshotPath(directory, point);
   try {
     const reader = await SnapshotReader.open(disk, path);
@@ -76,10 +76,10 @@ async function checkSnapshot(
       await reader.close();
     }
     if (reader.meta.index === point.index && reader.meta.term === point.term) return reader.meta;
-    return new LogDamage(path, 16, "the header does not match the file name");
+    return new LogCorruptionError(path, 16, "the header does not match the file name");
   } catch (error) {
-    if (error instanceof LogDamage && !(error instanceof UnsupportedLogFormat)) return error;
-    if (isMediumError(error)) return new LogDamage(path, 0, `read error: ${error.message}`);
+    if (error instanceof LogCorruptionError && !(error instanceof UnsupportedLogFormatError)) return error;
+    if (isMediaError(error)) return new LogCorruptionError(path, 0, `read error: ${error.message}`);
     throw error;
   }
 }

@@ -39,7 +39,7 @@ export class SnapshotWriter {
     this.#frame = new Uint8Array(BLOCK_HEADER_BYTES + target.blockBytes);
   }
 
-  static async begin(target: SnapshotTarget, point: LogPoint): Promise<SnapshotWriter> {
+  static async create(target: SnapshotTarget, point: LogPoint): Promise<SnapshotWriter> {
     const file = await target.disk.open(target.temporary);
     await file.truncate(0);
     const header = { index: point.index, term: point.term, blockBytes: target.blockBytes };
@@ -53,13 +53,13 @@ export class SnapshotWriter {
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    let at = 0;
-    while (at < chunk.length) {
-      const taken = Math.min(chunk.length - at, this.#target.blockBytes - this.#filled);
-      this.#frame.set(chunk.subarray(at, at + taken), BLOCK_HEADER_BYTES + this.#filled);
-      this.#filled += taken;
-      this.#bytes += taken;
-      at += taken;
+    let offset = 0;
+    while (offset < chunk.length) {
+      const count = Math.min(chunk.length - offset, this.#target.blockBytes - this.#filled);
+      this.#frame.set(chunk.subarray(offset, offset + count), BLOCK_HEADER_BYTES + this.#filled);
+      this.#filled += count;
+      this.#bytes += count;
+      offset += count;
       if (this.#filled === this.#target.blockBytes) await this.#writeBlock();
     }
   }

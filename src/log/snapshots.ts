@@ -1,9 +1,9 @@
 // Writes, receives and reads the snapshots of one log. Their effect on entries is handled in log.ts.
 import { assert } from "../kernel/assert.ts";
 import type { Disk } from "../kernel/ports.ts";
-import { LogDamage, LogFailure } from "./errors.ts";
+import { LogCorruptionError, LogIoError } from "./errors.ts";
 import type { LogLimits } from "./limits.ts";
-import { oneAtATime } from "./one-at-a-time.ts";
+import { createSerialQueue } from "./one-at-a-time.ts";
 import { snapshotName, TEMPORARY_SUFFIX } from "./snapshot-format.ts";
 import { SnapshotReader } from "./snapshot-reader.ts";
 import { pruneSnapshots, snapshotPath } from "./snapshot-store.ts";
@@ -22,24 +22,24 @@ export interface SnapshotSink {
   abort(): Promise<void>;
 }
 
-export interface SnapshotsPlace {
+export interface SnapshotsContext {
   readonly disk: Disk;
   readonly directory: string;
   readonly limits: LogLimits;
   /** Called on every failed write to stop the log. Returns the error to reject with. */
-  readonly fail: (failure: LogFailure) => LogFailure;
+  readonly fail: (failure: LogIoError) => LogIoError;
   /** If set, handles pruned snapshots instead of deleting them. */
   readonly remove: ((point: LogPoint) => Promise<void>) | undefined;
 }
 
 export class Snapshots {
-  readonly #place: SnapshotsPlace;
-  readonly #exclusively = oneAtATime();
+  readonly #context: SnapshotsContext;
+  readonly #exclusively = createSerialQueue();
   #newest: SnapshotMeta | undefined;
-  #begun = 0;
+  #startedCount = 0;
 
-  constructor(place: SnapshotsPlace, newest: SnapshotMeta | undefined) {
-    this.#place = place;
+  constructor(context: SnapshotsContext, newest: SnapshotMeta | undefined) {
+    this.#context = context;
     this.#newest = newest;
   }
 
@@ -51,19 +51,19 @@ export class Snapshots {
     point: LogPoint,
     chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
   ): Promise<SnapshotMeta> {
-    const writer = await this.#begin(point);
+    const writer = await this.#createWriter(point);
     try {
       for await (const chunk of chunks) await this.#guard(() => writer.write(chunk));
     } catch (error) {
-      if (!(error instanceof LogFailure)) await this.#guard(() => writer.abort());
+      if (!(error instanceof LogIoError)) await this.#guard(() => writer.abort());
       throw error;
     }
     return this.#publish(writer);
   }
 
   async beginReceive(point: LogPoint): Promise<SnapshotSink> {
-    const writer = await this.#begin(point);
-    const inOrder = oneAtATime();
+    const writer = await this.#createWriter(point);
+    const inOrder = createSerialQueue();
     return {
       write: (offset, chunk) => inOrder(() => this.#guard(() => receive(writer, offset, chunk))),
       finish: () => inOrder(() => this.#publish(writer)),
@@ -75,27 +75,27 @@ export class Snapshots {
   read(): Promise<SnapshotReader | undefined> {
     return this.#exclusively(async () => {
       if (this.#newest === undefined) return undefined;
-      return SnapshotReader.open(this.#place.disk, snapshotPath(this.#place.directory, this.#newest));
+      return SnapshotReader.open(this.#context.disk, snapshotPath(this.#context.directory, this.#newest));
     });
   }
 
-  #begin(point: LogPoint): Promise<SnapshotWriter> {
+  #createWriter(point: LogPoint): Promise<SnapshotWriter> {
     assert(point.index > 0, "a snapshot's index must be positive");
-    const { disk, directory, limits } = this.#place;
-    this.#begun += 1;
-    const temporary = `${directory}/${snapshotName(point)}.${this.#begun}${TEMPORARY_SUFFIX}`;
+    const { disk, directory, limits } = this.#context;
+    this.#startedCount += 1;
+    const temporary = `${directory}/${snapshotName(point)}.${this.#startedCount}${TEMPORARY_SUFFIX}`;
     const target = { disk, directory, temporary, blockBytes: limits.snapshotBlockBytes };
-    return this.#guard(() => SnapshotWriter.begin(target, point));
+    return this.#guard(() => SnapshotWriter.create(target, point));
   }
 
   /** Runs exclusively, so that no snapshot is pruned while it is being opened. */
   #publish(writer: SnapshotWriter): Promise<SnapshotMeta> {
-    const { disk, directory, limits, remove } = this.#place;
+    const { disk, directory, limits, remove } = this.#context;
     return this.#exclusively(() =>
       this.#guard(async () => {
         const meta = await writer.finish();
         if (meta.index >= (this.#newest?.index ?? 0)) this.#newest = meta;
-        await pruneSnapshots(disk, directory, limits.snapshotsKept, remove);
+        await pruneSnapshots(disk, directory, limits.snapshotsRetained, remove);
         return meta;
       }),
     );
@@ -105,8 +105,8 @@ export class Snapshots {
     try {
       return await action();
     } catch (error) {
-      if (error instanceof LogDamage) throw error;
-      throw this.#place.fail(new LogFailure("snapshot", error));
+      if (error instanceof LogCorruptionError) throw error;
+      throw this.#context.fail(new LogIoError("snapshot", error));
     }
   }
 }

@@ -5,13 +5,13 @@
 import type { Clock, Timer } from "../kernel/ports.ts";
 import {
   ALLOCATION_GAP_MS,
-  ALLOCATION_REST_FACTOR,
-  CYCLE_REST_PER_OFFER_MS,
+  ALLOCATION_PAUSE_FACTOR,
+  CYCLE_PAUSE_PER_OFFER_MS,
   SLICE_GAP_MS,
-  SLICE_REST_PER_OFFER_MS,
+  SLICE_PAUSE_PER_OFFER_MS,
 } from "./limits.ts";
 
-export interface SliceDone {
+export interface SliceResult {
   readonly tookMs: number;
   readonly offers: number;
   /** True if the cycle has more slices. */
@@ -24,11 +24,11 @@ export class AllocationSchedule {
   readonly #allocate: () => void;
   /** Set from when a slice is scheduled until it completes. */
   #timer: Timer | null = null;
-  #isUnderWay = false;
+  #inProgress = false;
   /** Another cycle was requested during the current one. */
-  #isWanted = false;
+  #isRequested = false;
   /** The earliest start of the next cycle, on the monotonic clock. */
-  #restUntil = 0;
+  #pauseUntil = 0;
   /** Totals of the current cycle. */
   #tookMs = 0;
   #offers = 0;
@@ -44,47 +44,47 @@ export class AllocationSchedule {
   }
 
   /** Requests a cycle that starts no earlier than now. */
-  ask(): void {
-    if (this.#isUnderWay) this.#isWanted = true;
+  request(): void {
+    if (this.#inProgress) this.#isRequested = true;
     else if (this.#timer === null)
-      this.#sliceAfter(Math.max(ALLOCATION_GAP_MS, this.#restUntil - this.#clock.monotonicMs()));
+      this.#scheduleSlice(Math.max(ALLOCATION_GAP_MS, this.#pauseUntil - this.#clock.monotonicMs()));
   }
 
-  done({ tookMs, offers, isUnderWay }: SliceDone): void {
+  onSliceDone({ tookMs, offers, isUnderWay }: SliceResult): void {
     this.#clear();
-    this.#isUnderWay = isUnderWay;
+    this.#inProgress = isUnderWay;
     this.#tookMs += tookMs;
     this.#offers += offers;
     if (isUnderWay) {
-      const rest = Math.max(ALLOCATION_REST_FACTOR * tookMs, SLICE_REST_PER_OFFER_MS * offers);
-      this.#sliceAfter(Math.max(SLICE_GAP_MS, rest));
+      const pauseMs = Math.max(ALLOCATION_PAUSE_FACTOR * tookMs, SLICE_PAUSE_PER_OFFER_MS * offers);
+      this.#scheduleSlice(Math.max(SLICE_GAP_MS, pauseMs));
       return;
     }
-    const rest = Math.max(ALLOCATION_REST_FACTOR * this.#tookMs, CYCLE_REST_PER_OFFER_MS * this.#offers);
-    this.#restUntil = this.#clock.monotonicMs() + Math.min(rest, this.#intervalMs());
+    const pauseMs = Math.max(ALLOCATION_PAUSE_FACTOR * this.#tookMs, CYCLE_PAUSE_PER_OFFER_MS * this.#offers);
+    this.#pauseUntil = this.#clock.monotonicMs() + Math.min(pauseMs, this.#intervalMs());
     this.#tookMs = 0;
     this.#offers = 0;
-    if (!this.#isWanted) return;
-    this.#isWanted = false;
-    this.ask();
+    if (!this.#isRequested) return;
+    this.#isRequested = false;
+    this.request();
   }
 
   /** The master was too busy to run the slice, so retry it. */
-  refused(): void {
-    this.#sliceAfter(ALLOCATION_GAP_MS);
+  onSliceRejected(): void {
+    this.#scheduleSlice(ALLOCATION_GAP_MS);
   }
 
   /** Cancels the current cycle and any pending request. */
   stop(): void {
     this.#clear();
-    this.#isUnderWay = false;
-    this.#isWanted = false;
-    this.#restUntil = 0;
+    this.#inProgress = false;
+    this.#isRequested = false;
+    this.#pauseUntil = 0;
     this.#tookMs = 0;
     this.#offers = 0;
   }
 
-  #sliceAfter(delayMs: number): void {
+  #scheduleSlice(delayMs: number): void {
     this.#clear();
     this.#timer = this.#clock.after(delayMs, () => this.#allocate());
   }

@@ -16,14 +16,14 @@ const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
  * A status update triggers a cycle only if it frees resources, and an ACCEPT only if it leaves resources unused and
  * unfiltered.
  */
-export function asksForAllocation(event: Event): boolean {
+export function triggersAllocation(event: Event): boolean {
   if (event.kind === "TaskStatusUpdated") return isTerminal(event.latestState);
   if (event.kind === "OffersAccepted") return event.refuseUntil === null && event.unused.length > 0;
   return ALLOCATION_TRIGGERS.has(event.kind);
 }
 
 /** Counts the offers in the decision for an `allocate` command. */
-export function offersIn(decision: Decision): number {
-  const [made] = decision.kind === "accepted" ? decision.events : [];
-  return made?.kind === "OffersMade" ? made.offers.length : 0;
+export function countOffers(decision: Decision): number {
+  const [event] = decision.kind === "accepted" ? decision.events : [];
+  return event?.kind === "OffersMade" ? event.offers.length : 0;
 }

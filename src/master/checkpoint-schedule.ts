@@ -2,7 +2,7 @@
 // agree and can compare digests there, even if some skip a checkpoint.
 import type { LogIndex } from "../kernel/ids.ts";
 import type { ClusterState } from "../state/model.ts";
-import { CHECKPOINT_BYTES, CHECKPOINT_EVENTS, CHECKPOINT_SMALL_STATE_PARTS } from "./limits.ts";
+import { CHECKPOINT_BYTES, CHECKPOINT_EVENTS, CHECKPOINT_SMALL_STATE_OBJECTS } from "./limits.ts";
 
 export class CheckpointSchedule {
   readonly #interval: number;
@@ -33,12 +33,12 @@ export class CheckpointSchedule {
     this.#bytes += bytes;
     const before = this.#eventsBefore;
     this.#eventsBefore = state.eventCount;
-    if (!this.#isTimeAt(index, state) || !isTimeForItsSize(state, before)) return false;
+    if (!this.#isIntervalReached(index, state) || !isDueForStateSize(state, before)) return false;
     this.restart(index, state);
     return true;
   }
 
-  #isTimeAt(index: LogIndex, state: ClusterState): boolean {
+  #isIntervalReached(index: LogIndex, state: ClusterState): boolean {
     const interval = this.#interval;
     return (
       Math.floor(index / interval) > Math.floor(this.#index / interval) ||
@@ -53,12 +53,12 @@ export class CheckpointSchedule {
  * event count passes a multiple of the state's size, rounded up to a power of two. The count starts at the beginning of
  * the log instead of the last checkpoint, so that replicas that were out of step converge.
  */
-function isTimeForItsSize(state: ClusterState, eventsBefore: number): boolean {
-  let parts = state.agents.size;
+function isDueForStateSize(state: ClusterState, eventsBefore: number): boolean {
+  let objects = state.agents.size;
   for (const { tasks, unreachableTasks } of state.frameworks.values()) {
-    parts += 1 + tasks.size + unreachableTasks.size;
+    objects += 1 + tasks.size + unreachableTasks.size;
   }
-  if (parts <= CHECKPOINT_SMALL_STATE_PARTS) return true;
-  const epoch = 2 ** Math.ceil(Math.log2(parts));
+  if (objects <= CHECKPOINT_SMALL_STATE_OBJECTS) return true;
+  const epoch = 2 ** Math.ceil(Math.log2(objects));
   return Math.floor(state.eventCount / epoch) > Math.floor(eventsBefore / epoch);
 }

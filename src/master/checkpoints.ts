@@ -3,7 +3,7 @@
 // checkpoint that falls due while another is in progress is skipped.
 import type { LogIndex } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
-import { CHECKPOINT_REST_FACTOR } from "./limits.ts";
+import { CHECKPOINT_PAUSE_FACTOR } from "./limits.ts";
 import type { Checkpoint, Replica } from "./replica.ts";
 
 export interface CheckpointsOptions {
@@ -22,7 +22,7 @@ export class Checkpoints {
   /** The checkpoint that is waiting for its entry to commit. */
   #pending: Checkpoint | null = null;
   /** The checkpoint that is being encoded. */
-  #walking: Checkpoint | null = null;
+  #encoding: Checkpoint | null = null;
 
   constructor(options: CheckpointsOptions, savedIndex: LogIndex) {
     this.#options = options;
@@ -34,9 +34,9 @@ export class Checkpoints {
    * @param committed whether the entry is committed. An uncommitted checkpoint does not replace a pending one, or none
    * would ever be saved at short intervals.
    */
-  due(committed: boolean): void {
-    if (this.#walking !== null) return;
-    if (this.#pending !== null && (!committed || !this.#pending.over())) return;
+  onDue(committed: boolean): void {
+    if (this.#encoding !== null) return;
+    if (this.#pending !== null && (!committed || !this.#pending.isDone())) return;
     this.#pending = this.#options.replica.checkpoint();
   }
 
@@ -49,7 +49,7 @@ export class Checkpoints {
   }
 
   /** Call after restoring the state from a snapshot at this index. */
-  restored(index: LogIndex): void {
+  onRestored(index: LogIndex): void {
     this.#savedIndex = index;
     this.dropPending();
   }
@@ -62,22 +62,22 @@ export class Checkpoints {
 
   async #save(checkpoint: Checkpoint): Promise<void> {
     this.#savedIndex = checkpoint.index;
-    if (checkpoint.over()) this.#options.onDigest(checkpoint.index, checkpoint.digest());
-    else this.#walking = checkpoint;
+    if (checkpoint.isDone()) this.#options.onDigest(checkpoint.index, checkpoint.digest());
+    else this.#encoding = checkpoint;
     try {
       await this.#options.save(checkpoint.index, this.#chunks(checkpoint));
     } catch (error) {
       this.#options.onFailure(error);
     } finally {
-      this.#end(checkpoint);
+      this.#finish(checkpoint);
     }
   }
 
   /** Also runs if the chunks were never read because a newer snapshot arrived. */
-  #end(checkpoint: Checkpoint): void {
-    if (this.#walking !== checkpoint) return;
-    this.#walking = null;
-    if (checkpoint.over()) this.#options.onDigest(checkpoint.index, checkpoint.digest());
+  #finish(checkpoint: Checkpoint): void {
+    if (this.#encoding !== checkpoint) return;
+    this.#encoding = null;
+    if (checkpoint.isDone()) this.#options.onDigest(checkpoint.index, checkpoint.digest());
     else checkpoint.abandon();
   }
 
@@ -87,14 +87,14 @@ export class Checkpoints {
       const started = clock.monotonicMs();
       const chunk = checkpoint.next();
       const workedMs = clock.monotonicMs() - started;
-      if (checkpoint.over()) this.#end(checkpoint);
+      if (checkpoint.isDone()) this.#finish(checkpoint);
       if (chunk === null) return;
       yield chunk;
-      await this.#rest(workedMs * CHECKPOINT_REST_FACTOR);
+      await this.#pause(workedMs * CHECKPOINT_PAUSE_FACTOR);
     }
   }
 
-  #rest(ms: number): Promise<void> {
+  #pause(ms: number): Promise<void> {
     return new Promise((resolve) => void this.#options.clock.after(ms, resolve));
   }
 }

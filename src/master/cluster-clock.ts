@@ -8,7 +8,7 @@ export class ClusterClock {
   /** The timestamp of the newest entry, or null before the first. */
   #time: Millis | null = null;
   /** The monotonic clock reading that corresponds to `#time`. */
-  #at = 0;
+  #monotonicMs = 0;
 
   constructor(clock: Pick<Clock, "monotonicMs" | "wallMs">) {
     this.#clock = clock;
@@ -17,24 +17,24 @@ export class ClusterClock {
   /** Returns whole milliseconds. The wall clock is read only once, when a new cluster starts. */
   now(): Millis {
     if (this.#time === null) this.#set(asMillis(Math.floor(this.#clock.wallMs())));
-    const sinceMs = Math.max(0, Math.floor(this.#clock.monotonicMs() - this.#at));
+    const sinceMs = Math.max(0, Math.floor(this.#clock.monotonicMs() - this.#monotonicMs));
     return asMillis((this.#time ?? 0) + sinceMs);
   }
 
   /** Advances to the timestamp of another leader's entry or of a snapshot. Replayed entries have no effect. */
-  seen(time: Millis): void {
+  observe(time: Millis): void {
     if (time > (this.#time ?? 0)) this.#set(time);
   }
 
   /** Records the timestamp of this master's own entry, which came from `now`. Does not change the clock's reading. */
-  given(time: Millis): void {
+  recordOwn(time: Millis): void {
     if (this.#time === null || time <= this.#time) return;
-    this.#at += time - this.#time;
+    this.#monotonicMs += time - this.#time;
     this.#time = time;
   }
 
   #set(time: Millis): void {
     this.#time = time;
-    this.#at = this.#clock.monotonicMs();
+    this.#monotonicMs = this.#clock.monotonicMs();
   }
 }

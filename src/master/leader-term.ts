@@ -11,7 +11,7 @@ import {
   type Term,
   type WallMillis,
 } from "../kernel/ids.ts";
-import { uuidFrom } from "../kernel/random.ts";
+import { randomUuid } from "../kernel/random.ts";
 import { ENTRY_BYTES_MAX, UNCOMMITTED_BYTES_MAX } from "../raft/index.ts";
 import type { Command, Context } from "../state/commands.ts";
 import { hasExpired } from "../state/decide/deadlines.ts";
@@ -22,13 +22,13 @@ import { FORMAT_VERSION } from "../state/migrations/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { type Policy, policyChanges } from "../state/policy.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
-import { asksForAllocation, offersIn } from "./allocation-triggers.ts";
+import { countOffers, triggersAllocation } from "./allocation-triggers.ts";
 import type { CycleTimes } from "./counts/cycle-times.ts";
 import { DEADLINE_CHECK_MS } from "./limits.ts";
 import type { DeciderOptions } from "./options.ts";
 import { Pipeline } from "./pipeline.ts";
 import type { Replica } from "./replica.ts";
-import { Timers } from "./timers.ts";
+import { TimerGroup } from "./timers.ts";
 import type { Outcome } from "./types.ts";
 
 export interface LeaderTermOptions {
@@ -38,9 +38,9 @@ export interface LeaderTermOptions {
   readonly constraintCache: ConstraintCache;
   readonly cycleTimes: CycleTimes;
   /** False while Raft does not accept proposals. */
-  accepts(): boolean;
+  acceptsProposals(): boolean;
   /** The newest format version that every member reports it can read. */
-  readableByAll(): number;
+  commonFormat(): number;
   /** @returns the entry's index, or null if the proposal is rejected */
   propose(payload: Uint8Array): LogIndex | null;
   /** Called after events were applied and proposed. */
@@ -54,7 +54,7 @@ export interface LeaderTermOptions {
 export class LeaderTerm {
   private readonly options: LeaderTermOptions;
   private readonly pipeline: Pipeline;
-  private readonly timers: Timers;
+  private readonly timers: TimerGroup;
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
   private phase: "begun" | "leading" | "over" = "begun";
@@ -64,7 +64,7 @@ export class LeaderTerm {
   constructor(options: LeaderTermOptions) {
     this.options = options;
     const { clock } = options.master;
-    this.timers = new Timers(clock);
+    this.timers = new TimerGroup(clock);
     this.allocation = new AllocationSchedule(
       clock,
       () => this.state().policy.allocationIntervalMs,
@@ -74,9 +74,9 @@ export class LeaderTerm {
   }
 
   /** Commits the `LeaderElected` event, then starts accepting commands. */
-  begin(): void {
+  start(): void {
     this.pipeline.submit(this.leadCommand(), (outcome) => {
-      if (outcome.kind === "done" && this.phase === "begun") this.beginToLead();
+      if (outcome.kind === "done" && this.phase === "begun") this.startLeading();
     });
   }
 
@@ -89,10 +89,10 @@ export class LeaderTerm {
   }
 
   /** Submits an internal command. */
-  submitOwn(command: Command): void {
+  submitInternal(command: Command): void {
     this.pipeline.submit(command, ({ kind }) => {
       if (kind === "overloaded")
-        this.options.master.tracer.warn("internal command dropped: the master is overloaded", {
+        this.options.master.logger.warn("internal command dropped: the master is overloaded", {
           command: command.kind,
         });
     });
@@ -121,7 +121,7 @@ export class LeaderTerm {
   }
 
   private createPipeline(): Pipeline {
-    const { master, replica, accepts, propose, deliver, onFailure } = this.options;
+    const { master, replica, acceptsProposals: accepts, propose, deliver, onFailure } = this.options;
     return new Pipeline({
       replica,
       clock: master.clock,
@@ -129,7 +129,7 @@ export class LeaderTerm {
       bytesInFlightMax: (master.tuning?.raft?.uncommittedBytesMax ?? UNCOMMITTED_BYTES_MAX) / 2,
       context: (now, wall) => this.context(now, wall),
       decide: (state, command, context) => this.decide(state, command, context),
-      accepts,
+      acceptsProposals: accepts,
       propose,
       onProposed: (_index, events) => this.onProposed(events),
       deliver,
@@ -146,7 +146,7 @@ export class LeaderTerm {
     const lead = { kind: "lead", memberId: master.self, term } as const;
     this.policy = master.policy?.() ?? null;
     if (this.policy === null) return lead;
-    this.sayWhatChanges(this.policy);
+    this.logPolicyChanges(this.policy);
     return { ...lead, policy: this.policy };
   }
 
@@ -154,16 +154,16 @@ export class LeaderTerm {
    * Warns if the previous leader had a different policy: masters with different flags would change it at every
    * failover.
    */
-  private sayWhatChanges(policy: Policy): void {
-    const { self, tracer } = this.options.master;
+  private logPolicyChanges(policy: Policy): void {
+    const { self, logger } = this.options.master;
     const { leader, policy: before } = this.state();
     const settings = Object.keys(policyChanges(before, policy));
     if (leader === null || settings.length === 0) return;
-    if (leader.memberId === self) tracer.info("policy changes", { settings });
-    else tracer.warn("policy differs from the last leader's", { settings, leader: leader.memberId });
+    if (leader.memberId === self) logger.info("policy changes", { settings });
+    else logger.warn("policy differs from the last leader's", { settings, leader: leader.memberId });
   }
 
-  private followPolicy(): void {
+  private syncPolicy(): void {
     const policy = this.options.master.policy?.() ?? null;
     if (policy === null || policy === this.policy) return;
     this.pipeline.submit({ kind: "set-policy", policy }, ({ kind }) => {
@@ -176,43 +176,43 @@ export class LeaderTerm {
   private raiseFormat(): void {
     const { format } = this.state();
     if (format === FORMAT_VERSION) return;
-    const readable = this.options.readableByAll();
-    if (readable > format) this.submitOwn({ kind: "raise-format", format: readable });
+    const readable = this.options.commonFormat();
+    if (readable > format) this.submitInternal({ kind: "raise-format", format: readable });
   }
 
-  private beginToLead(): void {
+  private startLeading(): void {
     this.phase = "leading";
     this.options.onLeading();
     this.raiseFormat();
     this.recordDigest();
     this.timers.every(DEADLINE_CHECK_MS, () => {
-      this.followPolicy();
+      this.syncPolicy();
       this.raiseFormat();
       this.expire();
     });
-    this.timers.every(this.state().policy.allocationIntervalMs, () => this.askForCycle());
+    this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
   }
 
   /** Records the digest of a checkpoint that finished while there was no leader, so that it is still compared. */
   private recordDigest(): void {
     const own = this.options.replica.unrecordedDigest();
-    if (own !== null) this.submitOwn({ kind: "record-digest", ...own });
+    if (own !== null) this.submitInternal({ kind: "record-digest", ...own });
   }
 
   private onProposed(events: readonly Event[]): void {
     this.options.onProposed();
-    if (events.some(asksForAllocation)) this.askForCycle();
+    if (events.some(triggersAllocation)) this.requestCycle();
   }
 
-  private askForCycle(): void {
+  private requestCycle(): void {
     const { cycleTimes, master } = this.options;
-    cycleTimes.asked(master.clock.monotonicMs());
-    this.allocation.ask();
+    cycleTimes.recordRequest(master.clock.monotonicMs());
+    this.allocation.request();
   }
 
   private allocate(): void {
     this.pipeline.submit({ kind: "allocate" }, ({ kind }) => {
-      if (kind === "overloaded") this.allocation.refused();
+      if (kind === "overloaded") this.allocation.onSliceRejected();
     });
   }
 
@@ -222,9 +222,9 @@ export class LeaderTerm {
     const started = clock.monotonicMs();
     const decision = decide(state, command, context);
     const ended = clock.monotonicMs();
-    const { isUnderWay } = this.cycles;
-    this.options.cycleTimes.slice(started, ended, isUnderWay);
-    this.allocation.done({ tookMs: ended - started, offers: offersIn(decision), isUnderWay });
+    const { isInProgress: isUnderWay } = this.cycles;
+    this.options.cycleTimes.recordSlice(started, ended, isUnderWay);
+    this.allocation.onSliceDone({ tookMs: ended - started, offers: countOffers(decision), isUnderWay });
     return decision;
   }
 
@@ -238,12 +238,12 @@ export class LeaderTerm {
       constraintCache,
       cycles: this.cycles,
       get newClusterId() {
-        return asId<ClusterId>(uuidFrom(random));
+        return asId<ClusterId>(randomUuid(random));
       },
     };
   }
 
   private expire(): void {
-    if (hasExpired(this.state(), this.options.replica.now())) this.submitOwn({ kind: "expire" });
+    if (hasExpired(this.state(), this.options.replica.now())) this.submitInternal({ kind: "expire" });
   }
 }

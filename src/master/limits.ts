@@ -15,13 +15,13 @@ export const CHECKPOINT_BYTES = 64 * 1024 * 1024;
 /** A snapshot is due early after this many events. */
 export const CHECKPOINT_EVENTS = 500_000;
 /** Above this many tasks, agents and frameworks, a snapshot also waits for about as many events. */
-export const CHECKPOINT_SMALL_STATE_PARTS = 50_000;
+export const CHECKPOINT_SMALL_STATE_OBJECTS = 50_000;
 /** The pause after encoding a snapshot chunk, as a multiple of the encoding time. */
-export const CHECKPOINT_REST_FACTOR = 2;
+export const CHECKPOINT_PAUSE_FACTOR = 2;
 /** How long a restore or replay runs before yielding to the event loop. */
-export const TURN_MS = 8;
+export const YIELD_AFTER_MS = 8;
 /** How many chunks or entries a restore or replay processes before yielding. */
-export const TURN_STEPS = 64;
+export const YIELD_AFTER_STEPS = 64;
 /** Local digests retained until the leader's digest for the same index arrives. */
 export const OWN_DIGESTS_MAX = 16;
 /** How often deadlines are checked. */
@@ -31,19 +31,19 @@ export const ALLOCATION_GAP_MS = 20;
 /** The minimum pause between two slices of a cycle. */
 export const SLICE_GAP_MS = 5;
 /** The pause after a slice or cycle, as a multiple of its duration. */
-export const ALLOCATION_REST_FACTOR = 4;
+export const ALLOCATION_PAUSE_FACTOR = 4;
 /** The minimum pause per offer in a slice. Caps the rate at 10,000 offers per second. */
-export const SLICE_REST_PER_OFFER_MS = 0.1;
+export const SLICE_PAUSE_PER_OFFER_MS = 0.1;
 /** The minimum pause per offer in a whole cycle. The pause never exceeds the allocation interval. */
-export const CYCLE_REST_PER_OFFER_MS = 0.5;
+export const CYCLE_PAUSE_PER_OFFER_MS = 0.5;
 /** The retry interval while the log accepts no proposals, as during a leadership transfer. */
 export const LOG_RETRY_MS = 5;
 /** The timeout of a leadership transfer. */
-export const TRANSFER_MS_MAX = 3_000;
+export const TRANSFER_TIMEOUT_MS = 3_000;
 /** The interval for polling a leadership transfer. */
 export const TRANSFER_POLL_MS = 20;
 /** The limit on committed entries in transit from the Raft thread to the main thread. */
-export const ENTRIES_ON_THE_WAY_BYTES = 4 * 1024 * 1024;
+export const ENTRIES_IN_TRANSIT_BYTES_MAX = 4 * 1024 * 1024;
 /** The page size for reading committed entries. A page may exceed it to hold two entries. */
 export const COMMITTED_PAGE_BYTES = 1024 * 1024;
 /** How often the Raft thread checks whether it can reopen the log for proposals. */
@@ -51,6 +51,6 @@ export const OPEN_LOG_POLL_MS = 5;
 /** How often the Raft thread reports follower progress and pings the main thread. */
 export const MEMBER_STATUS_MS = 250;
 /** The timeout for collecting metrics from the Raft thread. */
-export const MEASURE_MS_MAX = 500;
+export const METRICS_TIMEOUT_MS = 500;
 /** A leader transfers leadership if its main thread is unresponsive for this long. */
-export const DECIDER_SILENT_MS_MAX = 10_000;
+export const MAIN_THREAD_TIMEOUT_MS = 10_000;

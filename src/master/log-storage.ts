@@ -1,10 +1,10 @@
 // Adapts the log to Raft's storage interface, so that the two modules stay independent. The log has no field for a
 // snapshot's membership, so it is stored as a prefix of the content.
 import { assert } from "../kernel/assert.ts";
-import { Durations } from "../kernel/durations.ts";
+import { DurationHistogram } from "../kernel/durations.ts";
 import { asId, type GroupId, type LogIndex } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
-import type { ArchiveHealth, Log, LogWritten, OpenedLog, SnapshotReader } from "../log/index.ts";
+import type { ArchiveHealth, Log, LogWriteStats, OpenedLog, SnapshotReader } from "../log/index.ts";
 import type {
   AppendBatch,
   Membership,
@@ -18,14 +18,14 @@ import { decodeMembership, encodeMembership, MEMBERSHIP_BYTES_MAX } from "./memb
 export class LogStorage implements RaftStorage {
   readonly recovered: Recovered;
   /** The latency from an append until it is durable. */
-  readonly appends: Durations = new Durations();
+  readonly appends: DurationHistogram = new DurationHistogram();
   private readonly log: Log;
   /** Without a clock, append latency is not measured. */
   private readonly clock: Pick<Clock, "monotonicMs"> | undefined;
   private newest: SnapshotMeta | undefined;
   /** Open readers for the newest snapshot and the pinned ones, whose files may already be deleted. */
   private readonly readers: Map<LogIndex, SnapshotReader> = new Map();
-  private kept: readonly LogIndex[] = [];
+  private pinned: readonly LogIndex[] = [];
 
   private constructor(
     opened: OpenedLog,
@@ -59,10 +59,10 @@ export class LogStorage implements RaftStorage {
 
   append(batch: AppendBatch): Promise<void> {
     const { clock } = this;
-    const beganMs = clock?.monotonicMs() ?? 0;
+    const startedMs = clock?.monotonicMs() ?? 0;
     const durable = this.log.append(batch);
     durable.then(
-      () => clock && this.appends.add(clock.monotonicMs() - beganMs),
+      () => clock && this.appends.add(clock.monotonicMs() - startedMs),
       () => undefined,
     );
     return durable;
@@ -73,7 +73,7 @@ export class LogStorage implements RaftStorage {
     return this.log.snapshot?.bytes ?? 0;
   }
 
-  written(): LogWritten {
+  written(): LogWriteStats {
     return this.log.written;
   }
 
@@ -118,8 +118,8 @@ export class LogStorage implements RaftStorage {
     return (this.readers.get(index) ?? (await this.openNewest(index)))?.digest;
   }
 
-  async keepSnapshots(indexes: readonly LogIndex[]): Promise<void> {
-    this.kept = indexes;
+  async pinSnapshots(indexes: readonly LogIndex[]): Promise<void> {
+    this.pinned = indexes;
     if (
       this.newest !== undefined &&
       indexes.includes(this.newest.index) &&
@@ -133,11 +133,11 @@ export class LogStorage implements RaftStorage {
     return this.newest;
   }
 
-  compact(firstKept: LogIndex): Promise<void> {
-    return this.log.compact(firstKept);
+  compact(firstRetained: LogIndex): Promise<void> {
+    return this.log.compact(firstRetained);
   }
 
-  rememberGroup(groupId: GroupId): Promise<void> {
+  saveGroupId(groupId: GroupId): Promise<void> {
     return this.log.writeGroup(groupId);
   }
 
@@ -157,7 +157,7 @@ export class LogStorage implements RaftStorage {
 
   private async replaceNewest(meta: SnapshotMeta): Promise<void> {
     this.newest = meta;
-    await this.closeReaders((index) => !this.kept.includes(index));
+    await this.closeReaders((index) => !this.pinned.includes(index));
   }
 
   /** Returns undefined if `index` is not the newest snapshot. */
@@ -169,9 +169,9 @@ export class LogStorage implements RaftStorage {
     return reader;
   }
 
-  private async closeReaders(isOver: (index: LogIndex) => boolean): Promise<void> {
+  private async closeReaders(shouldClose: (index: LogIndex) => boolean): Promise<void> {
     for (const [index, reader] of [...this.readers]) {
-      if (!isOver(index)) continue;
+      if (!shouldClose(index)) continue;
       this.readers.delete(index);
       await reader.close();
     }

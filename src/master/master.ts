@@ -6,7 +6,7 @@ import { ConstraintCache } from "../allocator/index.ts";
 import { InvariantError } from "../kernel/assert.ts";
 import { asIndex, asTerm, type LogIndex, type MemberId, type Millis, type Term } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
-import { type Entry, isOwn, type RoleStatus } from "../raft/index.ts";
+import { type Entry, isInternalEntry, type RoleStatus } from "../raft/index.ts";
 import { decodeEntry } from "../state/codec.ts";
 import type { Command } from "../state/commands.ts";
 import type { Effect } from "../state/effects.ts";
@@ -19,9 +19,9 @@ import type { ToDecider, ToMember } from "./consensus/messages.ts";
 import { type Decider, RemoteMember } from "./consensus/remote-member.ts";
 import type { ClusterCounts } from "./counts/cluster-counts.ts";
 import { CycleTimes } from "./counts/cycle-times.ts";
-import type { MasterMeasures, MemberMeasures } from "./counts/measures.ts";
+import type { MasterMetrics, MemberMetrics } from "./counts/measures.ts";
 import { LeaderTerm } from "./leader-term.ts";
-import { MEASURE_MS_MAX } from "./limits.ts";
+import { METRICS_TIMEOUT_MS } from "./limits.ts";
 import {
   Members,
   type MembershipChange,
@@ -33,13 +33,13 @@ import type { DeciderOptions, FatalCause, MasterOptions } from "./options.ts";
 import { snapshotInterval } from "./raft-options.ts";
 import { replay } from "./rebuilding.ts";
 import { createReplica, type Replica, type ReplicaTuning } from "./replica.ts";
-import { stateFrom } from "./restoring.ts";
+import { restoreState } from "./restoring.ts";
 import type { EffectSink, HistoryEntry, Master, MasterStatus, Outcome } from "./types.ts";
 
 export type { FatalCause, MasterMember, MasterOptions } from "./options.ts";
 
 /** The data that the main thread receives once the log is open. */
-export type Opened = Pick<OpenedMember, "snapshotIndex" | "status">;
+export type MemberStartInfo = Pick<OpenedMember, "snapshotIndex" | "status">;
 
 /**
  * Creates the main thread's side of a master. `start` joins the cluster.
@@ -48,7 +48,7 @@ export type Opened = Pick<OpenedMember, "snapshotIndex" | "status">;
 export function createDecider(
   options: DeciderOptions,
   channel: Channel<ToMember, ToDecider>,
-  opened: Opened,
+  opened: MemberStartInfo,
 ): Master {
   return new MasterLoop(options, channel, opened);
 }
@@ -79,17 +79,17 @@ class MasterLoop implements Master {
   private term: LeaderTerm | null = null;
   private role: RoleStatus = { role: "follower", term: asTerm(0), leader: null, ready: false };
   /** The last leader reported to the sink. Undefined at startup and while this member leads. */
-  private toldLeader: MemberId | null | undefined;
+  private reportedLeader: MemberId | null | undefined;
   private rebuilding = false;
-  private advised = false;
+  private hasWarnedToJoin = false;
   private stopped = false;
 
-  constructor(options: DeciderOptions, channel: Channel<ToMember, ToDecider>, opened: Opened) {
+  constructor(options: DeciderOptions, channel: Channel<ToMember, ToDecider>, opened: MemberStartInfo) {
     this.options = options;
     this.replica = createReplica(
       options.clock,
-      (index, own, leaders) =>
-        this.fatal(`state digest at index ${index} is ${own}, the leader's is ${leaders}`, "diverged"),
+      (index, own, leaderDigest) =>
+        this.fatal(`state digest at index ${index} is ${own}, the leader's is ${leaderDigest}`, "diverged"),
       this.replicaTuning(opened),
     );
     this.checkpoints = this.createCheckpoints(opened.snapshotIndex);
@@ -143,17 +143,17 @@ class MasterLoop implements Master {
     return this.replica.counts;
   }
 
-  async measure(): Promise<MasterMeasures> {
+  async collectMetrics(): Promise<MasterMetrics> {
     const { queued, inFlight } = this.term?.load() ?? { queued: 0, inFlight: 0 };
-    return { member: await this.measuredMember(), queued, inFlight, cycles: this.cycleTimes.measured() };
+    return { member: await this.memberMetrics(), queued, inFlight, cycles: this.cycleTimes.snapshot() };
   }
 
-  private measuredMember(): Promise<MemberMeasures | null> {
+  private memberMetrics(): Promise<MemberMetrics | null> {
     return new Promise((resolve) => {
-      const timer = this.options.clock.after(MEASURE_MS_MAX, () => resolve(null));
-      const settle = (measures: MemberMeasures | null): void => {
+      const timer = this.options.clock.after(METRICS_TIMEOUT_MS, () => resolve(null));
+      const settle = (metrics: MemberMetrics | null): void => {
         timer.cancel();
-        resolve(measures);
+        resolve(metrics);
       };
       this.node.measure().then(settle, () => settle(null));
     });
@@ -168,14 +168,14 @@ class MasterLoop implements Master {
   }
 
   async confirmRead(): Promise<boolean> {
-    const mine = this.term;
-    if (mine?.isLeading !== true) return false;
-    const committed = mine.settled();
+    const term = this.term;
+    if (term?.isLeading !== true) return false;
+    const committed = term.settled();
     const confirmed = this.node.confirmRead().then(
       () => true,
       () => false,
     );
-    return (await committed) && (await confirmed) && this.term === mine;
+    return (await committed) && (await confirmed) && this.term === term;
   }
 
   committedFrom(from: LogIndex): ReturnType<Master["committedFrom"]> {
@@ -185,7 +185,7 @@ class MasterLoop implements Master {
   async history(from: LogIndex): Promise<readonly HistoryEntry[]> {
     const { entries } = await this.node.readCommitted(from);
     return entries.flatMap(({ index, term, payload }) => {
-      const entry = isOwn({ payload }) ? null : decodeEntry(payload);
+      const entry = isInternalEntry({ payload }) ? null : decodeEntry(payload);
       return entry?.ok === true ? [{ index, term, ...entry.value }] : [];
     });
   }
@@ -196,7 +196,7 @@ class MasterLoop implements Master {
 
   async changeMembers(change: MembershipChange): Promise<MembersOutcome> {
     const outcome = await this.membership.change(change);
-    if (outcome.kind === "done") this.adviseToJoin();
+    if (outcome.kind === "done") this.warnIfJoinNeeded();
     return outcome;
   }
 
@@ -208,7 +208,7 @@ class MasterLoop implements Master {
     this.sink = sink;
   }
 
-  private replicaTuning({ status }: Opened): ReplicaTuning {
+  private replicaTuning({ status }: MemberStartInfo): ReplicaTuning {
     const { newHash, tuning } = this.options;
     const chunkUnitsMax = tuning?.snapshotChunkUnits;
     return {
@@ -233,14 +233,14 @@ class MasterLoop implements Master {
     if (this.stopped) return;
     this.stopped = true;
     this.abandonTerm(null);
-    this.options.tracer.error("fatal", { reason });
+    this.options.logger.error("fatal", { reason });
     this.options.onFatal(reason, cause);
   }
 
   private applyCommitted(entries: readonly Entry[]): void {
     const committed = entries.at(-1)?.index;
     if (this.rebuilding || committed === undefined) return;
-    for (const entry of entries) this.applyOne(entry);
+    for (const entry of entries) this.applyEntry(entry);
     this.onCommitted(committed);
   }
 
@@ -251,10 +251,10 @@ class MasterLoop implements Master {
   }
 
   /** Skips entries that the pipeline has already applied. */
-  private applyOne(entry: Entry): void {
+  private applyEntry(entry: Entry): void {
     if (entry.index <= this.replica.index()) return;
     this.replica.applyEntry(entry.index, entry.payload);
-    if (this.replica.isCheckpointDue()) this.checkpoints.due(true);
+    if (this.replica.isCheckpointDue()) this.checkpoints.onDue(true);
   }
 
   private createCheckpoints(savedIndex: LogIndex): Checkpoints {
@@ -264,7 +264,7 @@ class MasterLoop implements Master {
         replica,
         clock: this.options.clock,
         save: (index, chunks) => this.node.saveSnapshot(index, chunks),
-        onDigest: (index, digest) => this.term?.submitOwn({ kind: "record-digest", index, digest }),
+        onDigest: (index, digest) => this.term?.submitInternal({ kind: "record-digest", index, digest }),
         onFailure: (error) => this.fatal(`the snapshot could not be written: ${String(error)}`, "disk"),
       },
       savedIndex,
@@ -272,16 +272,16 @@ class MasterLoop implements Master {
   }
 
   private async restore(index: LogIndex, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    this.replica.reset(index, await stateFrom(chunks, this.options.clock));
-    this.checkpoints.restored(index);
+    this.replica.reset(index, await restoreState(chunks, this.options.clock));
+    this.checkpoints.onRestored(index);
   }
 
   /** Warns at most once. */
-  private adviseToJoin(): void {
-    const { joining, tracer } = this.options;
-    if (this.advised || joining === true || !this.membership.hasOutgrownFounders()) return;
-    this.advised = true;
-    tracer.warn("start this master with --join from now on", {
+  private warnIfJoinNeeded(): void {
+    const { joining, logger } = this.options;
+    if (this.hasWarnedToJoin || joining === true || !this.membership.hasOutgrownInitialMembers()) return;
+    this.hasWarnedToJoin = true;
+    logger.warn("start this master with --join from now on", {
       reason:
         "the masters in its flags are no longer a majority of the cluster: if it lost its data while the others were unreachable, it would bootstrap a second cluster",
     });
@@ -289,21 +289,21 @@ class MasterLoop implements Master {
 
   private onRoleChange(status: RoleStatus): void {
     this.role = status;
-    this.adviseToJoin();
+    this.warnIfJoinNeeded();
     if (status.role === "leader") {
-      if (status.ready) this.beginTerm();
-    } else if (this.term !== null) this.endLeading();
-    else this.tellLeader(status.leader);
+      if (status.ready) this.startTerm();
+    } else if (this.term !== null) this.stepDown();
+    else this.reportLeader(status.leader);
   }
 
-  private tellLeader(leader: MemberId | null): void {
-    if (this.stopped || this.toldLeader === leader) return;
-    this.toldLeader = leader;
+  private reportLeader(leader: MemberId | null): void {
+    if (this.stopped || this.reportedLeader === leader) return;
+    this.reportedLeader = leader;
     this.sink?.onNotLeading(leader);
   }
 
   /** Call once the whole log is applied. */
-  private beginTerm(): void {
+  private startTerm(): void {
     if (this.term !== null || this.rebuilding || this.stopped) return;
     const { term } = this.role;
     this.term = new LeaderTerm({
@@ -312,43 +312,44 @@ class MasterLoop implements Master {
       replica: this.replica,
       constraintCache: this.constraintCache,
       cycleTimes: this.cycleTimes,
-      accepts: () => this.node.acceptsProposals(),
-      readableByAll: () => this.node.status().commonFormat,
+      acceptsProposals: () => this.node.acceptsProposals(),
+      commonFormat: () => this.node.status().commonFormat,
       propose: (payload) => this.node.propose(payload),
       onProposed: () => {
-        if (this.replica.isCheckpointDue()) this.checkpoints.due(false);
+        if (this.replica.isCheckpointDue()) this.checkpoints.onDue(false);
       },
       deliver: (effect) => this.deliver(effect),
-      onLeading: () => this.beginToLead(term),
+      onLeading: () => this.onLeading(term),
       onFailure: (error) => this.fatal(String(error), "bug"),
     });
-    this.term.begin();
+    this.term.start();
   }
 
   private deliver(effect: Effect): void {
-    const isToKnown = effect.to === "framework" && this.replica.state().frameworks.has(effect.frameworkId);
-    if (isToKnown) this.replica.counts.commands.told(effect.frameworkId, effect.event);
+    const isKnownFramework =
+      effect.to === "framework" && this.replica.state().frameworks.has(effect.frameworkId);
+    if (isKnownFramework) this.replica.counts.commands.recordEvent(effect.frameworkId, effect.event);
     this.sink?.deliver(effect);
   }
 
-  private beginToLead(term: Term): void {
-    this.toldLeader = undefined;
-    this.options.tracer.info("leading", { term, index: this.replica.index() });
+  private onLeading(term: Term): void {
+    this.reportedLeader = undefined;
+    this.options.logger.info("leading", { term, index: this.replica.index() });
     this.sink?.onLeading(term);
   }
 
-  private endLeading(): void {
+  private stepDown(): void {
     const leader = this.role.leader;
-    this.options.tracer.info("not leading", { term: this.role.term, leader });
+    this.options.logger.info("not leading", { term: this.role.term, leader });
     this.abandonTerm(leader);
-    this.tellLeader(leader);
+    this.reportLeader(leader);
     if (this.replica.isAheadOf(this.node.committed())) void this.rebuild();
   }
 
   private abandonTerm(leader: MemberId | null): void {
-    const left = this.term;
+    const previous = this.term;
     this.term = null;
-    left?.abandon(leader);
+    previous?.abandon(leader);
   }
 
   /** Discards a state that is ahead of the commit index and rebuilds it from the snapshot and the committed log. */
@@ -362,7 +363,7 @@ class MasterLoop implements Master {
       this.fatal(`the state could not be rebuilt: ${String(error)}`, causeOf(error));
       return;
     }
-    if (this.role.role === "leader" && this.role.ready) this.beginTerm();
+    if (this.role.role === "leader" && this.role.ready) this.startTerm();
   }
 
   private replay(): Promise<void> {
@@ -371,7 +372,7 @@ class MasterLoop implements Master {
       node: this.node,
       clock: this.options.clock,
       restore: (index, chunks) => this.restore(index, chunks),
-      apply: (entry) => this.applyOne(entry),
+      apply: (entry) => this.applyEntry(entry),
       caughtUp: () => {
         this.rebuilding = false;
       },

@@ -1,16 +1,16 @@
 // The cluster's membership as shown to operators and clients, and the membership changes that operators request.
-import { addressAsShown } from "../kernel/address.ts";
+import { normalizeAddress } from "../kernel/address.ts";
 import type { LogIndex, MemberId } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
 import {
   type Membership,
   type MembershipChange,
   MembershipError,
-  type MembershipRefusal,
+  type MembershipRejection,
   type RaftStatus,
 } from "../raft/index.ts";
 import type { RemoteMember } from "./consensus/remote-member.ts";
-import { TRANSFER_MS_MAX, TRANSFER_POLL_MS } from "./limits.ts";
+import { TRANSFER_POLL_MS, TRANSFER_TIMEOUT_MS } from "./limits.ts";
 import type { MasterMember } from "./options.ts";
 
 export type { MembershipChange } from "../raft/index.ts";
@@ -34,7 +34,7 @@ export interface MemberView {
 export type MembersOutcome =
   | { readonly kind: "done"; readonly members: readonly MemberView[] }
   /** After "lost-leadership" the change may still commit. */
-  | { readonly kind: "refused"; readonly reason: MembershipRefusal };
+  | { readonly kind: "refused"; readonly reason: MembershipRejection };
 
 export type TransferOutcome =
   | { readonly kind: "done"; readonly leader: MemberId }
@@ -69,10 +69,10 @@ export class Members {
    * True if the initial members in this master's flags are no longer a majority of the voters. If they lost their data
    * while cut off from the others, they would bootstrap a second group.
    */
-  hasOutgrownFounders(): boolean {
+  hasOutgrownInitialMembers(): boolean {
     const { voters } = this.node.status().membership;
-    const founders = voters.filter((voter) => this.configured.some(({ id }) => id === voter));
-    return founders.length * 2 <= voters.length && voters.length > 0;
+    const initialMembers = voters.filter((voter) => this.configured.some(({ id }) => id === voter));
+    return initialMembers.length * 2 <= voters.length && voters.length > 0;
   }
 
   async change(change: MembershipChange): Promise<MembersOutcome> {
@@ -90,10 +90,10 @@ export class Members {
     const { role, self, membership } = this.node.status();
     if (role !== "leader") return { kind: "refused", reason: "not-leader" };
     if (to === self) return { kind: "done", leader: self };
-    const refusal = transferRefusal(membership, self, to);
-    if (refusal !== null) return { kind: "refused", reason: refusal };
+    const rejection = validateTransferTarget(membership, self, to);
+    if (rejection !== null) return { kind: "refused", reason: rejection };
     this.node.transferLeadership(to);
-    for (let waitedMs = 0; waitedMs < TRANSFER_MS_MAX; waitedMs += TRANSFER_POLL_MS) {
+    for (let waitedMs = 0; waitedMs < TRANSFER_TIMEOUT_MS; waitedMs += TRANSFER_POLL_MS) {
       await new Promise<void>((resolve) => void this.clock.after(TRANSFER_POLL_MS, resolve));
       const { leader } = this.node.status();
       if (leader !== null && leader !== self) return { kind: "done", leader };
@@ -104,11 +104,11 @@ export class Members {
   private viewOf({ membership, followers }: RaftStatus, id: MemberId): MemberView {
     const contact = membership.contacts[id];
     const configured = this.configured.find((member) => member.id === id);
-    const follower = followers.find((each) => each.id === id);
+    const follower = followers.find((candidate) => candidate.id === id);
     return {
       id,
-      raftAddress: addressAsShown(contact?.raftAddress || configured?.raftAddress || ""),
-      apiAddress: addressAsShown(contact?.apiAddress || configured?.apiAddress || ""),
+      raftAddress: normalizeAddress(contact?.raftAddress || configured?.raftAddress || ""),
+      apiAddress: normalizeAddress(contact?.apiAddress || configured?.apiAddress || ""),
       kind: kindOf(membership, id),
       progress:
         follower === undefined
@@ -123,7 +123,7 @@ function kindOf({ voters, outgoing }: Membership, id: MemberId): MemberView["kin
   return outgoing.includes(id) ? "leaving" : "learner";
 }
 
-function transferRefusal(
+function validateTransferTarget(
   { voters, outgoing, learners }: Membership,
   self: MemberId,
   to: MemberId | null,

@@ -1,8 +1,8 @@
 // A master's options: identity, injected I/O and tuning. `MemberOptions` configure the Raft thread and `DeciderOptions`
 // the main thread.
-import type { Measured } from "../kernel/durations.ts";
+import type { HistogramSnapshot } from "../kernel/durations.ts";
 import type { MemberId } from "../kernel/ids.ts";
-import type { Clock, Disk, Network, NewHash, Random, Tracer } from "../kernel/ports.ts";
+import type { Clock, Disk, HashFactory, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ArchiveOptions, LogLimits } from "../log/index.ts";
 import type { RaftTuning } from "../raft/index.ts";
 import type { Settings } from "../state/commands.ts";
@@ -18,7 +18,7 @@ interface CommonOptions {
   readonly joining?: boolean;
   readonly clock: Clock;
   readonly random: Random;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly tuning?: MasterTuning;
 }
 
@@ -44,7 +44,7 @@ export interface MemberOptions extends CommonOptions {
   /** The address that Raft listens on, if it differs from the advertised one. */
   readonly raftListenAddress?: string;
   /** Returns the Raft thread's event-loop lag. */
-  lag?(): Measured;
+  lag?(): HistogramSnapshot;
 }
 
 /** Options of the main thread. */
@@ -56,7 +56,7 @@ export interface DeciderOptions extends CommonOptions {
    */
   policy?(): Policy;
   /** Computes state digests. The default is pure JavaScript and seven times slower. */
-  readonly newHash?: NewHash;
+  readonly newHash?: HashFactory;
   /** The process must exit, because its disk or state can no longer be trusted. */
   onFatal(reason: string, cause: FatalCause): void;
 }

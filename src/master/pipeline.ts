@@ -5,8 +5,8 @@
 
 import { asWallMillis, type LogIndex, type Millis, type WallMillis } from "../kernel/ids.ts";
 import type { Clock } from "../kernel/ports.ts";
-import { packedBytesAtMost } from "../state/codec/packed-size.ts";
-import { type Entry, encodeEntry, eventsBytesAtMost } from "../state/codec.ts";
+import { maxPackedBytes } from "../state/codec/packed-size.ts";
+import { type Entry, encodeEntry, maxEventBytes } from "../state/codec.ts";
 import type { Command, Context } from "../state/commands.ts";
 import type { Decision } from "../state/decide.ts";
 import type { Effect } from "../state/effects.ts";
@@ -35,7 +35,7 @@ export interface PipelineOptions {
   context(now: Millis, wall: WallMillis): Context;
   decide(state: ClusterState, command: Command, context: Context): Decision;
   /** False while `propose` would reject an entry, as during a leadership transfer. Commands wait meanwhile. */
-  accepts(): boolean;
+  acceptsProposals(): boolean;
   /** Appends an entry. A null result stops the pipeline, with the state ahead of the log. */
   propose(payload: Uint8Array): LogIndex | null;
   /** Called after each proposal, while the state reflects exactly that entry. */
@@ -45,13 +45,13 @@ export interface PipelineOptions {
   onFailure(error: unknown): void;
 }
 
-interface Submitted {
+interface Submission {
   readonly command: Command;
   readonly done: (outcome: Outcome) => void;
 }
 
 /** The result of one command. */
-interface Decided {
+interface CommandResult {
   readonly events: readonly Event[];
   readonly effects: readonly Effect[];
   readonly outcome: Outcome;
@@ -61,24 +61,24 @@ interface Decided {
 interface Batch {
   readonly now: Millis;
   readonly wall: WallMillis;
-  readonly decided: readonly Decided[];
+  readonly decided: readonly CommandResult[];
 }
 
 interface EntryInFlight {
   readonly index: LogIndex;
   readonly bytes: number;
   readonly events: number;
-  readonly released: Decided[];
+  readonly results: CommandResult[];
   readonly settled: ((committed: boolean) => void)[];
 }
 
 export class Pipeline {
   private readonly options: PipelineOptions;
-  private readonly queue: Queue<Submitted> = createQueue();
+  private readonly queue: Queue<Submission> = createQueue();
   private readonly entries: Queue<EntryInFlight> = createQueue();
   private bytesInFlight = 0;
   private eventsInFlight = 0;
-  private flushAsked = false;
+  private flushScheduled = false;
   private stopped = false;
 
   constructor(options: PipelineOptions) {
@@ -90,7 +90,7 @@ export class Pipeline {
     else if (this.queue.size() >= QUEUED_COMMANDS_MAX) done({ kind: "overloaded" });
     else {
       this.queue.push({ command, done });
-      this.askFlush();
+      this.scheduleFlush();
     }
   }
 
@@ -117,10 +117,10 @@ export class Pipeline {
       this.entries.shift();
       this.bytesInFlight -= head.bytes;
       this.eventsInFlight -= head.events;
-      for (const decided of head.released) this.release(decided);
+      for (const decided of head.results) this.release(decided);
       for (const settled of head.settled) settled(true);
     }
-    if (this.queue.size() > 0) this.askFlush();
+    if (this.queue.size() > 0) this.scheduleFlush();
   }
 
   /** Fails all pending commands after leadership is lost. The next leader may still commit the inflight entries. */
@@ -128,24 +128,24 @@ export class Pipeline {
     this.stopped = true;
     while (this.entries.size() > 0) {
       const entry = this.entries.shift();
-      for (const { done } of entry.released) done({ kind: "unknown" });
+      for (const { done } of entry.results) done({ kind: "unknown" });
       for (const settled of entry.settled) settled(false);
     }
     while (this.queue.size() > 0) this.queue.shift().done(outcome);
   }
 
-  private askFlush(delayMs = 0): void {
-    if (this.flushAsked || this.stopped) return;
-    this.flushAsked = true;
+  private scheduleFlush(delayMs = 0): void {
+    if (this.flushScheduled || this.stopped) return;
+    this.flushScheduled = true;
     this.options.clock.after(delayMs, () => this.flush());
   }
 
   /** Proposes one entry per tick, so that I/O is served between entries however long the queue is. */
   private flush(): void {
-    this.flushAsked = false;
+    this.flushScheduled = false;
     if (!this.mayDecide()) return;
-    if (!this.options.accepts()) {
-      this.askFlush(LOG_RETRY_MS);
+    if (!this.options.acceptsProposals()) {
+      this.scheduleFlush(LOG_RETRY_MS);
       return;
     }
     try {
@@ -153,7 +153,7 @@ export class Pipeline {
     } catch (error) {
       this.fail(error);
     }
-    if (this.mayDecide()) this.askFlush();
+    if (this.mayDecide()) this.scheduleFlush();
   }
 
   private mayDecide(): boolean {
@@ -176,38 +176,39 @@ export class Pipeline {
     // Older formats store only one timestamp.
     const wall = asWallMillis(replica.state().format < WALL_TIME_SINCE ? now : clock.wallMs());
     const context = this.options.context(now, wall);
-    const decided: Decided[] = [];
+    const decided: CommandResult[] = [];
     let events = 0;
-    let bytes = packedBytesAtMost({ time: now, wall, events: [] });
+    let bytes = maxPackedBytes({ time: now, wall, events: [] });
     for (
       let next = this.queue.first();
       next !== undefined && events < EVENTS_PER_ENTRY_MAX;
       next = this.queue.first()
     ) {
       const decision = this.options.decide(replica.state(), next.command, context);
-      const needed = decision.kind === "accepted" ? eventsBytesAtMost(decision.events) : 0;
+      const needed = decision.kind === "accepted" ? maxEventBytes(decision.events) : 0;
       if (decided.length > 0 && bytes + needed > entryBytesMax) break;
       this.queue.shift();
-      const rest = decision.kind === "accepted" ? decision.next : undefined;
-      if (rest === undefined) replica.counts.commands.decided(next.command, decision);
-      const done = rest === undefined ? next.done : onPart(next.done);
-      const one = this.carryOut({ ...next, done }, decision, bytes + needed, context);
-      events += one.events.length;
+      const continuation = decision.kind === "accepted" ? decision.next : undefined;
+      if (continuation === undefined) replica.counts.commands.recordDecision(next.command, decision);
+      const done = continuation === undefined ? next.done : partCallback(next.done);
+      const result = this.applyDecision({ ...next, done }, decision, bytes + needed, context);
+      events += result.events.length;
       bytes += needed;
-      decided.push(one);
-      if (rest === undefined) continue;
-      if (one.outcome.kind === "done") this.queue.unshift({ command: rest, done: onRest(next.done) });
+      decided.push(result);
+      if (continuation === undefined) continue;
+      if (result.outcome.kind === "done")
+        this.queue.unshift({ command: continuation, done: continuationCallback(next.done) });
       break;
     }
     return { now, wall, decided };
   }
 
-  private carryOut(
-    { done }: Submitted,
+  private applyDecision(
+    { done }: Submission,
     decision: Decision,
     bytesAtMost: number,
     { now, wall }: Context,
-  ): Decided {
+  ): CommandResult {
     if (decision.kind === "rejected") return { events: [], effects: [], outcome: decision, done };
     if (
       bytesAtMost > this.options.entryBytesMax &&
@@ -218,7 +219,7 @@ export class Pipeline {
     const { replica } = this.options;
     const effects: Effect[] = [];
     for (const event of decision.events) {
-      replica.evolveAhead(event, now, wall);
+      replica.applyUncommitted(event, now, wall);
       for (const effect of effectsOf(event, replica.state())) effects.push(effect);
     }
     for (const effect of decision.effects) effects.push(effect);
@@ -230,7 +231,7 @@ export class Pipeline {
   }
 
   private propose({ now, wall, decided }: Batch): void {
-    const events = decided.flatMap((one) => one.events);
+    const events = decided.flatMap((result) => result.events);
     if (events.length === 0) {
       this.releaseWithLast(decided);
       return;
@@ -247,7 +248,7 @@ export class Pipeline {
       index,
       bytes: payload.length,
       events: events.length,
-      released: [...decided],
+      results: [...decided],
       settled: [],
     });
     this.bytesInFlight += payload.length;
@@ -258,13 +259,13 @@ export class Pipeline {
   /**
    * A command without events may still depend on uncommitted state, so its outcome waits for the last inflight entry.
    */
-  private releaseWithLast(decided: readonly Decided[]): void {
+  private releaseWithLast(decided: readonly CommandResult[]): void {
     const last = this.entries.last();
-    if (last === undefined) for (const one of decided) this.release(one);
-    else for (const one of decided) last.released.push(one);
+    if (last === undefined) for (const result of decided) this.release(result);
+    else for (const result of decided) last.results.push(result);
   }
 
-  private release({ effects, outcome, done }: Decided): void {
+  private release({ effects, outcome, done }: CommandResult): void {
     for (const effect of effects) this.options.deliver(effect);
     done(outcome);
   }
@@ -276,13 +277,13 @@ export class Pipeline {
 }
 
 /** The callback for a non-final part of a command. Success and loss of leadership are reported by the continuation. */
-function onPart(done: Submitted["done"]): Submitted["done"] {
+function partCallback(done: Submission["done"]): Submission["done"] {
   return (outcome) => {
     if (outcome.kind === "overloaded") done(outcome);
   };
 }
 
 /** The callback for a continuation. Part of the command is already in the log, so "not-leader" becomes "unknown". */
-function onRest(done: Submitted["done"]): Submitted["done"] {
+function continuationCallback(done: Submission["done"]): Submission["done"] {
   return (outcome) => done(outcome.kind === "not-leader" ? { kind: "unknown" } : outcome);
 }

@@ -11,7 +11,7 @@ export function raftOptions(
   stateMachine: StateMachine,
   onFatal: RaftNodeOptions["onFatal"],
 ): RaftNodeOptions {
-  const { self, members, clusterName, clock, random, network, tracer, tuning } = options;
+  const { self, members, clusterName, clock, random, network, logger, tuning } = options;
   const { raftListenAddress, joining } = options;
   const own = members.find(({ id }) => id === self);
   return {
@@ -28,7 +28,7 @@ export function raftOptions(
     network,
     storage,
     stateMachine,
-    tracer,
+    logger,
     onFatal,
     tuning: { trailingEntriesMax: trailingEntries(snapshotInterval(options)), ...tuning?.raft },
   };

@@ -4,9 +4,9 @@ import type { Clock } from "../kernel/ports.ts";
 import type { Entry } from "../raft/index.ts";
 import type { RemoteMember } from "./consensus/remote-member.ts";
 import type { Replica } from "./replica.ts";
-import { TurnBudget } from "./restoring.ts";
+import { YieldBudget } from "./restoring.ts";
 
-export interface Rebuilding {
+export interface RebuildOptions {
   readonly replica: Replica;
   readonly node: Pick<RemoteMember, "readCommitted" | "readSnapshot" | "committed">;
   readonly clock: Clock;
@@ -21,11 +21,11 @@ export interface Rebuilding {
 /**
  * Must be repeated until `caughtUp` is called: a newer snapshot may compact the entries that follow the restored one.
  */
-export async function replay(rebuilding: Rebuilding): Promise<void> {
-  const { replica, node, clock, restore, apply, isStopped } = rebuilding;
+export async function replay(options: RebuildOptions): Promise<void> {
+  const { replica, node, clock, restore, apply, isStopped } = options;
   replica.reset(asIndex(0), null);
   await node.readSnapshot(restore);
-  const turns = new TurnBudget(clock);
+  const budget = new YieldBudget(clock);
   while (!isStopped()) {
     const { entries, commit } = await node.readCommitted(asIndex(replica.index() + 1));
     const next = entries[0]?.index ?? commit + 1;
@@ -33,12 +33,12 @@ export async function replay(rebuilding: Rebuilding): Promise<void> {
     if (entries.length === 0) {
       // The commit index may have advanced since the response was sent.
       if (node.committed() > replica.index()) continue;
-      rebuilding.caughtUp();
+      options.caughtUp();
       return;
     }
     for (const entry of entries) {
       apply(entry);
-      await turns.step();
+      await budget.step();
       if (isStopped()) return;
     }
   }

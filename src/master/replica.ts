@@ -3,10 +3,10 @@
 
 import { assert, InvariantError } from "../kernel/assert.ts";
 import { asIndex, type LogIndex, type Millis } from "../kernel/ids.ts";
-import type { Clock, NewHash } from "../kernel/ports.ts";
+import type { Clock, HashFactory } from "../kernel/ports.ts";
 import type { Result } from "../kernel/result.ts";
-import { isOwn } from "../raft/index.ts";
-import { beginWalk, type Walk } from "../state/checkpoint/walk.ts";
+import { isInternalEntry } from "../raft/index.ts";
+import { type SnapshotWalk, startSnapshotWalk } from "../state/checkpoint/walk.ts";
 import { type DecodeError, decodeEntry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
@@ -23,7 +23,7 @@ export interface Checkpoint {
   /** Returns the next chunk of the snapshot, or null after the last. */
   next(): Uint8Array | null;
   /** True once the last chunk is encoded and the digest is known. */
-  over(): boolean;
+  isDone(): boolean;
   digest(): string;
   /** Cancels the checkpoint. */
   abandon(): void;
@@ -40,7 +40,7 @@ export interface Replica {
   /** The cluster clock. Never earlier than the newest entry's timestamp. */
   now(): Millis;
   /** Applies an event that is about to be proposed. Call `markEntry` once its index is known. */
-  evolveAhead(event: Event, time: Millis, wall: Millis): void;
+  applyUncommitted(event: Event, time: Millis, wall: Millis): void;
   /** @param bytes the size of the entry's payload */
   markEntry(index: LogIndex, bytes: number): void;
   /** Whether a checkpoint is due at the newest entry. */
@@ -62,7 +62,7 @@ export interface ReplicaTuning {
   readonly intervalEntries?: number;
   /** The size of a snapshot chunk in units. Must be the same on every member. */
   readonly chunkUnitsMax?: number;
-  readonly newHash?: NewHash;
+  readonly newHash?: HashFactory;
   /** The log's last index at startup. Entries up to it do not increment counters. */
   readonly opened?: LogIndex;
 }
@@ -74,7 +74,7 @@ export interface ReplicaTuning {
  */
 export function createReplica(
   clock: Pick<Clock, "monotonicMs" | "wallMs">,
-  onDivergence: (index: LogIndex, own: string, leaders: string) => void,
+  onDivergence: (index: LogIndex, own: string, leaderDigest: string) => void,
   tuning: ReplicaTuning = {},
 ): Replica {
   const schedule = new CheckpointSchedule(tuning.intervalEntries ?? SNAPSHOT_INTERVAL_ENTRIES);
@@ -82,35 +82,35 @@ export function createReplica(
   const counts = new ClusterCounts(tuning.opened ?? asIndex(0));
   let state = createClusterState();
   let index = asIndex(0);
-  let unmarked = false;
+  let hasUnproposedEvents = false;
   let due = false;
   /** The unfinished checkpoint of the current state, if any. */
-  let walk: Walk | null = null;
+  let walk: SnapshotWalk | null = null;
   const ownDigests = new Map<LogIndex, string>();
   /** The watchers of the current state. */
   const watchers = new Set<(event: Event) => void>();
 
   /** @param entryIndex null if the event has not been proposed yet */
-  function evolveOne(event: Event, time: Millis, wall: Millis, at: LogIndex | null): void {
+  function applyEvent(event: Event, time: Millis, wall: Millis, entryIndex: LogIndex | null): void {
     walk?.before(event);
     for (const before of watchers) before(event);
     counts.before(state, event);
     evolve(state, event, time, wall);
-    counts.after(state, event, at);
+    counts.after(state, event, entryIndex);
     if (event.kind === "DigestRecorded") compare(event.index, event.digest);
   }
 
-  function compare(at: LogIndex, leaders: string): void {
-    const own = ownDigests.get(at);
-    if (own !== undefined && own !== leaders) onDivergence(at, own, leaders);
-    ownDigests.delete(at);
+  function compare(entryIndex: LogIndex, leaderDigest: string): void {
+    const own = ownDigests.get(entryIndex);
+    if (own !== undefined && own !== leaderDigest) onDivergence(entryIndex, own, leaderDigest);
+    ownDigests.delete(entryIndex);
   }
 
   /** The leader may already have recorded its digest for the same checkpoint. */
-  function keepDigest(at: LogIndex, digest: string): void {
-    ownDigests.set(at, digest);
-    const recorded = state.digests.find((one) => one.index === at);
-    if (recorded !== undefined) compare(at, recorded.digest);
+  function storeDigest(entryIndex: LogIndex, digest: string): void {
+    ownDigests.set(entryIndex, digest);
+    const recorded = state.digests.find((record) => record.index === entryIndex);
+    if (recorded !== undefined) compare(entryIndex, recorded.digest);
     for (const oldest of ownDigests.keys()) {
       if (ownDigests.size <= OWN_DIGESTS_MAX) break;
       ownDigests.delete(oldest);
@@ -118,30 +118,30 @@ export function createReplica(
   }
 
   function checkpoint(): Checkpoint {
-    assert(!unmarked, "a checkpoint must start between two entries", { index });
+    assert(!hasUnproposedEvents, "a checkpoint must start between two entries", { index });
     assert(walk === null, "another checkpoint is in progress", { index });
-    const at = index;
-    const mine = beginWalk(state, tuning.chunkUnitsMax, tuning.newHash);
-    if (mine.over()) keepDigest(at, mine.digest());
-    else walk = mine;
-    let wanted = !mine.over();
-    const end = () => {
-      wanted = false;
-      if (walk === mine) walk = null;
+    const entryIndex = index;
+    const newWalk = startSnapshotWalk(state, tuning.chunkUnitsMax, tuning.newHash);
+    if (newWalk.isDone()) storeDigest(entryIndex, newWalk.digest());
+    else walk = newWalk;
+    let isActive = !newWalk.isDone();
+    const finish = () => {
+      isActive = false;
+      if (walk === newWalk) walk = null;
     };
     return {
-      index: at,
+      index: entryIndex,
       next() {
-        const chunk = mine.next();
-        if (wanted && mine.over()) {
-          end();
-          keepDigest(at, mine.digest());
+        const chunk = newWalk.next();
+        if (isActive && newWalk.isDone()) {
+          finish();
+          storeDigest(entryIndex, newWalk.digest());
         }
         return chunk;
       },
-      over: mine.over,
-      digest: mine.digest,
-      abandon: end,
+      isDone: newWalk.isDone,
+      digest: newWalk.digest,
+      abandon: finish,
     };
   }
 
@@ -149,43 +149,46 @@ export function createReplica(
     state: () => state,
     counts,
     index: () => index,
-    applyEntry(at, payload) {
-      assert(at === index + 1, "entries must be applied in order", { at, index });
-      index = at;
+    applyEntry(entryIndex, payload) {
+      assert(entryIndex === index + 1, "entries must be applied in order", { at: entryIndex, index });
+      index = entryIndex;
       due = false;
-      if (isOwn({ payload })) return;
-      const entry = readable(decodeEntry(payload));
-      for (const event of entry.events) evolveOne(event, entry.time, entry.wall, at);
-      counts.entryDone(at);
-      clusterClock.seen(entry.time);
-      due = schedule.isDueAt(at, payload.length, state);
+      if (isInternalEntry({ payload })) return;
+      const entry = unwrapDecoded(decodeEntry(payload));
+      for (const event of entry.events) applyEvent(event, entry.time, entry.wall, entryIndex);
+      counts.entryDone(entryIndex);
+      clusterClock.observe(entry.time);
+      due = schedule.isDueAt(entryIndex, payload.length, state);
     },
     now: () => clusterClock.now(),
-    evolveAhead(event, time, wall) {
-      unmarked = true;
-      evolveOne(event, time, wall, null);
+    applyUncommitted(event, time, wall) {
+      hasUnproposedEvents = true;
+      applyEvent(event, time, wall, null);
     },
-    markEntry(at, bytes) {
-      assert(at > index, "a proposed entry must follow all applied entries", { at, index });
-      index = at;
-      counts.entryDone(at);
-      unmarked = false;
-      clusterClock.given(state.time);
-      due = schedule.isDueAt(at, bytes, state);
+    markEntry(entryIndex, bytes) {
+      assert(entryIndex > index, "a proposed entry must follow all applied entries", {
+        at: entryIndex,
+        index,
+      });
+      index = entryIndex;
+      counts.entryDone(entryIndex);
+      hasUnproposedEvents = false;
+      clusterClock.recordOwn(state.time);
+      due = schedule.isDueAt(entryIndex, bytes, state);
     },
     isCheckpointDue: () => due,
-    isAheadOf: (at) => unmarked || index > at,
-    reset(at, restored) {
-      unmarked = false;
+    isAheadOf: (entryIndex) => hasUnproposedEvents || index > entryIndex,
+    reset(entryIndex, restored) {
+      hasUnproposedEvents = false;
       due = false;
       walk = null;
       watchers.clear();
       state = restored ?? createClusterState();
-      counts.begin(state);
-      index = at;
-      clusterClock.seen(state.time);
+      counts.reset(state);
+      index = entryIndex;
+      clusterClock.observe(state.time);
       ownDigests.clear();
-      schedule.restart(at, state);
+      schedule.restart(entryIndex, state);
     },
     checkpoint,
     watch(before) {
@@ -200,7 +203,7 @@ export function createReplica(
 }
 
 /** An undecodable entry comes from a newer version or another program. Skipping it would lose data. */
-function readable<Value>(result: Result<Value, DecodeError>): Value {
+function unwrapDecoded<Value>(result: Result<Value, DecodeError>): Value {
   if (!result.ok) throw new InvariantError(result.error.message);
   return result.value;
 }

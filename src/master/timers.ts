@@ -1,7 +1,7 @@
 // A set of timers that can be canceled together.
 import type { Clock, Timer } from "../kernel/ports.ts";
 
-export class Timers {
+export class TimerGroup {
   private readonly clock: Clock;
   private readonly running = new Set<Timer>();
 

@@ -8,7 +8,7 @@ import type { Effect } from "../state/effects.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
 import type { ClusterCounts } from "./counts/cluster-counts.ts";
-import type { MasterMeasures } from "./counts/measures.ts";
+import type { MasterMetrics } from "./counts/measures.ts";
 import type { MembershipChange, MembersOutcome, MemberView, TransferOutcome } from "./members.ts";
 
 export interface Master {
@@ -28,7 +28,7 @@ export interface Master {
   /** Cluster gauges and counters. Read-only. */
   counts(): ClusterCounts;
   /** Collects the master's internal metrics. Resolves quickly and never rejects. */
-  measure(): Promise<MasterMeasures>;
+  collectMetrics(): Promise<MasterMetrics>;
   /** The cluster clock, used for deadlines, filters and offer ages. See `ClusterState.time`. */
   now(): Millis;
   /**

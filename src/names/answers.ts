@@ -16,16 +16,16 @@ import {
   UDP_ANSWER_BYTES_DEFAULT,
   UDP_ANSWER_BYTES_MAX,
 } from "./limits.ts";
-import { HEADER_BYTES, type Message, readMessage } from "./read-message.ts";
-import { addressRecords, joined, type ZoneRecord } from "./records.ts";
-import type { Found } from "./zone.ts";
+import { type DnsMessage, decodeDnsMessage, HEADER_BYTES } from "./read-message.ts";
+import { addressRecords, joinLabels, type ZoneRecord } from "./records.ts";
+import type { LookupResult } from "./zone.ts";
 
-export interface Authority {
+export interface ZoneAuthority {
   /** Lower case, without a trailing dot. */
   readonly domain: string;
   /** Seconds. */
   readonly ttl: number;
-  find(name: string): Found;
+  find(name: string): LookupResult;
   /** The zone's SOA serial, which increases when the zone changes. */
   serial(): number;
   /** The server's own addresses. */
@@ -54,41 +54,45 @@ const MAILBOX = "root.ns1";
 const SOA_TIMES = { refresh: 60, retry: 600, expire: 86_400 };
 
 /** @param random returns numbers from 0 to 1. Answers are shuffled to spread the clients' load. */
-export function answerTo(
+export function respondToQuery(
   message: Buffer,
   transport: "udp" | "tcp",
-  authority: Authority,
+  authority: ZoneAuthority,
   random: () => number = Math.random,
 ): Reply {
   if (message.length < HEADER_BYTES || isResponse(message)) return { kind: "none" };
-  const query = readMessage(message);
-  if (query === null) return { kind: "answer", bytes: refusalOf(message, RCODE.formatError) };
-  if (query.opcode !== "QUERY") return { kind: "answer", bytes: refusalOf(message, RCODE.notImplemented) };
+  const query = decodeDnsMessage(message);
+  if (query === null) return { kind: "answer", bytes: errorResponse(message, RCODE.formatError) };
+  if (query.opcode !== "QUERY")
+    return { kind: "answer", bytes: errorResponse(message, RCODE.notImplemented) };
   const [question, ...others] = query.questions ?? [];
   if (question === undefined || others.length > 0)
-    return { kind: "answer", bytes: refusalOf(message, RCODE.formatError) };
-  const name = nameWithin(question.name, authority.domain);
+    return { kind: "answer", bytes: errorResponse(message, RCODE.formatError) };
+  const name = relativeName(question.name, authority.domain);
   // No name in the zone has such characters, and the question could not be echoed unchanged.
   if (name !== null && /[^!-~]|\.\./.test(question.name))
-    return { kind: "answer", bytes: refusalOf(message, RCODE.noName) };
+    return { kind: "answer", bytes: errorResponse(message, RCODE.noName) };
   const outcome = isKnownEdns(query)
-    ? outcomeOf(question, name, authority)
+    ? resolve(question, name, authority)
     : { rcode: RCODE.ok, answers: [], authorities: [], additionals: [] };
   if (outcome === "forward") return { kind: "forward" };
   const shuffled = { ...outcome, answers: shuffle(outcome.answers, random) };
-  return { kind: "answer", bytes: fitted(query, question, shuffled, roomFor(query, transport), authority) };
+  return {
+    kind: "answer",
+    bytes: encodeToFit(query, question, shuffled, sizeLimit(query, transport), authority),
+  };
 }
 
 /** Builds a header-only response with an error code. */
-export function refusalOf(message: Buffer, rcode: number = RCODE.refused): Buffer {
+export function errorResponse(message: Buffer, rcode: number = RCODE.refused): Buffer {
   const answer = Buffer.alloc(HEADER_BYTES);
   message.copy(answer, 0, 0, 2);
   answer.writeUInt16BE(0x8000 | (message.readUInt16BE(2) & 0x7900) | rcode, 2);
   return answer;
 }
 
-export function failureOf(message: Buffer): Buffer {
-  return refusalOf(message, RCODE.serverFailure);
+export function serverFailureResponse(message: Buffer): Buffer {
+  return errorResponse(message, RCODE.serverFailure);
 }
 
 function isResponse(message: Buffer): boolean {
@@ -96,8 +100,8 @@ function isResponse(message: Buffer): boolean {
 }
 
 /** Returns the name relative to the domain: empty for the apex, null for another domain. */
-function nameWithin(asked: string, domain: string): string | null {
-  const name = asked.toLowerCase().replace(/\.$/, "");
+function relativeName(queried: string, domain: string): string | null {
+  const name = queried.toLowerCase().replace(/\.$/, "");
   if (name === domain) return "";
   return name.endsWith(`.${domain}`) ? name.slice(0, -domain.length - 1) : null;
 }
@@ -109,19 +113,19 @@ interface Outcome {
   readonly additionals: readonly Answer[];
 }
 
-function outcomeOf(question: Question, name: string | null, authority: Authority): Outcome | "forward" {
+function resolve(question: Question, name: string | null, authority: ZoneAuthority): Outcome | "forward" {
   const none = { answers: [], authorities: [], additionals: [] };
   const isInternet = question.class === "IN" || question.class === "ANY";
   if (name === null && isInternet && authority.forwards) return "forward";
   if (name === null || !isInternet) return { ...none, rcode: RCODE.refused };
   if (!authority.isReady()) return { ...none, rcode: RCODE.serverFailure };
-  const { records, exists } = name === "" ? { records: [], exists: true } : foundBy(name, authority);
+  const { records, exists } = name === "" ? { records: [], exists: true } : lookUp(name, authority);
   const ownName = question.name;
-  const about = name === "" ? apexRecords(ownName, authority) : [];
-  const all = [...about, ...records.map((record) => answerOf(record, ownName, authority))];
-  const answers = all.filter(({ type }) => isAsked(type, question.type));
+  const apex = name === "" ? apexRecords(ownName, authority) : [];
+  const all = [...apex, ...records.map((record) => answerOf(record, ownName, authority))];
+  const answers = all.filter(({ type }) => matchesType(type, question.type));
   if (answers.length > 0)
-    return { ...none, rcode: RCODE.ok, answers, additionals: targetsOf(answers, records, authority) };
+    return { ...none, rcode: RCODE.ok, answers, additionals: targetAddresses(answers, records, authority) };
   return {
     ...none,
     rcode: exists ? RCODE.ok : RCODE.noName,
@@ -129,31 +133,36 @@ function outcomeOf(question: Question, name: string | null, authority: Authority
   };
 }
 
-function isAsked(type: string, asked: string): boolean {
-  return asked === "ANY" || asked === type;
+function matchesType(type: string, queried: string): boolean {
+  return queried === "ANY" || queried === type;
 }
 
-function foundBy(name: string, authority: Authority): Found {
+function lookUp(name: string, authority: ZoneAuthority): LookupResult {
   if (name !== SERVER) return authority.find(name);
   return { records: addressRecords(SERVER, authority.addresses()), exists: true };
 }
 
-function answerOf(record: ZoneRecord, name: string, { ttl, domain }: Authority): Answer {
+function answerOf(record: ZoneRecord, name: string, { ttl, domain }: ZoneAuthority): Answer {
   if (record.type !== "SRV") return { type: record.type, name, ttl, data: record.address };
   const { target, port } = record;
-  return { type: "SRV", name, ttl, data: { priority: 0, weight: 1, port, target: joined(target, domain) } };
+  return {
+    type: "SRV",
+    name,
+    ttl,
+    data: { priority: 0, weight: 1, port, target: joinLabels(target, domain) },
+  };
 }
 
-function apexRecords(name: string, authority: Authority): readonly Answer[] {
+function apexRecords(name: string, authority: ZoneAuthority): readonly Answer[] {
   const { domain, ttl } = authority;
-  return [soaOf(name, authority), { type: "NS", name, ttl, data: joined(SERVER, domain) }];
+  return [soaOf(name, authority), { type: "NS", name, ttl, data: joinLabels(SERVER, domain) }];
 }
 
-function soaOf(name: string, authority: Authority): Answer {
+function soaOf(name: string, authority: ZoneAuthority): Answer {
   const { domain, ttl } = authority;
   const data = {
-    mname: joined(SERVER, domain),
-    rname: joined(MAILBOX, domain),
+    mname: joinLabels(SERVER, domain),
+    rname: joinLabels(MAILBOX, domain),
     serial: authority.serial(),
     minimum: ttl,
     ...SOA_TIMES,
@@ -162,10 +171,10 @@ function soaOf(name: string, authority: Authority): Answer {
 }
 
 /** The addresses of the SRV targets, as additional records, which saves the client further queries. */
-function targetsOf(
+function targetAddresses(
   answers: readonly Answer[],
   records: readonly ZoneRecord[],
-  authority: Authority,
+  authority: ZoneAuthority,
 ): readonly Answer[] {
   if (!answers.some(({ type }) => type === "SRV")) return [];
   const targets = new Set(records.flatMap((record) => (record.type === "SRV" ? [record.target] : [])));
@@ -173,69 +182,70 @@ function targetsOf(
   for (const target of targets) {
     if (found.length >= ADDITIONAL_RECORDS_MAX) break;
     for (const record of authority.find(target).records)
-      if (record.type !== "SRV") found.push(answerOf(record, joined(target, authority.domain), authority));
+      if (record.type !== "SRV")
+        found.push(answerOf(record, joinLabels(target, authority.domain), authority));
   }
   return found;
 }
 
 function shuffle(answers: readonly Answer[], random: () => number): readonly Answer[] {
-  const mixed = [...answers];
-  for (let i = mixed.length - 1; i > 0; i--) {
+  const result = [...answers];
+  for (let i = result.length - 1; i > 0; i--) {
     const other = Math.floor(random() * (i + 1));
-    [mixed[i], mixed[other]] = [mixed[other] as Answer, mixed[i] as Answer];
+    [result[i], result[other]] = [result[other] as Answer, result[i] as Answer];
   }
-  return mixed;
+  return result;
 }
 
-function optOf({ additionals = [] }: Message): OptAnswer | undefined {
+function optOf({ additionals = [] }: DnsMessage): OptAnswer | undefined {
   return additionals.find((record) => record.type === "OPT");
 }
 
 /** True without EDNS too. Only version 0 exists. */
-function isKnownEdns(query: Message): boolean {
+function isKnownEdns(query: DnsMessage): boolean {
   return (optOf(query)?.ednsVersion ?? 0) === 0;
 }
 
-function roomFor(query: Message, transport: "udp" | "tcp"): number {
+function sizeLimit(query: DnsMessage, transport: "udp" | "tcp"): number {
   if (transport === "tcp") return TCP_MESSAGE_BYTES_MAX;
-  const told = optOf(query)?.udpPayloadSize ?? UDP_ANSWER_BYTES_DEFAULT;
-  return Math.min(Math.max(told, UDP_ANSWER_BYTES_DEFAULT), UDP_ANSWER_BYTES_MAX);
+  const advertised = optOf(query)?.udpPayloadSize ?? UDP_ANSWER_BYTES_DEFAULT;
+  return Math.min(Math.max(advertised, UDP_ANSWER_BYTES_DEFAULT), UDP_ANSWER_BYTES_MAX);
 }
 
 /** Fits the response into the size limit. Drops the additional records first, then answers, which sets the TC flag. */
-function fitted(
-  query: Message,
+function encodeToFit(
+  query: DnsMessage,
   question: Question,
   outcome: Outcome,
-  room: number,
-  authority: Authority,
+  bytesMax: number,
+  authority: ZoneAuthority,
 ): Buffer {
   const encoded = (answers: readonly Answer[], additionals: readonly Answer[], flags = 0): Buffer =>
     encode(packetOf(query, question, { ...outcome, answers, additionals }, authority, flags));
-  const whole = encoded(outcome.answers, outcome.additionals);
-  if (whole.length <= room) return whole;
+  const full = encoded(outcome.answers, outcome.additionals);
+  if (full.length <= bytesMax) return full;
   const bare = encoded(outcome.answers, []);
-  if (bare.length <= room) return bare;
+  if (bare.length <= bytesMax) return bare;
   const empty = encoded([], [], TRUNCATED_RESPONSE).length;
   // Answers are about equally long, and sending slightly fewer than would fit is harmless.
   const each = Math.ceil((bare.length - empty) / outcome.answers.length);
-  for (let count = Math.floor((room - empty) / each); count > 0; count--) {
-    const some = encoded(outcome.answers.slice(0, count), [], TRUNCATED_RESPONSE);
-    if (some.length <= room) return some;
+  for (let count = Math.floor((bytesMax - empty) / each); count > 0; count--) {
+    const truncated = encoded(outcome.answers.slice(0, count), [], TRUNCATED_RESPONSE);
+    if (truncated.length <= bytesMax) return truncated;
   }
   return encoded([], [], TRUNCATED_RESPONSE);
 }
 
 function packetOf(
-  query: Message,
+  query: DnsMessage,
   question: Question,
   { rcode, answers, authorities, additionals }: Outcome,
-  { forwards }: Authority,
+  { forwards }: ZoneAuthority,
   flags: number,
 ): Packet {
   const isRefused = rcode === RCODE.refused || rcode === RCODE.serverFailure;
   const opt = optOf(query);
-  const own: OptAnswer = {
+  const responseOpt: OptAnswer = {
     type: "OPT",
     name: ".",
     udpPayloadSize: UDP_ANSWER_BYTES_MAX,
@@ -257,6 +267,6 @@ function packetOf(
     questions: [question],
     answers: [...answers],
     authorities: [...authorities],
-    additionals: opt === undefined ? [...additionals] : [...additionals, own],
+    additionals: opt === undefined ? [...additionals] : [...additionals, responseOpt],
   };
 }

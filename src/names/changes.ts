@@ -2,15 +2,15 @@
 // decode them.
 import type { EncodedMessage } from "../kernel/encoded.ts";
 
-export type Change =
+export type ZoneChange =
   /** Starts a full sync, which ends with `complete`. The previous zone is served until then. */
   | { readonly kind: "begin" }
   | { readonly kind: "complete" }
-  | { readonly kind: "masters"; readonly masters: readonly MasterPlace[] }
+  | { readonly kind: "masters"; readonly masters: readonly MasterAddress[] }
   /** The address is null if the agent is gone. */
-  | { readonly kind: "agent"; readonly id: string; readonly place: Place | null }
+  | { readonly kind: "agent"; readonly id: string; readonly place: HostPort | null }
   | HealthChange
-  | { readonly kind: "framework"; readonly id: string; readonly info: FrameworkPlace | null }
+  | { readonly kind: "framework"; readonly id: string; readonly info: FrameworkAddress | null }
   | {
       readonly kind: "task";
       readonly frameworkId: string;
@@ -30,17 +30,17 @@ export interface HealthChange {
   readonly instance: string | null;
 }
 
-export interface Place {
+export interface HostPort {
   /** A host name or IP address. */
   readonly host: string;
   readonly port: number;
 }
 
-export interface MasterPlace extends Place {
+export interface MasterAddress extends HostPort {
   readonly leads: boolean;
 }
 
-export interface FrameworkPlace {
+export interface FrameworkAddress {
   readonly name: string;
   /** The framework's principal, or "". */
   readonly owner: string;

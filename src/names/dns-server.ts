@@ -1,10 +1,10 @@
 // The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and skipped.
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { createServer, type Server, type Socket } from "node:net";
-import { type Address, addressText, ipVersionOf } from "../kernel/address.ts";
+import { type Address, formatAddress, ipVersionOf } from "../kernel/address.ts";
 import type { Transport } from "./forwarder.ts";
 import { TCP_CONNECTIONS_MAX, TCP_IDLE_MS_MAX } from "./limits.ts";
-import { StreamMessages, streamed } from "./stream-messages.ts";
+import { frameTcpMessage, TcpMessageReader } from "./stream-messages.ts";
 
 /**
  * Never rejects.
@@ -17,46 +17,46 @@ export type Respond = (
   from: string,
 ) => Buffer | null | Promise<Buffer | null>;
 
-export interface DnsServer {
+export interface DnsListener {
   /** The bound addresses, with the actual port if 0 was requested. */
   readonly addresses: readonly Address[];
   close(): void;
 }
 
 /** @param onBindError called with the `host:port` that cannot be bound, and the reason */
-export async function startDnsServer(
+export async function startDnsListener(
   hosts: readonly string[],
   port: number,
   respond: Respond,
-  onTaken: (address: string, reason: string) => void,
-): Promise<DnsServer> {
+  onBindError: (address: string, reason: string) => void,
+): Promise<DnsListener> {
   const opened = await Promise.all(
     hosts.map((host) =>
       openBoth(host, port, respond).catch((error: unknown) => {
-        onTaken(addressText({ host, port }), error instanceof Error ? error.message : String(error));
+        onBindError(formatAddress({ host, port }), error instanceof Error ? error.message : String(error));
         return null;
       }),
     ),
   );
-  const doors = opened.filter((door) => door !== null);
+  const pairs = opened.filter((pair) => pair !== null);
   return {
-    addresses: doors.map(({ address }) => address),
+    addresses: pairs.map(({ address }) => address),
     close: () => {
-      for (const door of doors) door.close();
+      for (const pair of pairs) pair.close();
     },
   };
 }
 
-interface Door {
+interface SocketPair {
   readonly address: Address;
   close(): void;
 }
 
-async function openBoth(host: string, port: number, respond: Respond): Promise<Door> {
+async function openBoth(host: string, port: number, respond: Respond): Promise<SocketPair> {
   const connections = new Set<Socket>();
   const tcp = await openTcp(host, port, respond, connections);
-  const given = tcp.address();
-  const address = { host, port: given !== null && typeof given === "object" ? given.port : port };
+  const bound = tcp.address();
+  const address = { host, port: bound !== null && typeof bound === "object" ? bound.port : port };
   const closeTcp = () => {
     tcp.close();
     for (const connection of connections) connection.destroy();
@@ -77,9 +77,9 @@ async function openBoth(host: string, port: number, respond: Respond): Promise<D
 function openUdp({ host, port }: Address, respond: Respond): Promise<UdpSocket> {
   const socket = createSocket(ipVersionOf(host) === 6 ? "udp6" : "udp4");
   const reply = async (message: Buffer, from: RemoteInfo): Promise<void> => {
-    const answer = await respond(message, "udp", from.address);
+    const response = await respond(message, "udp", from.address);
     // The client or this socket may be gone by now.
-    if (answer !== null) trySending(socket, answer, from);
+    if (response !== null) trySending(socket, response, from);
   };
   socket.on("message", (message, from) => void reply(message, from));
   return new Promise((resolve, reject) => {
@@ -92,9 +92,9 @@ function openUdp({ host, port }: Address, respond: Respond): Promise<UdpSocket> 
   });
 }
 
-function trySending(socket: UdpSocket, answer: Buffer, { port, address }: RemoteInfo): void {
+function trySending(socket: UdpSocket, response: Buffer, { port, address }: RemoteInfo): void {
   try {
-    socket.send(answer, port, address, () => undefined);
+    socket.send(response, port, address, () => undefined);
   } catch {
     // The socket is closed.
   }
@@ -120,17 +120,17 @@ function openTcp(host: string, port: number, respond: Respond, connections: Set<
 /** Handles one query at a time. The connection is paused meanwhile. */
 function serve(connection: Socket, respond: Respond): void {
   const from = connection.remoteAddress ?? "";
-  let answered = Promise.resolve();
+  let queue = Promise.resolve();
   const reply = async (message: Buffer): Promise<void> => {
-    const answer = await respond(message, "tcp", from);
-    if (answer === null) connection.destroy();
-    else if (connection.writable) connection.write(streamed(answer));
+    const response = await respond(message, "tcp", from);
+    if (response === null) connection.destroy();
+    else if (connection.writable) connection.write(frameTcpMessage(response));
   };
-  const messages = new StreamMessages((message) => {
+  const messages = new TcpMessageReader((message) => {
     connection.pause();
-    answered = answered.then(() => reply(message)).then(() => void connection.resume());
+    queue = queue.then(() => reply(message)).then(() => void connection.resume());
   });
   connection.setTimeout(TCP_IDLE_MS_MAX, () => connection.destroy());
   connection.on("error", () => connection.destroy());
-  connection.on("data", (bytes) => messages.take(bytes));
+  connection.on("data", (bytes) => messages.push(bytes));
 }

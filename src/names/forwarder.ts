@@ -5,7 +5,7 @@ import { createSocket } from "node:dgram";
 import { connect } from "node:net";
 import { type Address, ipVersionOf } from "../kernel/address.ts";
 import { FORWARD_ATTEMPT_MS_MAX, FORWARD_ATTEMPTS_MAX, FORWARDED_MAX } from "./limits.ts";
-import { StreamMessages, streamed } from "./stream-messages.ts";
+import { frameTcpMessage, TcpMessageReader } from "./stream-messages.ts";
 
 export type Transport = "udp" | "tcp";
 
@@ -16,78 +16,80 @@ const SERVER_FAILURE = 2;
 export class Forwarder {
   /** Tried in this order. */
   readonly #servers: () => readonly Address[];
-  readonly #attempt: typeof askServer;
-  #underWay = 0;
+  readonly #attempt: typeof queryServer;
+  #inFlight = 0;
 
-  constructor(servers: () => readonly Address[], attempt: typeof askServer = askServer) {
+  constructor(servers: () => readonly Address[], attempt: typeof queryServer = queryServer) {
     this.#attempt = attempt;
     this.#servers = servers;
   }
 
   /** @returns the response; null if no server responds or too many queries are in flight */
-  async ask(message: Buffer, transport: Transport): Promise<Buffer | null> {
-    if (this.#underWay >= FORWARDED_MAX) return null;
-    this.#underWay++;
+  async forward(message: Buffer, transport: Transport): Promise<Buffer | null> {
+    if (this.#inFlight >= FORWARDED_MAX) return null;
+    this.#inFlight++;
     try {
       let last: Buffer | null = null;
       for (const server of this.#servers().slice(0, FORWARD_ATTEMPTS_MAX)) {
-        const answer = await this.#attempt(message, transport, server);
-        if (answer !== null && !isFailure(answer)) return answer;
-        last = answer ?? last;
+        const response = await this.#attempt(message, transport, server);
+        if (response !== null && !isServerFailure(response)) return response;
+        last = response ?? last;
       }
       return last;
     } finally {
-      this.#underWay--;
+      this.#inFlight--;
     }
   }
 }
 
 /** @returns null if the server does not respond in time */
-export function askServer(message: Buffer, transport: Transport, server: Address): Promise<Buffer | null> {
-  return (transport === "udp" ? byUdp : byTcp)(message, server);
+export function queryServer(message: Buffer, transport: Transport, server: Address): Promise<Buffer | null> {
+  return (transport === "udp" ? queryOverUdp : queryOverTcp)(message, server);
 }
 
 /** After a SERVFAIL the next server is tried. */
-export function isFailure(answer: Buffer): boolean {
-  return (answer.readUInt8(3) & 0x0f) === SERVER_FAILURE;
+export function isServerFailure(response: Buffer): boolean {
+  return (response.readUInt8(3) & 0x0f) === SERVER_FAILURE;
 }
 
 /** Uses a fresh port and a random id, to prevent spoofed responses. */
-function byUdp(message: Buffer, { host, port }: Address): Promise<Buffer | null> {
+function queryOverUdp(message: Buffer, { host, port }: Address): Promise<Buffer | null> {
   const socket = createSocket(ipVersionOf(host) === 6 ? "udp6" : "udp4");
   return new Promise((resolve) => {
-    const question = withId(message, randomInt(ID_MAX));
-    const timer = setTimeout(() => end(null), FORWARD_ATTEMPT_MS_MAX);
-    const end = (answer: Buffer | null): void => {
+    const query = withId(message, randomInt(ID_MAX));
+    const timer = setTimeout(() => finish(null), FORWARD_ATTEMPT_MS_MAX);
+    const finish = (response: Buffer | null): void => {
       clearTimeout(timer);
       socket.removeAllListeners("message").close();
-      resolve(answer);
+      resolve(response);
     };
     // A closed port causes an ICMP error.
-    socket.once("error", () => end(null));
-    socket.on("message", (answer) => {
-      if (answers(answer, question)) end(withId(answer, message.readUInt16BE(0)));
+    socket.once("error", () => finish(null));
+    socket.on("message", (response) => {
+      if (isResponseTo(response, query)) finish(withId(response, message.readUInt16BE(0)));
     });
     socket.connect(port, host, (error?: Error) => {
-      if (error == null) socket.send(question);
-      else end(null);
+      if (error == null) socket.send(query);
+      else finish(null);
     });
   });
 }
 
-function byTcp(message: Buffer, { host, port }: Address): Promise<Buffer | null> {
+function queryOverTcp(message: Buffer, { host, port }: Address): Promise<Buffer | null> {
   return new Promise((resolve) => {
-    const socket = connect(port, host, () => socket.write(streamed(message)));
-    const end = (answer: Buffer | null): void => {
+    const socket = connect(port, host, () => socket.write(frameTcpMessage(message)));
+    const finish = (response: Buffer | null): void => {
       clearTimeout(timer);
       socket.destroy();
-      resolve(answer);
+      resolve(response);
     };
-    const timer = setTimeout(() => end(null), FORWARD_ATTEMPT_MS_MAX);
-    const messages = new StreamMessages((answer) => end(answers(answer, message) ? answer : null));
-    socket.on("data", (bytes) => messages.take(bytes));
-    socket.once("error", () => end(null));
-    socket.once("close", () => end(null));
+    const timer = setTimeout(() => finish(null), FORWARD_ATTEMPT_MS_MAX);
+    const messages = new TcpMessageReader((response) =>
+      finish(isResponseTo(response, message) ? response : null),
+    );
+    socket.on("data", (bytes) => messages.push(bytes));
+    socket.once("error", () => finish(null));
+    socket.once("close", () => finish(null));
   });
 }
 
@@ -98,10 +100,10 @@ function withId(message: Buffer, id: number): Buffer {
 }
 
 /** Whether the message is a response with the query's id. */
-function answers(answer: Buffer, question: Buffer): boolean {
+function isResponseTo(response: Buffer, query: Buffer): boolean {
   return (
-    answer.length >= HEADER_BYTES &&
-    answer.readUInt16BE(0) === question.readUInt16BE(0) &&
-    (answer.readUInt8(2) & 0x80) !== 0
+    response.length >= HEADER_BYTES &&
+    response.readUInt16BE(0) === query.readUInt16BE(0) &&
+    (response.readUInt8(2) & 0x80) !== 0
   );
 }

@@ -8,10 +8,10 @@ export type Lookup = (name: string) => Promise<readonly string[]>;
 interface Host {
   addresses: readonly string[];
   /** The reference count. */
-  users: number;
+  references: number;
 }
 
-export class Hosts {
+export class HostCache {
   readonly #hosts = new Map<string, Host>();
   readonly #lookup: Lookup;
   readonly #onChange: () => void;
@@ -21,22 +21,22 @@ export class Hosts {
   constructor(lookup: Lookup, onChange: () => void) {
     this.#lookup = lookup;
     this.#onChange = onChange;
-    this.#timer = setInterval(() => this.#lookAll(), HOST_LOOKUP_INTERVAL_MS).unref();
+    this.#timer = setInterval(() => this.#refreshAll(), HOST_LOOKUP_INTERVAL_MS).unref();
   }
 
   /** `addresses` returns the currently known addresses. */
-  use(host: string): { readonly addresses: () => readonly string[]; readonly release: () => void } {
+  acquire(host: string): { readonly addresses: () => readonly string[]; readonly release: () => void } {
     if (ipVersionOf(host) !== null) return { addresses: () => [host], release: () => undefined };
-    const known = this.#hosts.get(host);
-    const entry = known ?? { addresses: [], users: 0 };
-    entry.users++;
-    if (known === undefined) {
+    const existing = this.#hosts.get(host);
+    const entry = existing ?? { addresses: [], references: 0 };
+    entry.references++;
+    if (existing === undefined) {
       this.#hosts.set(host, entry);
-      void this.#look(host, entry);
+      void this.#refresh(host, entry);
     }
     const release = () => {
-      entry.users--;
-      if (entry.users === 0) this.#hosts.delete(host);
+      entry.references--;
+      if (entry.references === 0) this.#hosts.delete(host);
     };
     return { addresses: () => entry.addresses, release };
   }
@@ -45,12 +45,12 @@ export class Hosts {
     clearInterval(this.#timer);
   }
 
-  #lookAll(): void {
-    for (const [host, entry] of this.#hosts) void this.#look(host, entry);
+  #refreshAll(): void {
+    for (const [host, entry] of this.#hosts) void this.#refresh(host, entry);
   }
 
   /** A failed lookup keeps the previous addresses. */
-  async #look(host: string, entry: Host): Promise<void> {
+  async #refresh(host: string, entry: Host): Promise<void> {
     const found = await this.#lookup(host).catch(() => entry.addresses);
     if (found.join() === entry.addresses.join()) return;
     entry.addresses = found;

@@ -1,18 +1,18 @@
 // Mesos-DNS' HTTP API: the same records as JSON, for programs that cannot query SRV records.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { pipeline, Readable } from "node:stream";
-import { newHttpServer } from "../contract/http-server.ts";
-import { type AllowedHost, pageGuard } from "../contract/page-guard.ts";
-import { takeBody } from "../contract/request-body.ts";
-import type { Authority } from "./answers.ts";
+import { createHttpServer } from "../contract/http-server.ts";
+import { type AllowedHost, createOriginGuard } from "../contract/page-guard.ts";
+import { collectBody } from "../contract/request-body.ts";
+import type { ZoneAuthority } from "./answers.ts";
 import { DNS_HTTP_BODY_BYTES_MAX, DNS_HTTP_CONNECTIONS_MAX } from "./limits.ts";
-import type { NamedTask } from "./named-task.ts";
-import type { Names } from "./names.ts";
-import { joined, type ZoneRecord } from "./records.ts";
+import type { TaskRecords } from "./named-task.ts";
+import type { ClusterZone } from "./names.ts";
+import { joinLabels, type ZoneRecord } from "./records.ts";
 
 export interface HttpApiOptions {
-  readonly names: Names;
-  readonly authority: Authority;
+  readonly zone: ClusterZone;
+  readonly authority: ZoneAuthority;
   readonly version: string;
   /** The response of `/v1/config`, with Mesos-DNS' field names. */
   readonly config: object;
@@ -22,24 +22,24 @@ export interface HttpApiOptions {
 
 const TOO_LARGE = `the body exceeds ${DNS_HTTP_BODY_BYTES_MAX} bytes (DNS_HTTP_BODY_BYTES_MAX)`;
 const REFRESH_SECONDS = 1;
-const PIECE_CHARACTERS_MIN = 32_768;
+const CHUNK_CHARACTERS_MIN = 32_768;
 
 export function createHttpApi(options: HttpApiOptions): Server {
-  const guard = pageGuard({ own: () => [], allowed: options.allowedHosts });
+  const guard = createOriginGuard({ own: () => [], allowed: options.allowedHosts });
   const connections = { name: "DNS_HTTP_CONNECTIONS_MAX", max: DNS_HTTP_CONNECTIONS_MAX };
-  return newHttpServer({ connections }, (request, response) => {
-    const fault = guard(request.headers);
-    takeBody(request, DNS_HTTP_BODY_BYTES_MAX, ({ kind }) => {
-      if (kind === "too-large") send(response, refused(413, TOO_LARGE));
+  return createHttpServer({ connections }, (request, response) => {
+    const rejection = guard(request.headers);
+    collectBody(request, DNS_HTTP_BODY_BYTES_MAX, ({ kind }) => {
+      if (kind === "too-large") send(response, errorReply(413, TOO_LARGE));
       else if (kind === "whole")
-        send(response, fault === null ? replyTo(options, request) : refused(403, fault));
+        send(response, rejection === null ? replyTo(options, request) : errorReply(403, rejection));
     });
   });
 }
 
 function send(response: ServerResponse, { status, body }: Reply): void {
   response.writeHead(status, { "Content-Type": "application/json" });
-  if (isPieces(body)) sendPieces(response, body);
+  if (isStream(body)) sendStream(response, body);
   else response.end(`${JSON.stringify(body)}\n`);
 }
 
@@ -49,18 +49,18 @@ interface Reply {
 }
 
 function replyTo(options: HttpApiOptions, { method, url = "/" }: IncomingMessage): Reply {
-  if (method !== "GET" && method !== "HEAD") return refused(405, "only GET and HEAD are supported");
-  const [, version, what = "", asked = "", ...rest] = (url.split("?", 1)[0] ?? "").split("/");
-  const name = decoded(asked);
-  const route = version === "v1" && rest.length === 0 ? ROUTES[what] : undefined;
+  if (method !== "GET" && method !== "HEAD") return errorReply(405, "only GET and HEAD are supported");
+  const [, version, routeName = "", rawName = "", ...rest] = (url.split("?", 1)[0] ?? "").split("/");
+  const name = decoded(rawName);
+  const route = version === "v1" && rest.length === 0 ? ROUTES[routeName] : undefined;
   if (route === undefined || name === null || route.takesName !== (name !== ""))
-    return refused(404, `${url} not found; available paths: ${PATHS}`);
+    return errorReply(404, `${url} not found; available paths: ${PATHS}`);
   if (route.needsCluster && !options.authority.isReady())
-    return refused(503, "this master has not loaded the cluster state yet");
-  return { status: 200, body: route.give(options, name) };
+    return errorReply(503, "this master has not loaded the cluster state yet");
+  return { status: 200, body: route.handle(options, name) };
 }
 
-function refused(status: number, error: string): Reply {
+function errorReply(status: number, error: string): Reply {
   return { status, body: { error } };
 }
 
@@ -72,21 +72,21 @@ function decoded(text: string): string | null {
   }
 }
 
-function isPieces(body: object): body is Generator<string> {
+function isStream(body: object): body is Generator<string> {
   return Symbol.iterator in body && !Array.isArray(body);
 }
 
 /** Streams with backpressure, because the response can be hundreds of megabytes. */
-function sendPieces(response: ServerResponse, pieces: Generator<string>): void {
+function sendStream(response: ServerResponse, chunks: Generator<string>): void {
   // A client disconnect ends the pipeline.
-  pipeline(Readable.from(gathered(pieces), { objectMode: false }), response, () => undefined);
+  pipeline(Readable.from(coalesce(chunks), { objectMode: false }), response, () => undefined);
 }
 
-function* gathered(pieces: Generator<string>): Generator<string> {
+function* coalesce(chunks: Generator<string>): Generator<string> {
   let text = "";
-  for (const piece of pieces) {
-    text += piece;
-    if (text.length < PIECE_CHARACTERS_MIN) continue;
+  for (const chunk of chunks) {
+    text += chunk;
+    if (text.length < CHUNK_CHARACTERS_MIN) continue;
     yield text;
     text = "";
   }
@@ -96,7 +96,7 @@ function* gathered(pieces: Generator<string>): Generator<string> {
 interface Route {
   readonly takesName: boolean;
   readonly needsCluster: boolean;
-  give(options: HttpApiOptions, name: string): object;
+  handle(options: HttpApiOptions, name: string): object;
 }
 
 const SERVICE = { Service: "Mesos-DNS", URL: "" };
@@ -105,13 +105,13 @@ const ROUTES: Readonly<Record<string, Route | undefined>> = {
   version: {
     takesName: false,
     needsCluster: false,
-    give: ({ version }) => ({ ...SERVICE, Version: version }),
+    handle: ({ version }) => ({ ...SERVICE, Version: version }),
   },
-  config: { takesName: false, needsCluster: false, give: ({ config }) => config },
-  hosts: { takesName: true, needsCluster: true, give: hosts },
-  services: { takesName: true, needsCluster: true, give: services },
-  enumerate: { takesName: false, needsCluster: true, give: enumerate },
-  axfr: { takesName: false, needsCluster: true, give: axfr },
+  config: { takesName: false, needsCluster: false, handle: ({ config }) => config },
+  hosts: { takesName: true, needsCluster: true, handle: hosts },
+  services: { takesName: true, needsCluster: true, handle: services },
+  enumerate: { takesName: false, needsCluster: true, handle: enumerate },
+  axfr: { takesName: false, needsCluster: true, handle: axfr },
 };
 const PATHS = Object.entries(ROUTES)
   .map(([name, route]) => `/v1/${name}${route?.takesName === true ? "/{name}" : ""}`)
@@ -119,7 +119,7 @@ const PATHS = Object.entries(ROUTES)
 
 /** As in Mesos-DNS, a single empty entry means no results. */
 function hosts({ authority }: HttpApiOptions, name: string): object {
-  const host = whole(name);
+  const host = toFqdn(name);
   const found = recordsOf(authority, name).flatMap((record) =>
     record.type === "SRV" ? [] : [{ host, ip: record.address }],
   );
@@ -127,7 +127,7 @@ function hosts({ authority }: HttpApiOptions, name: string): object {
 }
 
 function services({ authority }: HttpApiOptions, name: string): object {
-  const service = whole(name);
+  const service = toFqdn(name);
   const found = recordsOf(authority, name).flatMap((record) => {
     if (record.type !== "SRV") return [];
     const [address] = authority.find(record.target).records.filter(({ type }) => type !== "SRV");
@@ -137,28 +137,28 @@ function services({ authority }: HttpApiOptions, name: string): object {
   return found.length === 0 ? [{ service: "", host: "", ip: "", port: "" }] : found;
 }
 
-function recordsOf(authority: Authority, asked: string): readonly ZoneRecord[] {
-  const name = whole(asked).toLowerCase();
-  const ending = `.${authority.domain}.`;
-  return name.endsWith(ending) ? authority.find(name.slice(0, -ending.length)).records : [];
+function recordsOf(authority: ZoneAuthority, rawName: string): readonly ZoneRecord[] {
+  const name = toFqdn(rawName).toLowerCase();
+  const suffix = `.${authority.domain}.`;
+  return name.endsWith(suffix) ? authority.find(name.slice(0, -suffix.length)).records : [];
 }
 
 /** Adds the trailing dot of a fully qualified name. */
-function whole(name: string): string {
+function toFqdn(name: string): string {
   return name.endsWith(".") ? name : `${name}.`;
 }
 
-function fullName(name: string, { domain }: Authority): string {
-  return `${joined(name, domain)}.`;
+function fullName(name: string, { domain }: ZoneAuthority): string {
+  return `${joinLabels(name, domain)}.`;
 }
 
-function dataOf(record: ZoneRecord, authority: Authority): string {
+function dataOf(record: ZoneRecord, authority: ZoneAuthority): string {
   return record.type === "SRV" ? `${fullName(record.target, authority)}:${record.port}` : record.address;
 }
 
-function* enumerate({ names, authority }: HttpApiOptions): Generator<string> {
+function* enumerate({ zone, authority }: HttpApiOptions): Generator<string> {
   yield '{"frameworks":[';
-  for (const [i, { name, tasks }] of names.frameworks().entries()) {
+  for (const [i, { name, tasks }] of zone.frameworks().entries()) {
     yield `${i === 0 ? "" : ","}{"tasks":[`;
     let isFirst = true;
     for (const task of tasks) {
@@ -170,20 +170,20 @@ function* enumerate({ names, authority }: HttpApiOptions): Generator<string> {
   yield "]}";
 }
 
-function listedTask(task: NamedTask, authority: Authority): object {
-  const isAnswered = ({ name, isUnproven }: ZoneRecord) =>
+function listedTask(task: TaskRecords, authority: ZoneAuthority): object {
+  const isServed = ({ name, isUnproven }: ZoneRecord) =>
     isUnproven !== true || authority.find(name).records.some((answer) => answer.isUnproven === true);
-  const answered = task.records().filter(isAnswered);
-  const records = answered.map((record) => ({
+  const served = task.records().filter(isServed);
+  const records = served.map((record) => ({
     name: fullName(record.name, authority),
     host: dataOf(record, authority),
     rtype: record.type,
   }));
-  return { name: task.facts.label, id: task.id, records };
+  return { name: task.info.label, id: task.id, records };
 }
 
 /** The whole zone, like a zone transfer. */
-function* axfr({ names, authority }: HttpApiOptions): Generator<string> {
+function* axfr({ zone, authority }: HttpApiOptions): Generator<string> {
   const head = {
     TTL: authority.ttl,
     Serial: authority.serial(),
@@ -196,7 +196,7 @@ function* axfr({ names, authority }: HttpApiOptions): Generator<string> {
   for (const [i, type] of (["A", "AAAA", "SRV"] as const).entries()) {
     yield `${i === 0 ? "" : ","}"${type}s":{`;
     let isFirst = true;
-    for (const [name, records] of names.all()) {
+    for (const [name, records] of zone.all()) {
       const data = records
         .filter((record) => record.type === type)
         .map((record) => dataOf(record, authority));

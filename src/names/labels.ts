@@ -12,12 +12,12 @@ const HASH_DIGITS = 5;
  * Lower-cases the text, turns dots and underscores into hyphens, and drops all characters except ASCII letters, digits
  * and hyphens.
  */
-export function labelOf(text: string): string {
-  const kept = text
+export function toLabel(text: string): string {
+  const cleaned = text
     .toLowerCase()
     .replace(/[._]/g, "-")
     .replace(/[^a-z\d-]/g, "");
-  return trimmed(trimmed(kept).slice(0, LABEL_CHARACTERS_MAX));
+  return trimmed(trimmed(cleaned).slice(0, LABEL_CHARACTERS_MAX));
 }
 
 function trimmed(label: string): string {
@@ -25,10 +25,10 @@ function trimmed(label: string): string {
 }
 
 /** A framework name may contain dots, which separate labels. Returns "" if no valid characters remain. */
-export function labelsOf(name: string): string {
+export function toLabels(name: string): string {
   return name
     .split(".")
-    .map(labelOf)
+    .map(toLabel)
     .filter((label) => label !== "")
     .join(".");
 }
@@ -40,8 +40,8 @@ export function serviceLabel(label: string): string {
 
 /** A label that is unique to one task: `web-jhy6r-s1` runs on agent S1. */
 export function instanceLabel(label: string, taskId: string, agentId: string): string {
-  const ending = `-${hashOf(taskId)}-${labelOf(agentId.slice(agentId.lastIndexOf("-") + 1))}`;
-  return `${label.slice(0, LABEL_CHARACTERS_MAX - ending.length)}${ending}`;
+  const suffix = `-${hashOf(taskId)}-${toLabel(agentId.slice(agentId.lastIndexOf("-") + 1))}`;
+  return `${label.slice(0, LABEL_CHARACTERS_MAX - suffix.length)}${suffix}`;
 }
 
 function hashOf(taskId: string): string {

@@ -5,9 +5,9 @@
 // 3. A query that has failed twice in a row is refused for a few seconds (RFC 9520). That ends loops slower than our timeouts.
 import { randomBytes } from "node:crypto";
 import { encode, RECURSION_DESIRED } from "dns-packet";
-import { type Address, addressText } from "../kernel/address.ts";
-import { refusalOf } from "./answers.ts";
-import { askServer, Forwarder, isFailure, type Transport } from "./forwarder.ts";
+import { type Address, formatAddress } from "../kernel/address.ts";
+import { errorResponse } from "./answers.ts";
+import { Forwarder, isServerFailure, queryServer, type Transport } from "./forwarder.ts";
 import {
   FAILURE_CACHED_MS,
   FORWARD_ATTEMPTS_MAX,
@@ -56,12 +56,12 @@ export class LoopSafeForwarder {
   }
 
   /** @returns the response; null for a server failure */
-  async ask(query: Buffer, transport: Transport): Promise<Buffer | null> {
+  async forward(query: Buffer, transport: Transport): Promise<Buffer | null> {
     const { message, key, name } = normalizeQuery(query);
     const looping = this.#probes.get(name);
     if (looping !== undefined) {
       this.#markLooping(looping);
-      return refusalOf(query, NXDOMAIN);
+      return errorResponse(query, NXDOMAIN);
     }
     const lookup = transport + key;
     const first = this.#inFlight.get(lookup);
@@ -75,15 +75,16 @@ export class LoopSafeForwarder {
     const failure = this.#failures.get(lookup);
     const isRecent = failure !== undefined && this.#now() - failure.at < FAILURE_CACHED_MS;
     if (isRecent && failure.count >= FAILURES_BEFORE_CACHING) return null;
-    const pending = this.#forwarder.ask(message, transport);
+    const pending = this.#forwarder.forward(message, transport);
     this.#inFlight.set(lookup, pending);
     const response = await pending.finally(() => this.#inFlight.delete(lookup));
     this.#failures.delete(lookup);
-    if (response === null || isFailure(response)) this.#noteFailure(lookup, (failure?.count ?? 0) + 1);
+    if (response === null || isServerFailure(response))
+      this.#recordFailure(lookup, (failure?.count ?? 0) + 1);
     return response;
   }
 
-  #noteFailure(lookup: string, count: number): void {
+  #recordFailure(lookup: string, count: number): void {
     const [oldest] = this.#failures.keys();
     if (oldest !== undefined && this.#failures.size >= FORWARDED_MAX) this.#failures.delete(oldest);
     this.#failures.set(lookup, { count, at: this.#now() });
@@ -98,15 +99,15 @@ export class LoopSafeForwarder {
   }
 
   async #attempt(message: Buffer, transport: Transport, server: Address): Promise<Buffer | null> {
-    const upstream = addressText(server);
-    if (!this.#usable().some((usable) => addressText(usable) === upstream)) return null;
+    const upstream = formatAddress(server);
+    if (!this.#usable().some((usable) => formatAddress(usable) === upstream)) return null;
     let abandon = (): void => undefined;
     const abandoned = new Promise<null>((resolve) => {
       abandon = () => resolve(null);
     });
     const attempt = { upstream, abandon };
     this.#attempts.add(attempt);
-    const response = await Promise.race([askServer(message, transport, server), abandoned]);
+    const response = await Promise.race([queryServer(message, transport, server), abandoned]);
     this.#attempts.delete(attempt);
     if (response === null) this.#probe();
     return response;
@@ -120,8 +121,8 @@ export class LoopSafeForwarder {
       // `.test` is reserved (RFC 6761), and dnsmasq and systemd-resolved forward it.
       const name = `${randomBytes(8).toString("hex")}.tepui-loop-probe.test`;
       const probe = encode({ type: "query", flags: RECURSION_DESIRED, questions: [{ type: "TXT", name }] });
-      this.#probes.set(normalizeQuery(probe).name, addressText(server));
-      void askServer(probe, "udp", server);
+      this.#probes.set(normalizeQuery(probe).name, formatAddress(server));
+      void queryServer(probe, "udp", server);
     }
   }
 
@@ -137,7 +138,7 @@ export class LoopSafeForwarder {
   }
 
   #loopFree(): readonly Address[] {
-    return this.#servers().filter((server) => !this.#isLooping(addressText(server)));
+    return this.#servers().filter((server) => !this.#isLooping(formatAddress(server)));
   }
 
   /** A looping upstream is better than none: it may have other servers beside this one. */

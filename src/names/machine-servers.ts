@@ -1,12 +1,12 @@
 // The system's name servers, reread periodically because they change with the network.
 import { Resolver } from "node:dns";
-import { type Address, readAddress } from "../kernel/address.ts";
+import { type Address, parseAddress } from "../kernel/address.ts";
 import { MACHINE_SERVERS_MS } from "./limits.ts";
 
 const DNS_PORT = 53;
 
 /** @param own the forwarding server's own addresses, which are excluded */
-export function machineServers(own: () => readonly Address[]): () => readonly Address[] {
+export function systemNameServers(own: () => readonly Address[]): () => readonly Address[] {
   let servers: readonly Address[] = [];
   let readAt = Number.NEGATIVE_INFINITY;
   return () => {
@@ -15,7 +15,7 @@ export function machineServers(own: () => readonly Address[]): () => readonly Ad
     servers = new Resolver()
       .getServers()
       .flatMap((text) => {
-        const address = readAddress(text, DNS_PORT);
+        const address = parseAddress(text, DNS_PORT);
         return address.ok ? [address.value] : [];
       })
       .filter(({ host, port }) => !own().some((each) => each.host === host && each.port === port));

@@ -1,51 +1,62 @@
 // The DNS records of masters, agents and frameworks.
 import { serviceLabel } from "./labels.ts";
-import { addressRecords, joined, type Named, type ServiceRecord, type ZoneRecord } from "./records.ts";
-import { AGENTS, shelfNamed } from "./shelves.ts";
+import {
+  addressRecords,
+  joinLabels,
+  type RecordSource,
+  type ServiceRecord,
+  type ZoneRecord,
+} from "./records.ts";
+import { AGENT_LABEL, bucketName } from "./shelves.ts";
 
 /** @param addresses returns the current addresses */
-export function namedAgent(port: number, addresses: () => readonly string[]): Named {
+export function agentRecords(port: number, addresses: () => readonly string[]): RecordSource {
   return {
-    shelves: [AGENTS],
-    records: () => [...addressRecords(AGENTS, addresses()), ...services(AGENTS, AGENTS, port, ["tcp"])],
+    buckets: [AGENT_LABEL],
+    records: () => [
+      ...addressRecords(AGENT_LABEL, addresses()),
+      ...srvRecords(AGENT_LABEL, AGENT_LABEL, port, ["tcp"]),
+    ],
   };
 }
 
 /** @param labels the framework's DNS name; not empty */
-export function namedFramework(
+export function frameworkRecords(
   labels: string,
   port: number | null,
   addresses: () => readonly string[],
-): Named {
+): RecordSource {
   const [first = "", ...rest] = labels.split(".");
   return {
-    shelves: [shelfNamed(first, rest.join(".")), shelfNamed("framework", labels)],
+    buckets: [bucketName(first, rest.join(".")), bucketName("framework", labels)],
     records: () => {
       const found = addressRecords(labels, addresses());
       if (port === null || found.length === 0) return found;
-      const name = joined("_framework", "_tcp", labels);
+      const name = joinLabels("_framework", "_tcp", labels);
       return [...found, { type: "SRV", name, target: labels, port }];
     },
   };
 }
 
 /** @param number the master's 0-based position */
-export function namedMaster(
-  { number, port, leads }: { readonly number: number; readonly port: number; readonly leads: boolean },
+export function masterRecords(
+  { number, port, isLeader }: { readonly number: number; readonly port: number; readonly isLeader: boolean },
   addresses: () => readonly string[],
-): Named {
-  const own = `master${number}`;
-  const names = leads ? ["leader", "master"] : ["master"];
+): RecordSource {
+  const numberedName = `master${number}`;
+  const names = isLeader ? ["leader", "master"] : ["master"];
   return {
-    shelves: [own, ...names],
+    buckets: [numberedName, ...names],
     records: (): readonly ZoneRecord[] => [
-      ...[own, ...names].flatMap((name) => addressRecords(name, addresses())),
-      ...names.flatMap((name) => services(name, name === "leader" ? name : own, port, ["tcp", "udp"])),
+      ...[numberedName, ...names].flatMap((name) => addressRecords(name, addresses())),
+      ...names.flatMap((name) =>
+        srvRecords(name, name === "leader" ? name : numberedName, port, ["tcp", "udp"]),
+      ),
     ],
   };
 }
 
-function services(
+function srvRecords(
   name: string,
   target: string,
   port: number,
@@ -53,7 +64,7 @@ function services(
 ): readonly ServiceRecord[] {
   return protocols.map((protocol) => ({
     type: "SRV",
-    name: joined(serviceLabel(name), `_${protocol}`),
+    name: joinLabels(serviceLabel(name), `_${protocol}`),
     target,
     port,
   }));

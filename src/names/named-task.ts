@@ -1,8 +1,14 @@
 // The DNS records of a running task. There may be hundreds of thousands of tasks, so each stores little and its records
 // are built on demand.
 import { instanceLabel, serviceLabel } from "./labels.ts";
-import { addressRecords, joined, type Named, type ServiceRecord, type ZoneRecord } from "./records.ts";
-import { AGENTS, shelfNamed } from "./shelves.ts";
+import {
+  addressRecords,
+  joinLabels,
+  type RecordSource,
+  type ServiceRecord,
+  type ZoneRecord,
+} from "./records.ts";
+import { AGENT_LABEL, bucketName } from "./shelves.ts";
 
 export interface TaskPort {
   readonly number: number;
@@ -10,13 +16,13 @@ export interface TaskPort {
   /** A DNS label; empty if the port has no name. */
   readonly name: string;
   /** The port is on the agent's address rather than the task's. */
-  readonly isAgents: boolean;
+  readonly isHostPort: boolean;
 }
 
 /** "unproven": the task has a health check without a result yet. */
 export type TaskHealth = "unhealthy" | "unproven" | "well";
 
-export interface TaskFacts {
+export interface DnsTaskInfo {
   /** The task's name as a DNS label. */
   readonly label: string;
   /** The task's own addresses; null if it uses the agent's. */
@@ -30,7 +36,7 @@ export interface TaskFacts {
 }
 
 /** Live data that the tasks of one framework share. */
-export interface TaskHome {
+export interface TaskContext {
   /** The framework's DNS name. */
   readonly framework: string;
   agentAddresses(agentId: string): readonly string[];
@@ -38,78 +44,78 @@ export interface TaskHome {
   healthOf(taskId: string): TaskHealth;
 }
 
-export class NamedTask implements Named {
+export class TaskRecords implements RecordSource {
   readonly id: string;
   readonly agentId: string;
-  readonly facts: TaskFacts;
-  readonly #home: TaskHome;
+  readonly info: DnsTaskInfo;
+  readonly #context: TaskContext;
   readonly #instance: string;
 
-  constructor(id: string, agentId: string, facts: TaskFacts, home: TaskHome) {
+  constructor(id: string, agentId: string, info: DnsTaskInfo, context: TaskContext) {
     this.id = id;
     this.agentId = agentId;
-    this.facts = facts;
-    this.#home = home;
-    this.#instance = instanceLabel(facts.label, id, agentId);
+    this.info = info;
+    this.#context = context;
+    this.#instance = instanceLabel(info.label, id, agentId);
   }
 
-  get shelves(): readonly string[] {
-    const { framework } = this.#home;
-    return [shelfNamed(this.facts.label, framework), shelfNamed(this.#instance, framework)];
+  get buckets(): readonly string[] {
+    const { framework } = this.#context;
+    return [bucketName(this.info.label, framework), bucketName(this.#instance, framework)];
   }
 
   /** An unhealthy task resolves only by its instance name. */
   records(): readonly ZoneRecord[] {
-    const health = [this.facts.health, this.#home.healthOf(this.id)];
+    const health = [this.info.health, this.#context.healthOf(this.id)];
     const isUnhealthy = health.includes("unhealthy");
-    const records = this.#recordsBy(isUnhealthy);
+    const records = this.#buildRecords(isUnhealthy);
     if (isUnhealthy || !health.includes("unproven")) return records;
     const [own, ownAtAgent] = [this.#instance, `${this.#instance}.`];
     const isShared = ({ name }: ZoneRecord) => name !== own && !name.startsWith(ownAtAgent);
     return records.map((record) => (isShared(record) ? { ...record, isUnproven: true } : record));
   }
 
-  #recordsBy(isUnhealthy: boolean): readonly ZoneRecord[] {
-    const { framework } = this.#home;
-    const { label, addresses } = this.facts;
-    const agent = this.#home.agentAddresses(this.agentId);
+  #buildRecords(isUnhealthy: boolean): readonly ZoneRecord[] {
+    const { framework } = this.#context;
+    const { label, addresses } = this.info;
+    const agent = this.#context.agentAddresses(this.agentId);
     const own = addresses ?? agent;
     const labels = isUnhealthy ? [this.#instance] : [label, this.#instance];
     return [
-      ...labels.flatMap((each) => addressRecords(joined(each, framework), own)),
-      ...labels.flatMap((each) => addressRecords(joined(each, framework, AGENTS), agent)),
-      ...(isUnhealthy ? [] : this.#services()),
+      ...labels.flatMap((each) => addressRecords(joinLabels(each, framework), own)),
+      ...labels.flatMap((each) => addressRecords(joinLabels(each, framework, AGENT_LABEL), agent)),
+      ...(isUnhealthy ? [] : this.#srvRecords()),
     ];
   }
 
-  #services(): readonly ServiceRecord[] {
-    const { framework } = this.#home;
-    const { label, ports, agentPorts } = this.facts;
+  #srvRecords(): readonly ServiceRecord[] {
+    const { framework } = this.#context;
+    const { label, ports, agentPorts } = this.info;
     const service = serviceLabel(label);
-    const atTask = joined(this.#instance, framework);
-    const atAgent = joined(this.#instance, framework, AGENTS);
-    const held = BOTH.flatMap((protocol) =>
+    const atTask = joinLabels(this.#instance, framework);
+    const atAgent = joinLabels(this.#instance, framework, AGENT_LABEL);
+    const resourcePorts = PROTOCOLS.flatMap((protocol) =>
       agentPorts.map((port) => ({ protocol, port, target: atAgent, type: "SRV" as const })),
     );
-    const told =
-      ports?.flatMap(({ number, protocols, name, isAgents }) =>
+    const taskRecords =
+      ports?.flatMap(({ number, protocols, name, isHostPort }) =>
         protocols.flatMap((protocol) => {
-          const record = { type: "SRV" as const, target: isAgents ? atAgent : atTask, port: number };
-          const place = joined(service, `_${protocol}`, framework);
-          const named = name === "" ? [] : [{ ...record, name: joined(serviceLabel(name), place) }];
-          return [{ ...record, name: place }, ...named];
+          const record = { type: "SRV" as const, target: isHostPort ? atAgent : atTask, port: number };
+          const serviceName = joinLabels(service, `_${protocol}`, framework);
+          const named = name === "" ? [] : [{ ...record, name: joinLabels(serviceLabel(name), serviceName) }];
+          return [{ ...record, name: serviceName }, ...named];
         }),
       ) ??
-      held.map(({ protocol, ...record }) => ({
+      resourcePorts.map(({ protocol, ...record }) => ({
         ...record,
-        name: joined(service, `_${protocol}`, framework),
+        name: joinLabels(service, `_${protocol}`, framework),
       }));
-    const atAgents = held.map(({ protocol, ...record }) => ({
+    const agentRecords = resourcePorts.map(({ protocol, ...record }) => ({
       ...record,
-      name: joined(service, `_${protocol}`, framework, AGENTS),
+      name: joinLabels(service, `_${protocol}`, framework, AGENT_LABEL),
     }));
-    return [...told, ...atAgents];
+    return [...taskRecords, ...agentRecords];
   }
 }
 
-const BOTH = ["tcp", "udp"] as const;
+const PROTOCOLS = ["tcp", "udp"] as const;

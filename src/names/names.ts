@@ -1,16 +1,16 @@
 // The DNS view of the cluster, maintained by applying changes.
-import type { Change, FrameworkPlace, HealthChange, MasterPlace, Place } from "./changes.ts";
-import { Hosts, type Lookup } from "./hosts.ts";
+import type { FrameworkAddress, HealthChange, HostPort, MasterAddress, ZoneChange } from "./changes.ts";
+import { HostCache, type Lookup } from "./hosts.ts";
 import type { IpSource } from "./ip-sources.ts";
-import { labelOf, labelsOf } from "./labels.ts";
-import { namedAgent, namedFramework, namedMaster } from "./named-places.ts";
-import { NamedTask, type TaskFacts, type TaskHome } from "./named-task.ts";
+import { toLabel, toLabels } from "./labels.ts";
+import { agentRecords, frameworkRecords, masterRecords } from "./named-places.ts";
+import { type DnsTaskInfo, type TaskContext, TaskRecords } from "./named-task.ts";
 import { readTask } from "./read-task.ts";
-import type { Named, ZoneRecord } from "./records.ts";
+import type { RecordSource, ZoneRecord } from "./records.ts";
 import { ServicesHealth } from "./services-health.ts";
-import { type Found, Zone } from "./zone.ts";
+import { type LookupResult, Zone } from "./zone.ts";
 
-export interface NamesOptions {
+export interface ClusterZoneOptions {
   readonly ipSources: readonly IpSource[];
   readonly lookup: Lookup;
 }
@@ -18,22 +18,22 @@ export interface NamesOptions {
 /** An entry of `/v1/enumerate`. */
 export interface ListedFramework {
   readonly name: string;
-  readonly tasks: Iterable<NamedTask>;
+  readonly tasks: Iterable<TaskRecords>;
 }
 
-export class Names {
+export class ClusterZone {
   readonly #sources: readonly IpSource[];
-  readonly #hosts: Hosts;
-  #current: Cluster;
+  readonly #hosts: HostCache;
+  #current: ZoneGeneration;
   /** The zone that a full sync is building. */
-  #next: Cluster | null = null;
+  #next: ZoneGeneration | null = null;
   #changesBefore = 0;
   #isComplete = false;
 
-  constructor({ ipSources, lookup }: NamesOptions) {
+  constructor({ ipSources, lookup }: ClusterZoneOptions) {
     this.#sources = ipSources;
-    this.#hosts = new Hosts(lookup, () => this.#current.zone.forgetAnswers());
-    this.#current = new Cluster(ipSources, this.#hosts);
+    this.#hosts = new HostCache(lookup, () => this.#current.zone.invalidateCache());
+    this.#current = new ZoneGeneration(ipSources, this.#hosts);
   }
 
   /** Whether a full sync has completed. */
@@ -41,15 +41,15 @@ export class Names {
     return this.#isComplete;
   }
 
-  apply(change: Change): void {
+  apply(change: ZoneChange): void {
     if (change.kind === "begin") {
       this.#next?.close();
-      this.#next = new Cluster(this.#sources, this.#hosts);
+      this.#next = new ZoneGeneration(this.#sources, this.#hosts);
     } else if (change.kind === "complete") this.#complete();
     else (this.#next ?? this.#current).apply(change);
   }
 
-  find(name: string): Found {
+  find(name: string): LookupResult {
     return this.#current.zone.find(name);
   }
 
@@ -81,41 +81,41 @@ export class Names {
   }
 }
 
-interface HeldAgent extends Held {
+interface AgentEntry extends HostEntry {
   readonly id: string;
 }
 
-interface Held {
-  readonly named: Named;
+interface HostEntry {
+  readonly source: RecordSource;
   readonly addresses: () => readonly string[];
   readonly release: () => void;
 }
 
-interface NamedFramework extends TaskHome {
+interface FrameworkEntry extends TaskContext {
   name: string;
   owner: string;
-  readonly tasks: Map<string, NamedTask>;
-  place: Held | null;
+  readonly tasks: Map<string, TaskRecords>;
+  place: HostEntry | null;
 }
 
-const NOWHERE: readonly string[] = [];
+const NO_ADDRESSES: readonly string[] = [];
 
-class Cluster {
+class ZoneGeneration {
   readonly zone = new Zone();
-  readonly #hosts: Hosts;
+  readonly #hosts: HostCache;
   readonly #sources: readonly IpSource[];
-  readonly #agents = new Map<string, HeldAgent>();
-  readonly #frameworks = new Map<string, NamedFramework>();
+  readonly #agents = new Map<string, AgentEntry>();
+  readonly #frameworks = new Map<string, FrameworkEntry>();
   readonly #health = new ServicesHealth();
-  #masters: readonly Held[] = [];
+  #masters: readonly HostEntry[] = [];
 
   /** @param hosts shared with the previous zone, so that resolved addresses are available immediately */
-  constructor(sources: readonly IpSource[], hosts: Hosts) {
+  constructor(sources: readonly IpSource[], hosts: HostCache) {
     this.#sources = sources;
     this.#hosts = hosts;
   }
 
-  apply(change: Exclude<Change, { kind: "begin" | "complete" }>): void {
+  apply(change: Exclude<ZoneChange, { kind: "begin" | "complete" }>): void {
     if (change.kind === "task") this.#applyTask(change);
     else if (change.kind === "health") this.#applyHealth(change);
     else if (change.kind === "agent") this.#applyAgent(change.id, change.place);
@@ -130,73 +130,73 @@ class Cluster {
   /** Called when a newer zone has replaced this one. */
   close(): void {
     const places = [...this.#frameworks.values()].map(({ place }) => place);
-    for (const held of [...this.#masters, ...this.#agents.values(), ...places]) held?.release();
+    for (const entry of [...this.#masters, ...this.#agents.values(), ...places]) entry?.release();
   }
 
-  #applyTask({ frameworkId, id, task }: Extract<Change, { kind: "task" }>): void {
+  #applyTask({ frameworkId, id, task }: Extract<ZoneChange, { kind: "task" }>): void {
     const framework = this.#frameworks.get(frameworkId);
     if (framework === undefined) return;
-    const before = framework.tasks.get(id);
-    if (before !== undefined) this.zone.remove(before);
+    const previous = framework.tasks.get(id);
+    if (previous !== undefined) this.zone.remove(previous);
     framework.tasks.delete(id);
-    const facts = task === null ? null : readTask(task, this.#sources);
-    if (task === null || facts === null) return;
-    const [agentId, ownFacts] = this.#atAgent(task.agentId, facts);
-    const named = new NamedTask(id, agentId, ownFacts, framework);
-    framework.tasks.set(id, named);
-    this.zone.add(named);
+    const info = task === null ? null : readTask(task, this.#sources);
+    if (task === null || info === null) return;
+    const [agentId, compactInfo] = this.#shareWithAgent(task.agentId, info);
+    const source = new TaskRecords(id, agentId, compactInfo, framework);
+    framework.tasks.set(id, source);
+    this.zone.add(source);
   }
 
   #applyHealth({ place, instance, ...by }: HealthChange): void {
-    for (const id of this.#health.take(place, by, instance)) {
+    for (const id of this.#health.update(place, by, instance)) {
       for (const { tasks } of this.#frameworks.values()) {
         const task = tasks.get(id);
-        if (task !== undefined) this.zone.renew(task);
+        if (task !== undefined) this.zone.refresh(task);
       }
     }
   }
 
   /** Saves memory by sharing the agent's id and, for most tasks, its addresses. */
-  #atAgent(agentId: string, facts: TaskFacts): readonly [string, TaskFacts] {
+  #shareWithAgent(agentId: string, info: DnsTaskInfo): readonly [string, DnsTaskInfo] {
     const agent = this.#agents.get(agentId);
-    const isThere = facts.addresses?.join() === agent?.addresses().join();
-    return [agent?.id ?? agentId, isThere ? { ...facts, addresses: null } : facts];
+    const usesAgentAddress = info.addresses?.join() === agent?.addresses().join();
+    return [agent?.id ?? agentId, usesAgentAddress ? { ...info, addresses: null } : info];
   }
 
-  #applyAgent(id: string, place: Place | null): void {
-    const before = this.#agents.get(id);
-    const addressesBefore = before?.addresses() ?? NOWHERE;
+  #applyAgent(id: string, place: HostPort | null): void {
+    const previous = this.#agents.get(id);
+    const addressesBefore = previous?.addresses() ?? NO_ADDRESSES;
     if (place === null) this.#agents.delete(id);
-    else this.#agents.set(id, { id, ...this.#hold(place.host, (at) => namedAgent(place.port, at)) });
-    this.#drop(before);
+    else this.#agents.set(id, { id, ...this.#addHost(place.host, (at) => agentRecords(place.port, at)) });
+    this.#removeHost(previous);
     // The records of the agent's tasks contain its addresses.
-    if (this.#agentAddresses(id).join() !== addressesBefore.join()) this.zone.forgetAnswers();
+    if (this.#agentAddresses(id).join() !== addressesBefore.join()) this.zone.invalidateCache();
   }
 
   #agentAddresses(id: string): readonly string[] {
-    return this.#agents.get(id)?.addresses() ?? NOWHERE;
+    return this.#agents.get(id)?.addresses() ?? NO_ADDRESSES;
   }
 
-  #applyFramework(id: string, info: FrameworkPlace | null): void {
-    const before = this.#frameworks.get(id);
-    const placeBefore = before?.place;
+  #applyFramework(id: string, info: FrameworkAddress | null): void {
+    const previous = this.#frameworks.get(id);
+    const placeBefore = previous?.place;
     if (info === null) {
-      this.#drop(placeBefore);
-      for (const task of before?.tasks.values() ?? []) this.zone.remove(task);
+      this.#removeHost(placeBefore);
+      for (const task of previous?.tasks.values() ?? []) this.zone.remove(task);
       this.#frameworks.delete(id);
       return;
     }
     const { name, owner, host, port } = info;
-    const labels = labelsOf(name) || labelOf(id);
-    const framework = before?.framework === labels ? before : this.#newFramework(id, labels, before);
+    const labels = toLabels(name) || toLabel(id);
+    const framework = previous?.framework === labels ? previous : this.#newFramework(id, labels, previous);
     framework.name = name;
     framework.owner = owner;
-    framework.place = host === null ? null : this.#hold(host, (at) => namedFramework(labels, port, at));
-    this.#drop(placeBefore);
+    framework.place = host === null ? null : this.#addHost(host, (at) => frameworkRecords(labels, port, at));
+    this.#removeHost(placeBefore);
   }
 
-  #newFramework(id: string, labels: string, before: NamedFramework | undefined): NamedFramework {
-    const framework: NamedFramework = {
+  #newFramework(id: string, labels: string, previous: FrameworkEntry | undefined): FrameworkEntry {
+    const framework: FrameworkEntry = {
       name: labels,
       owner: "",
       framework: labels,
@@ -206,36 +206,36 @@ class Cluster {
       healthOf: (taskId) => this.#health.of(taskId, framework.name, framework.owner),
     };
     this.#frameworks.set(id, framework);
-    for (const task of before?.tasks.values() ?? []) this.#move(task, framework);
+    for (const task of previous?.tasks.values() ?? []) this.#move(task, framework);
     return framework;
   }
 
-  #move(task: NamedTask, framework: NamedFramework): void {
+  #move(task: TaskRecords, framework: FrameworkEntry): void {
     this.zone.remove(task);
-    const moved = new NamedTask(task.id, task.agentId, task.facts, framework);
+    const moved = new TaskRecords(task.id, task.agentId, task.info, framework);
     framework.tasks.set(task.id, moved);
     this.zone.add(moved);
   }
 
-  #applyMasters(masters: readonly MasterPlace[]): void {
-    const before = this.#masters;
-    this.#masters = masters.map(({ host, port, leads }, number) =>
-      this.#hold(host, (at) => namedMaster({ number, port, leads }, at)),
+  #applyMasters(masters: readonly MasterAddress[]): void {
+    const previous = this.#masters;
+    this.#masters = masters.map(({ host, port, leads: isLeader }, number) =>
+      this.#addHost(host, (at) => masterRecords({ number, port, isLeader }, at)),
     );
-    for (const master of before) this.#drop(master);
+    for (const master of previous) this.#removeHost(master);
   }
 
-  #hold(host: string, name: (addresses: () => readonly string[]) => Named): Held {
-    const used = this.#hosts.use(host);
-    const named = name(used.addresses);
-    this.zone.add(named);
-    return { named, ...used };
+  #addHost(host: string, name: (addresses: () => readonly string[]) => RecordSource): HostEntry {
+    const used = this.#hosts.acquire(host);
+    const source = name(used.addresses);
+    this.zone.add(source);
+    return { source, ...used };
   }
 
   /** Call this after acquiring the replacement, so that an unchanged host keeps its resolved addresses. */
-  #drop(held: Held | null | undefined): void {
-    if (held == null) return;
-    this.zone.remove(held.named);
-    held.release();
+  #removeHost(entry: HostEntry | null | undefined): void {
+    if (entry == null) return;
+    this.zone.remove(entry.source);
+    entry.release();
   }
 }

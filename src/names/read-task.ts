@@ -4,9 +4,9 @@ import { messageTypes } from "../contract/message-types.ts";
 import type { NetworkInfo, Port, Resource, TaskInfo, TaskStatus } from "../contract/types.ts";
 import type { RunningTask } from "./changes.ts";
 import type { IpSource } from "./ip-sources.ts";
-import { labelOf } from "./labels.ts";
+import { toLabel } from "./labels.ts";
 import { PORTS_NAMED_MAX } from "./limits.ts";
-import type { TaskFacts, TaskPort } from "./named-task.ts";
+import type { DnsTaskInfo, TaskPort } from "./named-task.ts";
 
 /** The status labels in which older executors reported the container's address. */
 const ADDRESS_LABELS = {
@@ -23,19 +23,20 @@ const SCOPE_LABEL = "network-scope";
  * Returns null if the task cannot be decoded or has no valid DNS label.
  * @param sources the first one that has an address is used
  */
-export function readTask({ info, status }: RunningTask, sources: readonly IpSource[]): TaskFacts | null {
+export function readTask({ info, status }: RunningTask, sources: readonly IpSource[]): DnsTaskInfo | null {
   const task = decodeStored(messageTypes.TaskInfo, info);
   if (task === null) return null;
-  const label = labelOf(task.discovery?.name || task.name) || labelOf(task.task_id.value);
+  const label = toLabel(task.discovery?.name || task.name) || toLabel(task.task_id.value);
   if (label === "") return null;
-  const told = status === null ? null : decodeStored(messageTypes.TaskStatus, status);
+  const latestStatus = status === null ? null : decodeStored(messageTypes.TaskStatus, status);
   const ports = task.discovery?.ports?.ports ?? [];
   return {
     label,
-    addresses: addressesOf(told, sources),
+    addresses: addressesOf(latestStatus, sources),
     ports: ports.length === 0 ? null : ports.slice(0, PORTS_NAMED_MAX).map(portOf),
-    agentPorts: heldPorts(task.resources ?? []),
-    health: told?.healthy === false ? "unhealthy" : isUnproven(task, told) ? "unproven" : "well",
+    agentPorts: resourcePorts(task.resources ?? []),
+    health:
+      latestStatus?.healthy === false ? "unhealthy" : isUnproven(task, latestStatus) ? "unproven" : "well",
   };
 }
 
@@ -48,7 +49,7 @@ function addressesOf(status: TaskStatus | null, sources: readonly IpSource[]): r
   for (const source of sources) {
     if (source === "host") return null;
     const found =
-      source === "netinfo" ? networkAddresses(status) : labelledAddress(status, ADDRESS_LABELS[source]);
+      source === "netinfo" ? networkAddresses(status) : labeledAddress(status, ADDRESS_LABELS[source]);
     if (found.length > 0) return found;
   }
   return null;
@@ -66,7 +67,7 @@ function isBehindAgent({ name, port_mappings = [] }: NetworkInfo): boolean {
   return name === BRIDGE || port_mappings.length > 0;
 }
 
-function labelledAddress(status: TaskStatus | null, name: string): readonly string[] {
+function labeledAddress(status: TaskStatus | null, name: string): readonly string[] {
   const labels = status?.labels?.labels ?? [];
   return labels.flatMap(({ key, value = "" }) => (key === name && value !== "" ? [value] : []));
 }
@@ -85,12 +86,12 @@ function portOf({ number, name = "", protocol = "", labels }: Port): TaskPort {
   return {
     number,
     protocols: protocolsOf(protocol),
-    name: labelOf(name),
-    isAgents: labels?.labels?.some(({ key, value }) => key === SCOPE_LABEL && value === "host") === true,
+    name: toLabel(name),
+    isHostPort: labels?.labels?.some(({ key, value }) => key === SCOPE_LABEL && value === "host") === true,
   };
 }
 
-function heldPorts(resources: readonly Resource[]): readonly number[] {
+function resourcePorts(resources: readonly Resource[]): readonly number[] {
   const ports: number[] = [];
   for (const { name, ranges } of resources) {
     if (name !== "ports") continue;

@@ -23,9 +23,9 @@ export interface ServiceRecord extends Unproven {
 }
 
 /** A source of records: a task, agent, framework or master. */
-export interface Named {
+export interface RecordSource {
   /** The buckets of all its records (see `bucketFor`). They never change. */
-  readonly shelves: readonly string[];
+  readonly buckets: readonly string[];
   records(): readonly ZoneRecord[];
 }
 
@@ -37,6 +37,6 @@ export function addressRecords(name: string, addresses: readonly string[]): read
   }));
 }
 
-export function joined(...parts: readonly string[]): string {
+export function joinLabels(...parts: readonly string[]): string {
   return parts.filter((part) => part !== "").join(".");
 }

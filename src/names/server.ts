@@ -4,16 +4,16 @@ import type { Server } from "node:http";
 import { BlockList } from "node:net";
 import type { AllowedHost } from "../contract/page-guard.ts";
 import { type Address, ipVersionOf } from "../kernel/address.ts";
-import { type Authority, answerTo, failureOf, refusalOf } from "./answers.ts";
-import type { Change } from "./changes.ts";
-import { type DnsServer, type Respond, startDnsServer } from "./dns-server.ts";
+import { errorResponse, respondToQuery, serverFailureResponse, type ZoneAuthority } from "./answers.ts";
+import type { ZoneChange } from "./changes.ts";
+import { type DnsListener, type Respond, startDnsListener } from "./dns-server.ts";
 import { createHttpApi } from "./http-api.ts";
 import type { IpSource } from "./ip-sources.ts";
 import { LoopSafeForwarder } from "./loop-safe-forwarder.ts";
-import { machineServers } from "./machine-servers.ts";
-import { Names } from "./names.ts";
+import { systemNameServers } from "./machine-servers.ts";
+import { ClusterZone } from "./names.ts";
 
-export interface NamesSettings {
+export interface DnsSettings {
   /** Addresses to listen on. */
   readonly hosts: readonly string[];
   readonly port: number;
@@ -31,9 +31,9 @@ export interface NamesSettings {
   readonly allowedHosts: readonly AllowedHost[];
 }
 
-export interface NamesServer {
+export interface DnsServer {
   readonly dns: readonly Address[];
-  apply(changes: readonly Change[]): void;
+  apply(changes: readonly ZoneChange[]): void;
   close(): void;
 }
 
@@ -41,45 +41,45 @@ export interface NamesServer {
  * @param onBindError called with a `host:port` that cannot be bound, and the reason; the other addresses still work
  * @param onLoop called with the `host:port` of an upstream server that forwards queries back
  */
-export async function startNamesServer(
-  settings: NamesSettings,
-  onTaken: (address: string, reason: string) => void,
+export async function startDnsServer(
+  settings: DnsSettings,
+  onBindError: (address: string, reason: string) => void,
   onLoop: (upstream: string) => void = () => undefined,
-): Promise<NamesServer> {
-  const names = new Names({ ipSources: settings.ipSources, lookup: addressesOf });
-  let dns: DnsServer = { addresses: [], close: () => undefined };
-  const authority = authorityOf(settings, names, () => dns.addresses.map(({ host }) => host));
-  const { forwarders: told } = settings;
-  const forwarders = told === null ? machineServers(() => dns.addresses) : () => told;
-  dns = await startDnsServer(
+): Promise<DnsServer> {
+  const zone = new ClusterZone({ ipSources: settings.ipSources, lookup: lookupAddresses });
+  let dns: DnsListener = { addresses: [], close: () => undefined };
+  const authority = createAuthority(settings, zone, () => dns.addresses.map(({ host }) => host));
+  const { forwarders: configured } = settings;
+  const forwarders = configured === null ? systemNameServers(() => dns.addresses) : () => configured;
+  dns = await startDnsListener(
     settings.hosts,
     settings.port,
-    respondBy(authority, new LoopSafeForwarder(forwarders, onLoop)),
-    onTaken,
+    createResponder(authority, new LoopSafeForwarder(forwarders, onLoop)),
+    onBindError,
   );
-  const https = await startHttp(settings, { names, authority }, onTaken);
+  const httpServers = await startHttp(settings, { zone, authority }, onBindError);
   return {
     dns: dns.addresses,
     apply(changes) {
-      for (const change of changes) names.apply(change);
+      for (const change of changes) zone.apply(change);
     },
     close() {
       dns.close();
-      for (const http of https) http.close().closeAllConnections();
-      names.close();
+      for (const http of httpServers) http.close().closeAllConnections();
+      zone.close();
     },
   };
 }
 
-async function addressesOf(name: string): Promise<readonly string[]> {
+async function lookupAddresses(name: string): Promise<readonly string[]> {
   return (await lookup(name, { all: true })).map(({ address }) => address);
 }
 
-function authorityOf(
-  { domain, ttl, forwarders }: NamesSettings,
-  names: Names,
+function createAuthority(
+  { domain, ttl, forwarders }: DnsSettings,
+  zone: ClusterZone,
   addresses: () => readonly string[],
-): Authority {
+): ZoneAuthority {
   let serial = 0;
   let seen = -1;
   return {
@@ -87,23 +87,23 @@ function authorityOf(
     ttl,
     forwards: forwarders?.length !== 0,
     addresses,
-    find: (name) => names.find(name),
-    isReady: () => names.isComplete(),
+    find: (name) => zone.find(name),
+    isReady: () => zone.isComplete(),
     serial() {
-      if (names.changes() !== seen) serial = Math.floor(Date.now() / 1_000);
-      seen = names.changes();
+      if (zone.changes() !== seen) serial = Math.floor(Date.now() / 1_000);
+      seen = zone.changes();
       return serial;
     },
   };
 }
 
-function respondBy(authority: Authority, forwarder: LoopSafeForwarder): Respond {
+function createResponder(authority: ZoneAuthority, forwarder: LoopSafeForwarder): Respond {
   return (message, transport, from) => {
-    const reply = answerTo(message, transport, authority);
+    const reply = respondToQuery(message, transport, authority);
     if (reply.kind === "none") return null;
     if (reply.kind === "answer") return reply.bytes;
-    if (!isPrivate(from)) return refusalOf(message);
-    return forwarder.ask(message, transport).then((answer) => answer ?? failureOf(message));
+    if (!isPrivate(from)) return errorResponse(message);
+    return forwarder.forward(message, transport).then((answer) => answer ?? serverFailureResponse(message));
   };
 }
 
@@ -132,9 +132,9 @@ PRIVATE.addSubnet("fc00::", 7, "ipv6");
 PRIVATE.addSubnet("fe80::", 10, "ipv6");
 
 async function startHttp(
-  settings: NamesSettings,
-  parts: { readonly names: Names; readonly authority: Authority },
-  onTaken: (address: string, reason: string) => void,
+  settings: DnsSettings,
+  parts: { readonly zone: ClusterZone; readonly authority: ZoneAuthority },
+  onBindError: (address: string, reason: string) => void,
 ): Promise<readonly Server[]> {
   const { httpPort, hosts, version, allowedHosts } = settings;
   if (httpPort === null) return [];
@@ -142,7 +142,7 @@ async function startHttp(
     hosts.map(async (host) => {
       const server = createHttpApi({ ...parts, version, allowedHosts, config: configOf(settings) });
       const failure = await listen(server, httpPort, host);
-      if (failure !== null) onTaken(`${host}:${httpPort}`, failure);
+      if (failure !== null) onBindError(`${host}:${httpPort}`, failure);
       return failure === null ? [server] : [];
     }),
   );
@@ -157,7 +157,7 @@ function listen(server: Server, port: number, host: string): Promise<string | nu
   });
 }
 
-function configOf({ domain, ttl, port, httpPort, hosts, forwarders, ipSources }: NamesSettings): object {
+function configOf({ domain, ttl, port, httpPort, hosts, forwarders, ipSources }: DnsSettings): object {
   return {
     Domain: domain,
     TTL: ttl,

@@ -2,13 +2,13 @@
 
 const LENGTH_BYTES = 2;
 
-export function streamed(message: Buffer): Buffer {
+export function frameTcpMessage(message: Buffer): Buffer {
   const length = Buffer.alloc(LENGTH_BYTES);
   length.writeUInt16BE(message.length);
   return Buffer.concat([length, message]);
 }
 
-export class StreamMessages {
+export class TcpMessageReader {
   readonly #onMessage: (message: Buffer) => void;
   #rest: Buffer = Buffer.alloc(0);
 
@@ -16,7 +16,7 @@ export class StreamMessages {
     this.#onMessage = onMessage;
   }
 
-  take(bytes: Buffer): void {
+  push(bytes: Buffer): void {
     this.#rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
     while (this.#rest.length >= LENGTH_BYTES) {
       const end = LENGTH_BYTES + this.#rest.readUInt16BE(0);

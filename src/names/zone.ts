@@ -1,98 +1,98 @@
 // An index of all record sources by name. An update costs time proportional to one task. Lookup results are cached
 // until their bucket changes.
-import type { Named, ZoneRecord } from "./records.ts";
-import { AGENTS, recordedName, shelfOf } from "./shelves.ts";
+import type { RecordSource, ZoneRecord } from "./records.ts";
+import { AGENT_LABEL, bucketFor, canonicalName } from "./shelves.ts";
 
-interface Shelf {
-  readonly sources: Set<Named>;
+interface Bucket {
+  readonly sources: Set<RecordSource>;
   /** The cached lookup results, by name. */
   answers: Map<string, readonly ZoneRecord[]> | null;
   /** The zone's generation when `answers` was filled; see `invalidateCache`. */
-  age: number;
+  generation: number;
 }
 
-export interface Found {
+export interface LookupResult {
   readonly records: readonly ZoneRecord[];
   /** The name, or a name below it, exists. */
   readonly exists: boolean;
 }
 
 export class Zone {
-  readonly #shelves = new Map<string, Shelf | Named>();
+  readonly #buckets = new Map<string, Bucket | RecordSource>();
   /** The number of buckets under each parent name, such as `marathon`. */
   readonly #parents = new Map<string, number>();
   #changes = 0;
-  #age = 0;
+  #generation = 0;
 
   /** A counter that increases with every change. */
   changes(): number {
     return this.#changes;
   }
 
-  add(thing: Named): void {
+  add(source: RecordSource): void {
     this.#changes++;
-    for (const name of new Set(thing.shelves)) {
-      const there = this.#shelves.get(name);
-      if (there === undefined) this.#open(name, thing);
-      else if (isShelf(there)) {
-        there.sources.add(thing);
-        there.answers = null;
-      } else this.#shelves.set(name, { sources: new Set([there, thing]), answers: null, age: 0 });
+    for (const name of new Set(source.buckets)) {
+      const entry = this.#buckets.get(name);
+      if (entry === undefined) this.#open(name, source);
+      else if (isBucket(entry)) {
+        entry.sources.add(source);
+        entry.answers = null;
+      } else this.#buckets.set(name, { sources: new Set([entry, source]), answers: null, generation: 0 });
     }
   }
 
-  remove(thing: Named): void {
+  remove(source: RecordSource): void {
     this.#changes++;
-    for (const name of new Set(thing.shelves)) {
-      const there = this.#shelves.get(name);
-      if (there === thing) this.#close(name);
-      else if (there !== undefined && isShelf(there)) {
-        there.sources.delete(thing);
-        there.answers = null;
-        if (there.sources.size === 0) this.#close(name);
+    for (const name of new Set(source.buckets)) {
+      const entry = this.#buckets.get(name);
+      if (entry === source) this.#close(name);
+      else if (entry !== undefined && isBucket(entry)) {
+        entry.sources.delete(source);
+        entry.answers = null;
+        if (entry.sources.size === 0) this.#close(name);
       }
     }
   }
 
   /** Call this when the source's records have changed. */
-  renew(thing: Named): void {
-    this.remove(thing);
-    this.add(thing);
+  refresh(source: RecordSource): void {
+    this.remove(source);
+    this.add(source);
   }
 
   /** Invalidates all cached results, for example when an agent's address changes. */
-  forgetAnswers(): void {
+  invalidateCache(): void {
     this.#changes++;
-    this.#age++;
+    this.#generation++;
   }
 
   /** @param queried lower case, without the domain */
-  find(asked: string): Found {
-    const name = recordedName(asked);
+  find(queried: string): LookupResult {
+    const name = canonicalName(queried);
     const records = this.#recordsOf(name);
     return { records, exists: records.length > 0 || this.#exists(name) };
   }
 
   /** Yields each name with its records. The zone may change during iteration. */
   *all(): Generator<readonly [string, readonly ZoneRecord[]]> {
-    for (const [name, there] of this.#shelves) {
-      const records = [...(isShelf(there) ? there.sources : [there])].flatMap((thing) => thing.records());
-      const here = new Set(records.map((record) => record.name).filter((each) => shelfOf(each) === name));
-      for (const each of here) yield [each, answersAmong(records.filter((record) => record.name === each))];
+    for (const [name, entry] of this.#buckets) {
+      const records = [...(isBucket(entry) ? entry.sources : [entry])].flatMap((source) => source.records());
+      const here = new Set(records.map((record) => record.name).filter((each) => bucketFor(each) === name));
+      for (const each of here) yield [each, selectAnswers(records.filter((record) => record.name === each))];
     }
   }
 
   #recordsOf(name: string): readonly ZoneRecord[] {
-    const there = this.#shelves.get(shelfOf(name));
-    if (there === undefined) return [];
-    if (!isShelf(there)) return recordsNamed(name, [there]);
-    if (there.answers === null || there.age !== this.#age) there.answers = new Map();
-    there.age = this.#age;
-    const known = there.answers.get(name);
-    if (known !== undefined) return known;
-    const records = recordsNamed(name, there.sources);
+    const entry = this.#buckets.get(bucketFor(name));
+    if (entry === undefined) return [];
+    if (!isBucket(entry)) return recordsNamed(name, [entry]);
+    if (entry.answers === null || entry.generation !== this.#generation) entry.answers = new Map();
+    entry.generation = this.#generation;
+    const cached = entry.answers.get(name);
+    if (cached !== undefined) return cached;
+    const records = recordsNamed(name, entry.sources);
     // Empty results are not cached, because queries for arbitrary names would fill the cache.
-    if (records.length > 0) there.answers.set(name, records);
+    if (records.length > 0) entry.answers.set(name, records);
     return records;
   }
 
@@ -100,23 +100,23 @@ export class Zone {
   #exists(name: string): boolean {
     const labels = name.split(".");
     const services = labels.filter((label) => label.startsWith("_")).length;
-    if (this.#shelves.has(shelfOf(name))) return true;
+    if (this.#buckets.has(bucketFor(name))) return true;
     if (services > 1) return false;
     const rest = labels.slice(services);
-    if (rest.length > 1 && rest.at(-1) === AGENTS) rest.pop();
+    if (rest.length > 1 && rest.at(-1) === AGENT_LABEL) rest.pop();
     const parent = rest.join(".");
     if (this.#parents.has(parent)) return true;
     return services === 0 && [...this.#parents.keys()].some((each) => each.endsWith(`.${parent}`));
   }
 
-  #open(name: string, thing: Named): void {
-    this.#shelves.set(name, thing);
+  #open(name: string, source: RecordSource): void {
+    this.#buckets.set(name, source);
     const parent = parentOf(name);
     this.#parents.set(parent, (this.#parents.get(parent) ?? 0) + 1);
   }
 
   #close(name: string): void {
-    this.#shelves.delete(name);
+    this.#buckets.delete(name);
     const parent = parentOf(name);
     const left = (this.#parents.get(parent) ?? 0) - 1;
     if (left > 0) this.#parents.set(parent, left);
@@ -124,28 +124,28 @@ export class Zone {
   }
 }
 
-function isShelf(there: Shelf | Named): there is Shelf {
-  return "sources" in there;
+function isBucket(entry: Bucket | RecordSource): entry is Bucket {
+  return "sources" in entry;
 }
 
-function recordsNamed(name: string, sources: Iterable<Named>): readonly ZoneRecord[] {
-  return answersAmong(
-    [...sources].flatMap((thing) => thing.records().filter((record) => record.name === name)),
+function recordsNamed(name: string, sources: Iterable<RecordSource>): readonly ZoneRecord[] {
+  return selectAnswers(
+    [...sources].flatMap((source) => source.records().filter((record) => record.name === name)),
   );
 }
 
 /** Removes duplicates, since instances on one agent share its address. Drops unproven records if there are others. */
-function answersAmong(records: readonly ZoneRecord[]): readonly ZoneRecord[] {
+function selectAnswers(records: readonly ZoneRecord[]): readonly ZoneRecord[] {
   const proven = records.filter(({ isUnproven }) => isUnproven !== true);
-  const some = proven.length > 0 ? proven : records;
-  return [...new Map(some.map((record) => [dataOf(record), record])).values()];
+  const selected = proven.length > 0 ? proven : records;
+  return [...new Map(selected.map((record) => [dataOf(record), record])).values()];
 }
 
 function dataOf(record: ZoneRecord): string {
   return record.type === "SRV" ? `${record.target}:${record.port}` : record.address;
 }
 
-function parentOf(shelf: string): string {
-  const point = shelf.indexOf(".");
-  return point === -1 ? "" : shelf.slice(point + 1);
+function parentOf(bucket: string): string {
+  const dot = bucket.indexOf(".");
+  return dot === -1 ? "" : bucket.slice(dot + 1);
 }

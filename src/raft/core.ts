@@ -4,37 +4,37 @@ import { assert, assertNever } from "../kernel/assert.ts";
 import type { LogIndex } from "../kernel/ids.ts";
 import {
   becomePreCandidate,
+  bindOwnVoteToWrite,
+  canCampaign,
   countOwnVote,
-  mayStand,
   onLeaderGone,
   onPreVote,
   onPreVoteReply,
   onVote,
   onVoteReply,
   tickElection,
-  tieOwnVote,
 } from "./election/election.ts";
-import { noteLateness } from "./election/failure-detection.ts";
-import { becomeFollower, hasLiveLeader, hearGivenUp } from "./election/roles.ts";
+import { recordDelay } from "./election/failure-detection.ts";
+import { becomeFollower, hasLiveLeader, onSuspectedLeaderContact } from "./election/roles.ts";
 import { onTransfer } from "./election/transfer.ts";
 import { emptyOutput, type Input, type Output } from "./io.ts";
 import { ENTRY_BYTES_MAX } from "./limits.ts";
 import { onChangeMembership } from "./membership/changes.ts";
-import { current } from "./membership/configurations.ts";
-import { noteFounded, noteSpeaker } from "./membership/group-id.ts";
-import { everyMember, isJoint } from "./membership/membership.ts";
+import { currentConfiguration } from "./membership/configurations.ts";
+import { detectExistingGroup, setExistingGroupPeer } from "./membership/group-id.ts";
+import { allMembers, isJoint } from "./membership/membership.ts";
 import type { Message } from "./messages.ts";
-import { durableThrough, issueWrite, notePersisted } from "./replication/durability.ts";
+import { issueWrite, lastDurableWrite, markPersisted } from "./replication/durability.ts";
 import { entriesBetween } from "./replication/entry-log.ts";
 import { onAppend, onHeartbeat, onTimeoutNow } from "./replication/following.ts";
-import { endHealing, onHealTarget, tieHealing } from "./replication/healing.ts";
+import { bindRepairToWrite, finishRepair, onRepairTarget } from "./replication/healing.ts";
 import {
   flushRound,
-  leaderMayCommit,
+  maybeCommit,
   onAppendAccepted,
   onAppendRejected,
-  onHealRequestHeard,
   onHeartbeatReply,
+  onRepairRequest,
   onUnreachable,
   propose,
   tickLeader,
@@ -60,13 +60,13 @@ export function step(state: RaftState, input: Input): Output {
   const out = emptyOutput();
   const { commit: commitBefore, membership, role } = state;
   dispatch(state, input, out);
-  endHealing(state, durableThrough(state), out);
+  finishRepair(state, lastDurableWrite(state), out);
   flushRound(state, out);
   issueWrite(state, out, out.restore);
-  tieOwnVote(state);
-  tieHealing(state);
+  bindOwnVoteToWrite(state);
+  bindRepairToWrite(state);
   if (state.membership !== membership) out.membership = state.membership;
-  if (role.kind === "leader") out.changed = settledChange(state, commitBefore);
+  if (role.kind === "leader") out.changed = committedChange(state, commitBefore);
   const from = out.restore === null ? commitBefore : out.restore.index;
   if (state.commit > from) out.committed = entriesBetween(state.log, from + 1, state.commit);
   reportRole(state, out);
@@ -76,16 +76,16 @@ export function step(state: RaftState, input: Input): Output {
 /** Campaigns immediately instead of at the next timeout, starting with a pre-vote. For tests and operators. */
 export function campaign(state: RaftState): Output {
   const out = emptyOutput();
-  if (state.role.kind !== "leader" && mayStand(state)) becomePreCandidate(state, out);
+  if (state.role.kind !== "leader" && canCampaign(state)) becomePreCandidate(state, out);
   issueWrite(state, out, null);
-  tieOwnVote(state);
+  bindOwnVoteToWrite(state);
   reportRole(state, out);
   return out;
 }
 
 /** Returns the final membership of a change that this step committed. A joint configuration does not count. */
-function settledChange(state: RaftState, commitBefore: LogIndex): Membership | null {
-  const { index, membership } = current(state);
+function committedChange(state: RaftState, commitBefore: LogIndex): Membership | null {
+  const { index, membership } = currentConfiguration(state);
   const settled = index > commitBefore && index <= state.commit && !isJoint(membership);
   return settled ? membership : null;
 }
@@ -120,10 +120,10 @@ function dispatch(state: RaftState, input: Input, out: Output): void {
       onLeaderGone(state, input.member);
       break;
     case "clock-skipped":
-      noteLateness(state, input.ticks);
+      recordDelay(state, input.ticks);
       break;
     case "founded-elsewhere":
-      noteFounded(state, input.by);
+      setExistingGroupPeer(state, input.by);
       break;
     case "change-membership":
       out.change = onChangeMembership(state, input.change, out);
@@ -167,21 +167,21 @@ function onPropose(state: RaftState, payloads: readonly Uint8Array[], out: Outpu
 }
 
 function onPersisted(state: RaftState, write: number, out: Output): void {
-  notePersisted(state, write);
-  countOwnVote(state, durableThrough(state), out);
-  leaderMayCommit(state);
+  markPersisted(state, write);
+  countOwnVote(state, lastDurableWrite(state), out);
+  maybeCommit(state);
 }
 
 function onMessage(state: RaftState, message: Message, out: Output): void {
-  if (message.to !== state.self || isStrange(state, message)) {
-    out.trace.push({
+  if (message.to !== state.self || isUnexpectedSender(state, message)) {
+    out.logEvents.push({
       level: "warn",
       event: "raft.unknown-peer",
-      facts: { from: message.from, to: message.to },
+      fields: { from: message.from, to: message.to },
     });
     return;
   }
-  noteSpeaker(state, message);
+  detectExistingGroup(state, message);
   // A pre-vote is about a future term, so it changes no term. An up-to-date candidate may have a stale term.
   if (message.kind === "pre-vote") {
     onPreVote(state, message, out);
@@ -207,8 +207,8 @@ function onMessage(state: RaftState, message: Message, out: Output): void {
  * Requests from non-members are allowed, because the sender's membership may be newer than ours. Responses from
  * non-members are not, nor is a leader's message in a term that this member leads.
  */
-function isStrange(state: RaftState, message: Message): boolean {
-  if (everyMember(state.membership).includes(message.from)) return false;
+function isUnexpectedSender(state: RaftState, message: Message): boolean {
+  if (allMembers(state.membership).includes(message.from)) return false;
   switch (message.kind) {
     case "pre-vote":
     case "vote":
@@ -230,10 +230,10 @@ function onStale(state: RaftState, message: Message, out: Output): void {
   const to = message.from;
   if (message.kind === "vote")
     out.messages.push({ kind: "vote-reply", from, to, term, granted: false, amnesia: false });
-  const leads =
+  const isFromLeader =
     message.kind === "append" || message.kind === "heartbeat" || message.kind === "snapshot-chunk";
-  if (leads) hearGivenUp(state, to);
-  if (leads) out.messages.push({ kind: "heartbeat-reply", from, to, term, round: 0 });
+  if (isFromLeader) onSuspectedLeaderContact(state, to);
+  if (isFromLeader) out.messages.push({ kind: "heartbeat-reply", from, to, term, round: 0 });
 }
 
 /** Handles a message of the current term, or a pre-vote response. */
@@ -277,11 +277,11 @@ function handle(
       onTimeoutNow(state, message, out);
       break;
     case "heal-request":
-      onHealRequestHeard(state, message, out);
+      onRepairRequest(state, message, out);
       break;
     case "heal-target":
       if (message.nonce === LOSS_NOTICE_NONCE) onLossNotice(state, message, out);
-      else onHealTarget(state, message);
+      else onRepairTarget(state, message);
       break;
     default:
       assertNever(message);

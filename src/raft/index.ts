@@ -1,7 +1,7 @@
 // The public interface of the Raft module.
 
 export { ENTRY_BYTES_MAX, type RaftTuning, TRAILING_ENTRIES_MAX, UNCOMMITTED_BYTES_MAX } from "./limits.ts";
-export { drawGroupId } from "./membership/group-id.ts";
+export { generateGroupId } from "./membership/group-id.ts";
 export {
   decodeMembershipEntry,
   encodeMembershipEntry,
@@ -14,15 +14,15 @@ export { createRaftNode } from "./node/node.ts";
 export type { ProposeResult, RaftNode, RaftNodeOptions, RoleStatus, StateMachine } from "./node/node-api.ts";
 export type { RaftStatus } from "./node/status.ts";
 export type { AppendBatch, RaftStorage, SnapshotSink } from "./node/storage.ts";
-export { HistoryConflict } from "./replication/promises.ts";
+export { HistoryConflictError } from "./replication/promises.ts";
 export type { Recovered } from "./state.ts";
 export {
   type Contact,
   type Entry,
   type HardState,
-  isOwn,
+  isInternalEntry,
   type Membership,
   type MembershipChange,
-  type MembershipRefusal,
+  type MembershipRejection,
   type SnapshotMeta,
 } from "./types.ts";

@@ -15,7 +15,7 @@ import type {
   HardState,
   Membership,
   MembershipChange,
-  MembershipRefusal,
+  MembershipRejection,
   SnapshotMeta,
 } from "./types.ts";
 
@@ -71,7 +71,7 @@ export type ProposalOutcome =
 
 export type ChangeOutcome =
   | { readonly ok: true; readonly index: LogIndex }
-  | { readonly ok: false; readonly reason: MembershipRefusal };
+  | { readonly ok: false; readonly reason: MembershipRejection };
 
 export type ReadOutcome =
   /** The read may be served once this index is applied. */
@@ -105,10 +105,10 @@ export interface RoleChange {
   readonly leader: MemberId | null;
 }
 
-export interface TraceEvent {
+export interface LogEvent {
   readonly level: "debug" | "info" | "warn";
   readonly event: string;
-  readonly facts: Readonly<Record<string, unknown>>;
+  readonly fields: Readonly<Record<string, unknown>>;
 }
 
 /** The effects of one step. The driver must not modify them. */
@@ -131,7 +131,7 @@ export interface Output {
   restore: SnapshotMeta | null;
   /** A fatal error message: two histories conflict and an operator must choose (commit-guard.ts). */
   conflict: string | null;
-  trace: TraceEvent[];
+  logEvents: LogEvent[];
 }
 
 export function emptyOutput(): Output {
@@ -149,6 +149,6 @@ export function emptyOutput(): Output {
     receive: [],
     restore: null,
     conflict: null,
-    trace: [],
+    logEvents: [],
   };
 }

@@ -21,7 +21,7 @@ export const SNAPSHOT_CHUNK_BYTES = 1 * MIB;
 /** Unacknowledged snapshot chunks per follower. */
 export const SNAPSHOT_WINDOW_CHUNKS = 4;
 /** The range of the nonces that distinguish restarts of a member during log repair. */
-export const HEALING_NONCES = 2 ** 31;
+export const REPAIR_NONCES = 2 ** 31;
 /** Entries retained before a snapshot, so that a slow follower can catch up without one. */
 export const TRAILING_ENTRIES_MAX = 10_000;
 /** The memory limit for those entries. The first limit reached applies. */
@@ -44,11 +44,11 @@ export const FRAME_BYTES_MAX = ENTRY_BYTES_MAX + MESSAGE_BYTES_MAX + 64 * KIB;
 /** The send buffer limit per connection. Further messages are dropped, and Raft retransmits them. */
 export const PEER_BUFFER_BYTES_MAX = 32 * MIB;
 /** The leader's concurrent storage writes. Further proposals are batched into the next write. */
-export const PROPOSAL_ROUNDS_MAX = 8;
+export const PENDING_WRITES_MAX = 8;
 /** Reads waiting for their heartbeat round. */
 export const PENDING_READS_MAX = 10_000;
 /** All pending reads: queued, waiting for their round, or waiting for their index to be applied. */
-export const GATHERED_READS_MAX = 2 * PENDING_READS_MAX;
+export const QUEUED_READS_MAX = 2 * PENDING_READS_MAX;
 /** Messages waiting for a local write. Further messages are dropped, and Raft retransmits them. */
 export const WITHHELD_MESSAGES_MAX = 4096;
 /** The highest term that is accepted. */
@@ -66,7 +66,7 @@ export const APPLY_ENTRIES_MAX = 1024;
 /** Entry bytes per call to the state machine. A single larger entry is still applied. */
 export const APPLY_BYTES_MAX = 256 * KIB;
 /** The time spent applying entries before yielding to the event loop. */
-export const APPLY_TURN_MS = 8;
+export const APPLY_SLICE_MS = 8;
 /** Connections that have not completed the handshake. Further ones are closed immediately. */
 export const UNIDENTIFIED_CONNECTIONS_MAX = 64;
 /** The initial and maximum reconnect backoff. */
@@ -79,11 +79,11 @@ export const HANDSHAKE_BYTES_MAX = 4 * KIB;
 /** A connection that lasted this long is redialed without backoff. */
 export const CONNECTION_STABLE_MS = 200;
 /** How long a member keeps objecting to a conflicting leader before it exits. */
-export const CONFLICT_TOLD_MS = 1000;
+export const CONFLICT_EXIT_DELAY_MS = 1000;
 /** After this long without a write, the commit index is persisted on its own. */
-export const COMMIT_NOTE_MS = 500;
+export const COMMIT_FLUSH_MS = 500;
 /** The half-life of the peak delay (adaptive-timeout.ts). */
-export const LATENESS_HALF_LIFE_MS = 10_000;
+export const DELAY_HALF_LIFE_MS = 10_000;
 /** A connection is redialed after this many maximum election timeouts without a response. */
 export const SILENT_ELECTIONS_MAX = 5;
 /** Redialing also requires more than this many frames sent in that time. */
@@ -96,7 +96,7 @@ export const FOREIGN_MEMBERS_MAX = 64;
  * How long a sole initial member waits before bootstrapping. If it is really a wiped member of a larger group, its
  * peers connect in that time.
  */
-export const FOUNDING_MS = 1200;
+export const BOOTSTRAP_DELAY_MS = 1200;
 /** The idle timeout of a connection to a non-member. */
 export const NON_MEMBER_IDLE_MS = 5000;
 /**
@@ -117,7 +117,7 @@ export interface RaftTuning {
   /** The upper bound on the adaptive election timeout (adaptive-timeout.ts). */
   readonly electionCeilingMs: number;
   /** How long a sole initial member waits before bootstrapping. */
-  readonly foundingMs: number;
+  readonly bootstrapDelayMs: number;
   /** A leader steps down if a local write takes longer than this. */
   readonly storageStallMs: number;
   /** The retransmission timeout for snapshot chunks. */
@@ -140,7 +140,7 @@ export const DEFAULT_TUNING: RaftTuning = {
   electionMinMs: 300,
   electionMaxMs: 600,
   electionCeilingMs: 3000,
-  foundingMs: FOUNDING_MS,
+  bootstrapDelayMs: BOOTSTRAP_DELAY_MS,
   storageStallMs: 5000,
   snapshotRetryMs: 1000,
   messageBytesMax: MESSAGE_BYTES_MAX,
@@ -162,9 +162,9 @@ export interface CoreTuning {
   readonly electionMaxTicks: number;
   readonly electionCeilingTicks: number;
   /** The half-life of the peak delay. */
-  readonly calmTicks: number;
+  readonly delayHalfLifeTicks: number;
   /** After this many ticks without a write, the commit index is persisted on its own. */
-  readonly commitNoteTicks: number;
+  readonly commitFlushTicks: number;
   readonly storageStallTicks: number;
   readonly snapshotRetryTicks: number;
   readonly laggardTicks: number;
@@ -189,8 +189,8 @@ export function coreTuning(tuning: RaftTuning): CoreTuning {
     electionMinTicks: ticks(tuning.electionMinMs),
     electionMaxTicks: ticks(tuning.electionMaxMs),
     electionCeilingTicks: ticks(Math.max(tuning.electionCeilingMs, tuning.electionMaxMs)),
-    calmTicks: ticks(LATENESS_HALF_LIFE_MS),
-    commitNoteTicks: ticks(COMMIT_NOTE_MS),
+    delayHalfLifeTicks: ticks(DELAY_HALF_LIFE_MS),
+    commitFlushTicks: ticks(COMMIT_FLUSH_MS),
     storageStallTicks: ticks(tuning.storageStallMs),
     snapshotRetryTicks: ticks(tuning.snapshotRetryMs),
     laggardTicks: ticks(tuning.laggardSilentMs),

@@ -104,7 +104,7 @@ export interface TimeoutNow extends Envelope {
  * Starts log repair: the sender has lost data, so the leader must reset its match index and name a target. With
  * `amnesia`, terms and votes may be lost too, so the leader must first confirm its leadership.
  */
-export interface HealRequest extends Envelope {
+export interface RepairRequest extends Envelope {
   readonly kind: "heal-request";
   readonly amnesia: boolean;
   /** The round of the heartbeat that this responds to, or 0. */
@@ -117,7 +117,7 @@ export interface HealRequest extends Envelope {
  * The repair is complete once the receiver's log is durable up to `index` in this term. With LOSS_NOTICE_NONCE the
  * message is unsolicited, and `index` is what the receiver had acknowledged (disk-rollback.ts).
  */
-export interface HealTarget extends Envelope {
+export interface RepairTarget extends Envelope {
   readonly kind: "heal-target";
   readonly index: LogIndex;
   readonly nonce: number;
@@ -143,6 +143,6 @@ export type Message =
   | SnapshotChunk
   | SnapshotProgress
   | TimeoutNow
-  | HealRequest
-  | HealTarget
+  | RepairRequest
+  | RepairTarget
   | Objection;

@@ -3,8 +3,8 @@ import { assert } from "../kernel/assert.ts";
 import { asIndex, asTerm, type GroupId, type LogIndex, type MemberId, type Term } from "../kernel/ids.ts";
 import type { Random } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
-import { drawTimeout } from "./election/timeouts.ts";
-import { type CoreTuning, HEALING_NONCES } from "./limits.ts";
+import { randomElectionTimeout } from "./election/timeouts.ts";
+import { type CoreTuning, REPAIR_NONCES } from "./limits.ts";
 import { type Configuration, configurationsIn } from "./membership/membership-entry.ts";
 import type { Message } from "./messages.ts";
 import { appendEntries, type EntryLog, lastIndex, lastTerm } from "./replication/entry-log.ts";
@@ -44,7 +44,7 @@ export interface Leader {
   uncommittedBytes: number;
   /** The latest heartbeat round. Round numbers are unique within a term. */
   round: number;
-  roundWanted: boolean;
+  roundPending: boolean;
   /** Reads waiting for a quorum to acknowledge their round. */
   reads: { readonly id: number; readonly index: LogIndex; readonly round: number }[];
   /** Reads that came before this term's no-op was committed. */
@@ -53,7 +53,7 @@ export interface Leader {
   /** The leader has been removed and has started a leadership transfer. */
   retiring: boolean;
   /** Pending repair requests, and the round that must be confirmed for each. */
-  readonly heals: Map<MemberId, { readonly round: number; readonly nonce: number }>;
+  readonly repairRequests: Map<MemberId, { readonly round: number; readonly nonce: number }>;
 }
 
 export type Role = Follower | PreCandidate | Candidate | Leader;
@@ -73,28 +73,28 @@ export interface WithheldMessage {
 }
 
 /** The progress of a log repair (log-repair.ts). */
-export interface Healing {
+export interface RepairState {
   readonly kind: "damage" | "amnesia";
   /** Identifies this process, so that a response to an earlier one is ignored. */
   readonly nonce: number;
   /** A request has been sent to this term's leader. */
-  asked: boolean;
+  requested: boolean;
   /** The index that this term's leader set as the target. */
   target: LogIndex | null;
   /** The log matches the leader's up to the target. */
   reached: boolean;
   /** The write that makes the log durable up to the target. Null until it is issued. */
-  wholeAfter: number | null;
+  completeAfterWrite: number | null;
   /** The very first write reaches the target. That write is atomic, so no repair flag is needed. */
-  atOnce: boolean;
+  inFirstWrite: boolean;
   /** The repair flag must be persisted even though the log is empty. */
-  marked: boolean;
+  flagRequired: boolean;
 }
 
 /** The largest recent delay of a live member (adaptive-timeout.ts). */
-export interface Lateness {
+export interface PeakDelay {
   /** The delay in ticks, or 0. */
-  late: number;
+  ticks: number;
   /** The tick at which it was measured. */
   at: number;
 }
@@ -115,21 +115,21 @@ export interface RaftState {
   /** The addresses from this process's options, as a fallback for those missing from the log. */
   readonly contacts: Membership["contacts"];
   /** The group id read from the group file at startup. */
-  readonly knownGroup: GroupId | null;
+  readonly persistedGroupId: GroupId | null;
   /** A connected member of an existing group, or null (group-id.ts). */
-  foundedElsewhere: MemberId | null;
+  existingGroupPeer: MemberId | null;
   /** The warning that bootstrap is blocked has been logged. */
-  barredSaid: boolean;
+  loggedBootstrapBlocked: boolean;
   /** The log repair in progress, or null. */
-  healing: Healing | null;
+  healing: RepairState | null;
   log: EntryLog;
   commit: LogIndex;
   /** The commit index read from disk at startup (commit-guard.ts). */
-  readonly committedBefore: LogIndex;
+  readonly recoveredCommit: LogIndex;
   /** The highest index that this process has acknowledged to the leader of that term (disk-rollback.ts). */
   acknowledged: { readonly index: LogIndex; readonly term: Term };
   /** A committed entry that this log lacks, according to an objection. */
-  lacking: { readonly index: LogIndex; readonly term: Term } | null;
+  missingEntry: { readonly index: LogIndex; readonly term: Term } | null;
   /** During repair: the log's last entry before it was corrupted, or null if unknown. */
   lostEnd: LostEnd | null;
   /** A description of the corruption found at startup, or null. */
@@ -152,12 +152,12 @@ export interface RaftState {
   elapsed: number;
   timeout: number;
   /** The peak delay, and the ticks that it adds to the election timeout (adaptive-timeout.ts). */
-  readonly lateness: Lateness;
-  patience: number;
+  readonly peakDelay: PeakDelay;
+  timeoutExtension: number;
   /** The last leader that this member stopped following, and the tick of its last message. */
-  givenUp: { readonly leader: MemberId; readonly heardAt: number } | null;
+  suspectedLeader: { readonly leader: MemberId; readonly lastContact: number } | null;
   /** The tick of the last message from this term's leader. */
-  leaderHeardAt: number;
+  lastLeaderContact: number;
   /** The term whose leader was reported dead. Further reports in that term are ignored. */
   goneTerm: Term | null;
   durability: {
@@ -170,7 +170,7 @@ export interface RaftState {
     lastWrite: number;
     /** The tick of the last write, and the commit index that it contained. */
     issuedAt: number;
-    notedCommit: LogIndex;
+    persistedCommit: LogIndex;
     pending: PendingWrite[];
     withheld: WithheldMessage[];
   };
@@ -236,25 +236,25 @@ export function createState(options: CoreOptions): RaftState {
     membership,
     configurations,
     contacts: options.membership.contacts,
-    knownGroup: recovered.groupId ?? null,
-    foundedElsewhere: null,
-    barredSaid: false,
-    healing: healingAtStart(healing, end, random),
+    persistedGroupId: recovered.groupId ?? null,
+    existingGroupPeer: null,
+    loggedBootstrapBlocked: false,
+    healing: initialRepairState(healing, end, random),
     log,
     commit: log.baseIndex,
-    committedBefore: committedIn(recovered.commit, log.baseIndex, end),
+    recoveredCommit: clampCommit(recovered.commit, log.baseIndex, end),
     acknowledged: { index: asIndex(0), term: asTerm(0) },
-    lacking: null,
+    missingEntry: null,
     lostEnd: (healing ? recovered.lostEnd : null) ?? null,
     damage: recovered.damage ?? null,
     snapshot,
     receiving: null,
     elapsed: 0,
-    timeout: drawTimeout(tuning, membership, options.self, random),
-    lateness: { late: 0, at: 0 },
-    patience: 0,
-    givenUp: null,
-    leaderHeardAt: Number.NEGATIVE_INFINITY,
+    timeout: randomElectionTimeout(tuning, membership, options.self, random),
+    peakDelay: { ticks: 0, at: 0 },
+    timeoutExtension: 0,
+    suspectedLeader: null,
+    lastLeaderContact: Number.NEGATIVE_INFINITY,
     goneTerm: null,
     durability: {
       durableIndex: end,
@@ -262,7 +262,7 @@ export function createState(options: CoreOptions): RaftState {
       written: recovered.hardState,
       lastWrite: 0,
       issuedAt: 0,
-      notedCommit: committedIn(recovered.commit, log.baseIndex, end),
+      persistedCommit: clampCommit(recovered.commit, log.baseIndex, end),
       pending: [],
       withheld: [],
     },
@@ -271,21 +271,21 @@ export function createState(options: CoreOptions): RaftState {
 }
 
 /** With no log and no snapshot, a first start is indistinguishable from a wiped disk. */
-function healingAtStart(damaged: boolean, end: LogIndex, random: Random): Healing | null {
-  if (!damaged && end > 0) return null;
-  return startHealing(damaged ? "damage" : "amnesia", below(random, HEALING_NONCES));
+function initialRepairState(corrupt: boolean, end: LogIndex, random: Random): RepairState | null {
+  if (!corrupt && end > 0) return null;
+  return newRepairState(corrupt ? "damage" : "amnesia", below(random, REPAIR_NONCES));
 }
 
-export function startHealing(kind: Healing["kind"], nonce: number): Healing {
+export function newRepairState(kind: RepairState["kind"], nonce: number): RepairState {
   return {
     kind,
     nonce,
-    asked: false,
+    requested: false,
     target: null,
     reached: false,
-    wholeAfter: null,
-    atOnce: false,
-    marked: false,
+    completeAfterWrite: null,
+    inFirstWrite: false,
+    flagRequired: false,
   };
 }
 
@@ -303,8 +303,8 @@ export function knownLeader(state: RaftState): MemberId | null {
 }
 
 /** Clamps the persisted commit index to the log's range. */
-function committedIn(said: LogIndex | undefined, base: LogIndex, end: LogIndex): LogIndex {
-  return asIndex(Math.max(base, Math.min(said ?? 0, end)));
+function clampCommit(persisted: LogIndex | undefined, base: LogIndex, end: LogIndex): LogIndex {
+  return asIndex(Math.max(base, Math.min(persisted ?? 0, end)));
 }
 
 function recoveredLog(snapshot: SnapshotMeta | null, entries: readonly Entry[]): EntryLog {

@@ -43,7 +43,7 @@ export type MembershipChange =
   | { readonly kind: "remove"; readonly id: MemberId };
 
 /** Why a membership change failed. After "stopped" and "lost-leadership" its outcome is unknown. */
-export type MembershipRefusal =
+export type MembershipRejection =
   | "not-leader"
   /**
    * Another change or a leadership transfer is in progress, the leader has not committed in its term yet, or a
@@ -80,6 +80,6 @@ export function isMembershipEntry(entry: Pick<Entry, "payload">): boolean {
 }
 
 /** True for Raft's internal entries. The state machine skips them but counts them as applied. */
-export function isOwn(entry: Pick<Entry, "payload">): boolean {
+export function isInternalEntry(entry: Pick<Entry, "payload">): boolean {
   return isNoOp(entry) || isMembershipEntry(entry);
 }

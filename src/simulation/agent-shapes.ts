@@ -1,31 +1,31 @@
 // Expands the `agents` option into one hardware description per agent.
 import type { Attribute, Resource } from "../contract/types.ts";
-import type { AgentParts } from "./machines/agent-machine.ts";
+import type { AgentMachineOptions } from "./machines/agent-machine.ts";
 import type { AgentSpec } from "./types.ts";
 
 /** The resources, attributes and speed of one agent. */
-export interface Hardware extends Pick<AgentParts, "info" | "gpus"> {
+export interface Hardware extends Pick<AgentMachineOptions, "info" | "gpus"> {
   readonly slowness: number;
 }
 
 const AGENTS_MAX = 20_000;
 
 /** Returns one entry per agent. @throws Error if a count or amount is invalid */
-export function hardwareOf(agents: number | readonly AgentSpec[]): readonly Hardware[] {
-  const shapes = typeof agents === "number" ? [{ count: agents }] : agents;
-  const all = shapes.flatMap((shape) => {
-    const { count = 1 } = shape;
+export function expandAgentSpecs(agents: number | readonly AgentSpec[]): readonly Hardware[] {
+  const specs = typeof agents === "number" ? [{ count: agents }] : agents;
+  const all = specs.flatMap((spec) => {
+    const { count = 1 } = spec;
     if (!Number.isInteger(count) || count < 0 || count > AGENTS_MAX)
       throw new Error(`"agents" must be an integer from 0 to ${AGENTS_MAX}, got ${count}`);
-    return Array.from({ length: count }, () => hardware(shape));
+    return Array.from({ length: count }, () => toHardware(spec));
   });
   if (all.length > AGENTS_MAX)
     throw new Error(`"agents" describes ${all.length} agents; the maximum is ${AGENTS_MAX}`);
   return all;
 }
 
-function hardware(shape: AgentSpec): Hardware {
-  const { cpus = 4, mem = 8_192, disk = 100_000, gpus = 0, ports = [31_000, 32_000], slowness = 1 } = shape;
+function toHardware(spec: AgentSpec): Hardware {
+  const { cpus = 4, mem = 8_192, disk = 100_000, gpus = 0, ports = [31_000, 32_000], slowness = 1 } = spec;
   for (const [name, amount] of Object.entries({ cpus, mem, disk, gpus, slowness }))
     if (!(amount >= 0)) throw new Error(`an agent's "${name}" must be a non-negative number, got ${amount}`);
   const [begin, end] = ports;
@@ -35,14 +35,14 @@ function hardware(shape: AgentSpec): Hardware {
   ];
   return {
     slowness,
-    info: { resources, attributes: attributesOf(shape), ...domainOf(shape) },
+    info: { resources, attributes: attributesOf(spec), ...domainOf(spec) },
     gpus: Array.from({ length: gpus }, (_, i) => `simulated.com/gpu=${i}`),
   };
 }
 
 function scalars(amounts: Readonly<Record<string, number>>): readonly Resource[] {
-  const given = Object.entries(amounts).filter(([, value]) => value > 0);
-  return given.map(([name, value]) => ({ name, type: "SCALAR", scalar: { value } }));
+  const positive = Object.entries(amounts).filter(([, value]) => value > 0);
+  return positive.map(([name, value]) => ({ name, type: "SCALAR", scalar: { value } }));
 }
 
 function attributesOf({ attributes = {} }: AgentSpec): readonly Attribute[] {

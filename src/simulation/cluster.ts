@@ -5,8 +5,16 @@ import type { ClusterState } from "../state/model.ts";
 import { type FaultyCluster, scheduleFault } from "./faults/injector.ts";
 import { type PlannedFault, planFaults } from "./faults/plan.ts";
 import { committedEvents } from "./log-of-master.ts";
-import { agentsIn, frameworksIn, matching, offersIn, shownContainer, tasksIn, wholeState } from "./shown.ts";
-import { msOf, spanText } from "./spans.ts";
+import {
+  agentViews,
+  frameworkViews,
+  matching,
+  offerViews,
+  taskViews,
+  toContainerView,
+  toGetStateResponse,
+} from "./shown.ts";
+import { durationToMs, formatVirtualDuration } from "./spans.ts";
 import type {
   AgentView,
   Cluster,
@@ -23,41 +31,41 @@ import type {
 import type { ClusterWorld } from "./world.ts";
 
 /** A fault that was injected, with the position that identifies it during shrinking. */
-export interface HappenedFault extends PlannedFault {
+export interface InjectedFault extends PlannedFault {
   /** The call of `run` or `until` that planned it, counted from 1. */
   readonly run: number;
   /** Position in that run's plan. */
   readonly number: number;
 }
 
-export interface ClusterParts {
+export interface SimulatedClusterOptions {
   readonly world: ClusterWorld;
   readonly seed: string;
   /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
-  readonly happens: (run: number, number: number) => boolean;
+  readonly shouldInject: (run: number, number: number) => boolean;
 }
 
 /** Name of the process that runs the test and the schedulers that it creates directly. */
 export const TEST = "test";
 const SCHEDULER = "scheduler";
-const UNTIL_MS = 600_000;
-const LOOK_MS = 100;
+const UNTIL_TIMEOUT_MS = 600_000;
+const POLL_INTERVAL_MS = 100;
 
 export class SimulatedCluster implements Cluster {
   readonly seed: string;
   /** In order of injection. */
-  readonly faults: HappenedFault[] = [];
+  readonly faults: InjectedFault[] = [];
   readonly #world: ClusterWorld;
-  readonly #happens: ClusterParts["happens"];
+  readonly #shouldInject: SimulatedClusterOptions["shouldInject"];
   readonly #starts = new Map<string, (connection: SimulatedConnection) => unknown>();
-  readonly #bornUs: number;
+  readonly #startedAtUs: number;
   #runs = 0;
 
-  constructor({ world, seed, happens }: ClusterParts) {
+  constructor({ world, seed, shouldInject }: SimulatedClusterOptions) {
     this.seed = seed;
     this.#world = world;
-    this.#happens = happens;
-    this.#bornUs = world.loop.now;
+    this.#shouldInject = shouldInject;
+    this.#startedAtUs = world.loop.now;
   }
 
   connection(): SimulatedConnection {
@@ -86,53 +94,53 @@ export class SimulatedCluster implements Cluster {
     await process.enter(async () => start(connection));
   }
 
-  async run(span: Duration, { faults = [] }: RunOptions = {}): Promise<void> {
-    const runMs = msOf(span, "the duration of a run");
+  async run(duration: Duration, { faults = [] }: RunOptions = {}): Promise<void> {
+    const runMs = durationToMs(duration, "the duration of a run");
     this.#plan(faults, runMs);
     await this.#wait(runMs);
   }
 
   async until(
     condition: () => boolean,
-    { within = UNTIL_MS, faults = [] }: UntilOptions = {},
+    { within = UNTIL_TIMEOUT_MS, faults = [] }: UntilOptions = {},
   ): Promise<void> {
-    const withinMs = msOf(within, '"within"');
+    const withinMs = durationToMs(within, '"within"');
     this.#plan(faults, withinMs);
-    for (let leftMs = withinMs; !condition(); leftMs -= LOOK_MS) {
+    for (let leftMs = withinMs; !condition(); leftMs -= POLL_INTERVAL_MS) {
       if (leftMs <= 0)
-        throw new Error(`the condition was not met within ${spanText(withinMs)}: ${condition}`);
-      await this.#wait(LOOK_MS);
+        throw new Error(`the condition was not met within ${formatVirtualDuration(withinMs)}: ${condition}`);
+      await this.#wait(POLL_INTERVAL_MS);
     }
   }
 
   now(): number {
-    return Math.round((this.#world.loop.now - this.#bornUs) / 1_000);
+    return Math.round((this.#world.loop.now - this.#startedAtUs) / 1_000);
   }
 
-  tasks(like: Partial<TaskView> = {}): readonly TaskView[] {
-    return matching(tasksIn(this.#state()), like);
+  tasks(filter: Partial<TaskView> = {}): readonly TaskView[] {
+    return matching(taskViews(this.#state()), filter);
   }
 
-  containers(like: Partial<ContainerView> = {}): readonly ContainerView[] {
+  containers(filter: Partial<ContainerView> = {}): readonly ContainerView[] {
     const running = this.#world.agents.flatMap(({ runtime }) => runtime.running());
     const ofTasks = running.filter(({ taskId, spec }) => taskId !== "" && spec.inside === undefined);
-    return matching(ofTasks.map(shownContainer), like);
+    return matching(ofTasks.map(toContainerView), filter);
   }
 
-  agents(like: Partial<AgentView> = {}): readonly AgentView[] {
-    return matching(agentsIn(this.#state()), like);
+  agents(filter: Partial<AgentView> = {}): readonly AgentView[] {
+    return matching(agentViews(this.#state()), filter);
   }
 
-  frameworks(like: Partial<FrameworkView> = {}): readonly FrameworkView[] {
-    return matching(frameworksIn(this.#state()), like);
+  frameworks(filter: Partial<FrameworkView> = {}): readonly FrameworkView[] {
+    return matching(frameworkViews(this.#state()), filter);
   }
 
-  offers(like: Partial<OfferView> = {}): readonly OfferView[] {
-    return matching(offersIn(this.#state()), like);
+  offers(filter: Partial<OfferView> = {}): readonly OfferView[] {
+    return matching(offerViews(this.#state()), filter);
   }
 
   async events(): Promise<readonly string[]> {
-    const entries = await committedEvents(this.#world.furthest());
+    const entries = await committedEvents(this.#world.mostUpToDate());
     return entries.flatMap(({ wall, events }) =>
       events.map((event) => `${new Date(wall).toISOString()} ${describeEvent(event)}`),
     );
@@ -143,11 +151,11 @@ export class SimulatedCluster implements Cluster {
   }
 
   state(): MasterResponseGetState {
-    return wholeState(this.#state());
+    return toGetStateResponse(this.#state());
   }
 
   #state(): ClusterState {
-    const state = this.#world.furthest().master?.state();
+    const state = this.#world.mostUpToDate().master?.state();
     if (state === undefined) throw new Error("no master is running");
     return state;
   }
@@ -166,7 +174,7 @@ export class SimulatedCluster implements Cluster {
       killScheduler: (name) => this.#killScheduler(name),
     };
     planFaults(faults, runMs, seed).forEach((planned, number) => {
-      if (!this.#happens(run, number)) return;
+      if (!this.#shouldInject(run, number)) return;
       scheduleFault(cluster, planned, seed, (fault) => void this.faults.push({ ...fault, run, number }));
     });
   }

@@ -4,19 +4,19 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { HARD_STATE_FILE_NAME } from "../log/index.ts";
 import type { Attempt } from "./attempt.ts";
-import { faultText } from "./faults/plan.ts";
+import { formatFault } from "./faults/plan.ts";
 import { filesOf } from "./log-of-master.ts";
 import { LOG_DIRECTORY } from "./machines/master-machine.ts";
 
-export interface FailureFacts {
+export interface FailureDetails {
   readonly attempt: Attempt;
   /** Number of faults before shrinking. */
   readonly faultsBefore: number;
   /** Shrinking finished or was disabled, so more time would not shorten the list. */
-  readonly isShortest: boolean;
+  readonly isMinimal: boolean;
   /** The same seed produced a different run. */
-  readonly differs: boolean;
-  readonly logFolder: string;
+  readonly isNondeterministic: boolean;
+  readonly logDir: string;
 }
 
 /**
@@ -24,22 +24,22 @@ export interface FailureFacts {
  * @param requested the target; a temporary directory is used if it is undefined or contains an unrelated `log`
  * directory
  */
-export async function writeLog({ world, report }: Attempt, wanted: string | undefined): Promise<string> {
-  const folder =
-    wanted === undefined || (await holdsOthers(join(wanted, LOG_DIRECTORY)))
+export async function writeLog({ world, report }: Attempt, requested: string | undefined): Promise<string> {
+  const dir =
+    requested === undefined || (await hasUnrelatedFiles(join(requested, LOG_DIRECTORY)))
       ? await mkdtemp(join(tmpdir(), `tepui-simulation-${fileName(report.seed)}-`))
-      : wanted;
-  await rm(join(folder, LOG_DIRECTORY), { recursive: true, force: true });
-  for (const [path, bytes] of filesOf(world.furthest())) {
-    await mkdir(dirname(join(folder, path)), { recursive: true });
-    await writeFile(join(folder, path), bytes);
+      : requested;
+  await rm(join(dir, LOG_DIRECTORY), { recursive: true, force: true });
+  for (const [path, bytes] of filesOf(world.mostUpToDate())) {
+    await mkdir(dirname(join(dir, path)), { recursive: true });
+    await writeFile(join(dir, path), bytes);
   }
-  return folder;
+  return dir;
 }
 
 /** A project may already have a `log` directory with unrelated files. */
-async function holdsOthers(folder: string): Promise<boolean> {
-  const names = await readdir(folder).catch((): string[] => []);
+async function hasUnrelatedFiles(dir: string): Promise<boolean> {
+  const names = await readdir(dir).catch((): string[] => []);
   return names.length > 0 && !names.includes(HARD_STATE_FILE_NAME);
 }
 
@@ -48,12 +48,12 @@ function fileName(seed: string): string {
 }
 
 /** Appends the report to the original error, so that test runners still show their diff of values. */
-export function explained(facts: FailureFacts): Error {
-  const { error } = facts.attempt.failure ?? {};
-  const explanation = `\n\n${explanationOf(facts)}`;
+export function annotateError(details: FailureDetails): Error {
+  const { error } = details.attempt.failure ?? {};
+  const explanation = `\n\n${formatReport(details)}`;
   if (!(error instanceof Error)) return new Error(`${String(error)}${explanation}`, { cause: error });
   const { message, stack = "" } = error;
-  const said = `${message}${explanation}`;
+  const fullMessage = `${message}${explanation}`;
   const set = (name: string, value: string): void =>
     void Reflect.defineProperty(error, name, {
       value,
@@ -61,38 +61,46 @@ export function explained(facts: FailureFacts): Error {
       writable: true,
       enumerable: false,
     });
-  set("message", said);
+  set("message", fullMessage);
   set(
     "stack",
-    stack.includes(message) ? stack.replace(message, () => said) : `${error.name}: ${said}\n${stack}`,
+    stack.includes(message)
+      ? stack.replace(message, () => fullMessage)
+      : `${error.name}: ${fullMessage}\n${stack}`,
   );
   return error;
 }
 
-function explanationOf({ attempt, faultsBefore, isShortest, differs, logFolder }: FailureFacts): string {
-  const { report, faults, used } = attempt;
+function formatReport({
+  attempt,
+  faultsBefore,
+  isMinimal: isShortest,
+  isNondeterministic: differs,
+  logDir,
+}: FailureDetails): string {
+  const { report, faults, realIo: used } = attempt;
   const runs = [...new Set(faults.map(({ run }) => run))];
   const lists = runs.flatMap((run) => [
     runs.length > 1 || run > 1 ? `  in run ${run}:` : [],
-    ...faults.filter((fault) => fault.run === run).map((fault) => `  ${faultText(fault)},`),
+    ...faults.filter((fault) => fault.run === run).map((fault) => `  ${formatFault(fault)},`),
   ]);
   const shorter = faultsBefore > faults.length ? ` (shrunk from ${faultsBefore})` : "";
   return [
-    `simulation: seed ${JSON.stringify(report.seed)}, ${countText(faults.length)}${shorter}`,
+    `simulation: seed ${JSON.stringify(report.seed)}, ${formatFaultCount(faults.length)}${shorter}`,
     ...lists.flat(),
-    ...(isShortest || faults.length < 2 ? [] : [LONGER]),
-    ...(differs ? [differenceText(used)] : []),
-    `master log: npx tepui log cat ${logFolder}`,
+    ...(isShortest || faults.length < 2 ? [] : [SHRINK_HINT]),
+    ...(differs ? [formatNondeterminism(used)] : []),
+    `master log: npx tepui log cat ${logDir}`,
   ].join("\n");
 }
 
-const LONGER = 'shrinking timed out; allow more time with simulate({ shrinkFor: "1 minute" })';
+const SHRINK_HINT = 'shrinking timed out; allow more time with simulate({ shrinkFor: "1 minute" })';
 
-function countText(faults: number): string {
+function formatFaultCount(faults: number): string {
   return faults === 1 ? "1 fault" : `${faults === 0 ? "no" : faults} faults`;
 }
 
-function differenceText(used: readonly string[]): string {
+function formatNondeterminism(used: readonly string[]): string {
   const cause =
     used.length === 0
       ? "the test uses something that is not simulated, or keeps state between runs"

@@ -1,21 +1,21 @@
 // Reads the log from the disk of a simulated master.
 import { type LogEntry, readLog } from "../log/index.ts";
-import { isOwn } from "../raft/index.ts";
+import { isInternalEntry } from "../raft/index.ts";
 import { decodeEntry, type Entry } from "../state/codec.ts";
 import { LOG_DIRECTORY, type MasterMachine } from "./machines/master-machine.ts";
 import { ECHO } from "./virtual/echo-compressor.ts";
 
 /** Omits entries that a later leader overwrote. */
 export async function committedEvents({ disk }: MasterMachine): Promise<readonly Entry[]> {
-  const kept: LogEntry[] = [];
-  const options = { disk: disk.asItIs(), directory: LOG_DIRECTORY, compressors: [ECHO] };
+  const entries: LogEntry[] = [];
+  const options = { disk: disk.inspect(), directory: LOG_DIRECTORY, compressors: [ECHO] };
   for await (const record of readLog(options)) {
     if (record.kind !== "entry") continue;
-    while ((kept.at(-1)?.index ?? 0) >= record.entry.index) kept.pop();
-    kept.push(record.entry);
+    while ((entries.at(-1)?.index ?? 0) >= record.entry.index) entries.pop();
+    entries.push(record.entry);
   }
-  return kept.flatMap((entry) => {
-    const content = isOwn(entry) ? null : decodeEntry(entry.payload);
+  return entries.flatMap((entry) => {
+    const content = isInternalEntry(entry) ? null : decodeEntry(entry.payload);
     return content?.ok === true ? [content.value] : [];
   });
 }

@@ -3,12 +3,12 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { createApi } from "../api/index.ts";
 import type { UiFiles } from "../api/types.ts";
-import { addressText } from "../kernel/address.ts";
-import { hardwareOf } from "./agent-shapes.ts";
-import { drawSeed } from "./attempt.ts";
+import { formatAddress } from "../kernel/address.ts";
+import { expandAgentSpecs } from "./agent-shapes.ts";
+import { randomSeed } from "./attempt.ts";
 import { scheduleFault } from "./faults/injector.ts";
 import { planFaults } from "./faults/plan.ts";
-import type { MasterFronts } from "./machines/machine.ts";
+import type { MasterListeners } from "./machines/machine.ts";
 import type { Fault, SimulationOptions } from "./types.ts";
 import { ClusterWorld } from "./world.ts";
 
@@ -20,16 +20,16 @@ export interface ServedOptions extends Pick<SimulationOptions, "masters" | "agen
   readonly version: string;
   readonly ui?: UiFiles;
   /** Called when a fault starts and when it ends. */
-  readonly happened: (what: string) => void;
+  readonly onFault: (message: string) => void;
   /** Called with uncaught errors. */
-  readonly failed: (error: unknown) => void;
+  readonly onError: (error: unknown) => void;
 }
 
 const HOST = "127.0.0.1";
 /** Real time between two advances of virtual time. */
 const SLICE_MS = 5;
 /** The simulation does not catch up on more real time than this. */
-const LATE_MS_MAX = 200;
+const CATCH_UP_MS_MAX = 200;
 /** The run length used to plan a fault that has no explicit duration. */
 const FAULT_WINDOW_MS = 600_000;
 
@@ -41,64 +41,67 @@ export class ServedCluster {
   readonly #speed: number;
   #isClosed = false;
   /** Set if a master failed to listen. */
-  #refusal: Error | undefined;
+  #listenError: Error | undefined;
   #faults = 0;
-  #over: Promise<void> = Promise.resolve();
+  #running: Promise<void> = Promise.resolve();
 
   constructor(options: ServedOptions) {
-    const { masters = 3, agents = 3, seed = drawSeed(), tasks = () => undefined, port, speed } = options;
+    const { masters = 3, agents = 3, seed = randomSeed(), tasks = () => undefined, port, speed } = options;
     this.seed = String(seed);
     this.#speed = speed;
-    this.addresses = Array.from({ length: masters }, (_, i) => addressText({ host: HOST, port: port + i }));
-    const world = { seed: this.seed, masters, agents: hardwareOf(agents), conductor: tasks };
-    const happened = (who: string, what: string): void => {
-      if (who === "faults") options.happened(what);
+    this.addresses = Array.from({ length: masters }, (_, i) => formatAddress({ host: HOST, port: port + i }));
+    const world = { seed: this.seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks };
+    const happened = (source: string, message: string): void => {
+      if (source === "faults") options.onFault(message);
     };
-    this.#world = new ClusterWorld({ ...world, front: this.#fronts(options), happened }, options.failed);
+    this.#world = new ClusterWorld(
+      { ...world, listeners: this.#listeners(options), onTrace: happened },
+      options.onError,
+    );
     this.addresses.forEach((address, i) => void this.#world.network.aliases.set(address, `m${i + 1}:5050`));
   }
 
   /** Resolves when the cluster has a leader. @throws Error if a port is in use */
   async start(): Promise<void> {
     this.#world.start();
-    this.#over = this.#go();
-    while (this.#world.leader() === undefined && !this.#isClosed && this.#refusal === undefined)
+    this.#running = this.#advance();
+    while (this.#world.leader() === undefined && !this.#isClosed && this.#listenError === undefined)
       await sleep(SLICE_MS);
-    if (this.#refusal === undefined) return;
+    if (this.#listenError === undefined) return;
     await this.close();
-    throw this.#refusal;
+    throw this.#listenError;
   }
 
   /** Injects a fault now. @throws Error if the fault is unknown */
-  begin(fault: Fault): void {
-    const given = typeof fault === "string" ? { fault } : fault;
+  inject(fault: Fault): void {
+    const spec = typeof fault === "string" ? { fault } : fault;
     const seed = `${this.seed} ${++this.#faults}`;
     const killScheduler = (name: string): never => {
       throw new Error(`"${name}" does not run inside the simulation: kill its process yourself`);
     };
     const cluster = { world: this.#world, schedulers: () => [], killScheduler };
-    for (const planned of planFaults([{ ...given, at: 0 }], FAULT_WINDOW_MS, seed))
+    for (const planned of planFaults([{ ...spec, at: 0 }], FAULT_WINDOW_MS, seed))
       scheduleFault(cluster, planned, seed, () => undefined);
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#over;
+    await this.#running;
     for (const machine of [...this.#world.masters, ...this.#world.agents]) machine.kill();
   }
 
-  async #go(): Promise<void> {
+  async #advance(): Promise<void> {
     let last = performance.now();
     while (!this.#isClosed) {
       await sleep(SLICE_MS);
       const now = performance.now();
-      const passedMs = Math.min(now - last, LATE_MS_MAX) * this.#speed;
+      const passedMs = Math.min(now - last, CATCH_UP_MS_MAX) * this.#speed;
       last = now;
       await this.#world.run(this.#world.loop.now + passedMs * 1_000);
     }
   }
 
-  #fronts({ port, version, ui }: ServedOptions): MasterFronts {
+  #listeners({ port, version, ui }: ServedOptions): MasterListeners {
     const numberOf = (name: string): number => Number(name.slice(1)) - 1;
     const address = (name: string): string => this.addresses[numberOf(name)] ?? "";
     return {
@@ -113,7 +116,7 @@ export class ServedCluster {
           ...(ui === undefined ? {} : { ui }),
         });
         await api.listen(HOST, own).catch((error: Error) => {
-          this.#refusal ??= error;
+          this.#listenError ??= error;
           throw error;
         });
         return api;

@@ -10,16 +10,16 @@ import type { SimContainer } from "./virtual/sim-runtime.ts";
 
 const THOUSANDTHS = 1_000;
 
-export function tasksIn(state: ClusterState): readonly TaskView[] {
+export function taskViews(state: ClusterState): readonly TaskView[] {
   const frameworks = [...state.frameworks.values(), ...state.completedFrameworks.values()];
   return frameworks.flatMap((framework) =>
     [...framework.tasks.values(), ...framework.unreachableTasks.values(), ...framework.completedTasks].map(
-      (task) => shownTask(task, framework, state),
+      (task) => toTaskView(task, framework, state),
     ),
   );
 }
 
-function shownTask(task: Task, framework: Framework, state: ClusterState): TaskView {
+function toTaskView(task: Task, framework: Framework, state: ClusterState): TaskView {
   return {
     id: task.id,
     name: taskInfoOf(task.wire, task.role).name,
@@ -40,24 +40,24 @@ function hostOf({ agents }: ClusterState, id: AgentId): string {
 }
 
 /** Sorted by number: a1, a2, … */
-export function agentsIn(state: ClusterState): readonly AgentView[] {
-  const shown = [...state.agents.values()].map(({ id, spec, connection }: Agent) => ({
+export function agentViews(state: ClusterState): readonly AgentView[] {
+  const views = [...state.agents.values()].map(({ id, spec, connection }: Agent) => ({
     name: spec.hostname,
     id,
     state: connection.kind,
     ...amountsIn(spec),
   }));
   const numberOf = ({ name }: AgentView): number => Number(name.slice(1));
-  return shown.sort((a, b) => numberOf(a) - numberOf(b));
+  return views.sort((a, b) => numberOf(a) - numberOf(b));
 }
 
-export function frameworksIn(state: ClusterState): readonly FrameworkView[] {
+export function frameworkViews(state: ClusterState): readonly FrameworkView[] {
   return [...state.frameworks.values(), ...state.completedFrameworks.values()].map(
     ({ id, spec, connection }) => ({ id, name: spec.name, state: connection.kind }),
   );
 }
 
-export function offersIn(state: ClusterState): readonly OfferView[] {
+export function offerViews(state: ClusterState): readonly OfferView[] {
   return [...state.offers.values()].map((offer) => ({
     id: offer.id,
     framework: state.frameworks.get(offer.frameworkId)?.spec.name ?? offer.frameworkId,
@@ -67,18 +67,18 @@ export function offersIn(state: ClusterState): readonly OfferView[] {
   }));
 }
 
-export function shownContainer({ taskId, frameworkId, machine }: SimContainer): ContainerView {
+export function toContainerView({ taskId, frameworkId, machine }: SimContainer): ContainerView {
   return { task: taskId, framework: frameworkId, agent: machine };
 }
 
 /** The GET_STATE response, without each agent's allocated and offered resources. */
-export function wholeState({
+export function toGetStateResponse({
   frameworks,
   completedFrameworks,
   agents,
 }: ClusterState): MasterResponseGetState {
   const present = [...frameworks.values()];
-  const gone = [...completedFrameworks.values()];
+  const completed = [...completedFrameworks.values()];
   const executors = present.flatMap((framework) =>
     [...framework.executors.values()].flatMap((of) =>
       [...of.values()].map((executor) => executorView(executor, framework.id)),
@@ -90,12 +90,14 @@ export function wholeState({
       unreachable_tasks: present.flatMap(({ unreachableTasks }) =>
         [...unreachableTasks.values()].map(taskView),
       ),
-      completed_tasks: [...present, ...gone].flatMap(({ completedTasks }) => completedTasks.map(taskView)),
+      completed_tasks: [...present, ...completed].flatMap(({ completedTasks }) =>
+        completedTasks.map(taskView),
+      ),
     },
     get_executors: { executors },
     get_frameworks: {
       frameworks: present.map((framework) => frameworkEventView(framework, framework.id)),
-      completed_frameworks: gone.map((framework) => frameworkEventView(framework, framework.id)),
+      completed_frameworks: completed.map((framework) => frameworkEventView(framework, framework.id)),
     },
     get_agents: { agents: [...agents.values()].map((agent) => agentView(agent, null)) },
   };
@@ -104,8 +106,8 @@ export function wholeState({
 /** Returns the items that match every defined field of the filter. */
 export function matching<Item extends object>(
   items: readonly Item[],
-  wanted: Partial<Item>,
+  filter: Partial<Item>,
 ): readonly Item[] {
-  const fields = Object.entries(wanted).filter(([, value]) => value !== undefined);
+  const fields = Object.entries(filter).filter(([, value]) => value !== undefined);
   return items.filter((item) => fields.every(([name, value]) => Reflect.get(item, name) === value));
 }

@@ -4,22 +4,22 @@
 /** @param fails whether the run still fails with only these items; undefined stops the search */
 export async function shrink<Item>(
   all: readonly Item[],
-  fails: (some: readonly Item[]) => Promise<boolean | undefined>,
+  fails: (subset: readonly Item[]) => Promise<boolean | undefined>,
 ): Promise<readonly Item[]> {
-  for (const few of [[], ...(all.length > 1 ? all.map((item) => [item]) : [])]) {
-    const stillFails = await fails(few);
+  for (const candidate of [[], ...(all.length > 1 ? all.map((item) => [item]) : [])]) {
+    const stillFails = await fails(candidate);
     if (stillFails === undefined) return all;
-    if (stillFails) return few;
+    if (stillFails) return candidate;
   }
-  let kept = all;
+  let remaining = all;
   for (let size = Math.floor(all.length / 2); size >= 1; size = Math.floor(size / 2)) {
-    for (let at = 0; at < kept.length; ) {
-      const without = [...kept.slice(0, at), ...kept.slice(at + size)];
+    for (let at = 0; at < remaining.length; ) {
+      const without = [...remaining.slice(0, at), ...remaining.slice(at + size)];
       const stillFails = await fails(without);
-      if (stillFails === undefined) return kept;
-      if (stillFails) kept = without;
+      if (stillFails === undefined) return remaining;
+      if (stillFails) remaining = without;
       else at += size;
     }
   }
-  return kept;
+  return remaining;
 }

@@ -1,11 +1,11 @@
 // Runs a test in a simulated cluster. If it fails, reruns it to find a minimal list of faults.
-import { type Attempt, attempt, drawSeed, type Test } from "./attempt.ts";
-import type { HappenedFault } from "./cluster.ts";
-import { explained, writeLog } from "./failure.ts";
+import { type Attempt, attempt, randomSeed, type Test } from "./attempt.ts";
+import type { InjectedFault } from "./cluster.ts";
+import { annotateError, writeLog } from "./failure.ts";
 import { withoutOtherListeners } from "./process/uncaught.ts";
-import { processHere } from "./process/user-process.ts";
+import { currentProcess } from "./process/user-process.ts";
 import { shrink } from "./shrinking.ts";
-import { msOf } from "./spans.ts";
+import { durationToMs } from "./spans.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 
 /** In real time. */
@@ -26,17 +26,17 @@ export async function simulate(
   options: SimulationOptions,
   test: (cluster: Cluster) => unknown,
 ): Promise<SimulationReport> {
-  if (processHere() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
-  const seed = String(options.seed ?? drawSeed());
+  if (currentProcess() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
+  const seed = String(options.seed ?? randomSeed());
   return withoutOtherListeners(async () => {
-    const first = await attempt({ seed, options, test, happens: () => true });
+    const first = await attempt({ seed, options, test, shouldInject: () => true });
     if (first.failure === undefined) return first.report;
-    throw await new Inquiry(seed, options, test, first).explain();
+    throw await new FailureAnalysis(seed, options, test, first).explain();
   });
 }
 
 /** Shrinks and reports a failed run. */
-class Inquiry {
+class FailureAnalysis {
   readonly #seed: string;
   readonly #options: SimulationOptions;
   readonly #test: Test;
@@ -55,37 +55,43 @@ class Inquiry {
   async explain(): Promise<Error> {
     const { shrinkFor = SHRINK_MS, signal } = this.#options;
     const { faults } = this.#first;
-    const lookMs = msOf(shrinkFor, '"shrinkFor"');
-    const until = performance.now() + lookMs;
+    const shrinkMs = durationToMs(shrinkFor, '"shrinkFor"');
+    const deadline = performance.now() + shrinkMs;
     let differs = false;
-    let isShortest = lookMs === 0;
-    if (performance.now() < until && signal?.aborted !== true) {
+    let isShortest = shrinkMs === 0;
+    if (performance.now() < deadline && signal?.aborted !== true) {
       const again = await this.#try(faults);
       differs = again.report.hash !== this.#first.report.hash;
-      isShortest = differs || (await this.#shrink(until));
+      isShortest = differs || (await this.#shrink(deadline));
     }
     const attempt = this.#failing;
-    const folder = await writeLog(attempt, this.#options.logDir ?? this.#options.logFolder);
-    return explained({ attempt, differs, isShortest, faultsBefore: faults.length, logFolder: folder });
+    const dir = await writeLog(attempt, this.#options.logDir ?? this.#options.logFolder);
+    return annotateError({
+      attempt,
+      isNondeterministic: differs,
+      isMinimal: isShortest,
+      faultsBefore: faults.length,
+      logDir: dir,
+    });
   }
 
   /** Returns false if shrinking timed out. */
-  async #shrink(until: number): Promise<boolean> {
+  async #shrink(deadline: number): Promise<boolean> {
     let hadTime = true;
-    await shrink(this.#first.faults, async (some) => {
-      hadTime = performance.now() <= until && this.#options.signal?.aborted !== true;
-      return hadTime ? (await this.#try(some)).failure !== undefined : undefined;
+    await shrink(this.#first.faults, async (subset) => {
+      hadTime = performance.now() <= deadline && this.#options.signal?.aborted !== true;
+      return hadTime ? (await this.#try(subset)).failure !== undefined : undefined;
     });
     return hadTime;
   }
 
-  async #try(faults: readonly HappenedFault[]): Promise<Attempt> {
-    const wanted = new Set(faults.map(({ run, number }) => `${run} ${number}`));
-    const tried = await attempt({
+  async #try(faults: readonly InjectedFault[]): Promise<Attempt> {
+    const selected = new Set(faults.map(({ run, number }) => `${run} ${number}`));
+    const result = await attempt({
       ...{ seed: this.#seed, options: this.#options, test: this.#test },
-      happens: (run, number) => wanted.has(`${run} ${number}`),
+      shouldInject: (run, number) => selected.has(`${run} ${number}`),
     });
-    if (tried.failure !== undefined) this.#failing = tried;
-    return tried;
+    if (result.failure !== undefined) this.#failing = result;
+    return result;
   }
 }

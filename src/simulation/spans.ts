@@ -1,19 +1,19 @@
 // Parses and formats durations of virtual time.
-import { spanOf } from "../kernel/spans.ts";
+import { parseDurationMs } from "../kernel/spans.ts";
 import type { Duration } from "./types.ts";
 
 /** Returns milliseconds. @throws Error that describes the syntax */
-export function msOf(span: Duration, what: string): number {
-  const ms = typeof span === "number" ? span : spanOf(span.trim());
+export function durationToMs(duration: Duration, label: string): number {
+  const ms = typeof duration === "number" ? duration : parseDurationMs(duration.trim());
   if (ms === null || !(ms >= 0) || !Number.isFinite(ms))
     throw new Error(
-      `${what} is not a valid duration: "${span}"; use "10 minutes", "1m 30s" or a number of milliseconds`,
+      `${label} is not a valid duration: "${duration}"; use "10 minutes", "1m 30s" or a number of milliseconds`,
     );
   return ms;
 }
 
 /** Formats with millisecond precision, in a form that `durationToMs` accepts: `3m 12.5s`. */
-export function spanText(ms: number): string {
+export function formatVirtualDuration(ms: number): string {
   const whole = Math.round(ms);
   const parts = [
     [Math.floor(whole / 3_600_000), "h"],

@@ -1,6 +1,6 @@
 // The public types of `tepui/simulation`.
 import type { MasterResponseGetState, TaskState } from "../contract/types.ts";
-import type { Outside } from "../frameworks/sdk/outside.ts";
+import type { Platform } from "../frameworks/sdk/outside.ts";
 
 /** A duration such as `"10 minutes"`, `"1m 30s"` or `"500 ms"`, or a number of milliseconds. */
 export type Duration = string | number;
@@ -140,9 +140,9 @@ export interface SimulatedConnection {
   /** `host:port` of each master. */
   readonly masters: readonly string[];
   /** The simulated clock, random source, transport and files that the SDK uses instead of the real ones. */
-  readonly platform: Outside;
+  readonly platform: Platform;
   /** @deprecated Use `platform`. */
-  readonly outside: Outside;
+  readonly outside: Platform;
 }
 
 /** Options of `cluster.run`. */

@@ -3,14 +3,14 @@
 import { seededRandom } from "../kernel/random.ts";
 import { DEFAULT_POLICY } from "../state/policy.ts";
 import type { Hardware } from "./agent-shapes.ts";
-import { type Conductor, conductOf } from "./commands.ts";
-import { agentEdges } from "./machines/agent-edges.ts";
-import { AgentMachine, type AgentParts } from "./machines/agent-machine.ts";
-import type { ClusterOptions, Machine, MasterFronts, WorldParts } from "./machines/machine.ts";
+import { commandBehavior, type TaskBehaviorProvider } from "./commands.ts";
+import { createAgentFakes } from "./machines/agent-edges.ts";
+import { AgentMachine, type AgentMachineOptions } from "./machines/agent-machine.ts";
+import type { ClusterEnvironment, ClusterOptions, Machine, MasterListeners } from "./machines/machine.ts";
 import { MasterMachine, membersOf } from "./machines/master-machine.ts";
-import { RealWork } from "./process/real-work.ts";
+import { RealIoTracker } from "./process/real-work.ts";
 import { UserProcess } from "./process/user-process.ts";
-import { EventLoop, type Life, type LoopWatcher } from "./virtual/event-loop.ts";
+import { EventLoop, type Incarnation, type LoopWatcher } from "./virtual/event-loop.ts";
 import type { Range } from "./virtual/sim-disk.ts";
 import { SimNetwork } from "./virtual/sim-network.ts";
 import { Trace } from "./virtual/trace.ts";
@@ -19,20 +19,20 @@ export interface WorldOptions {
   readonly seed: string;
   readonly masters: number;
   readonly agents: readonly Hardware[];
-  readonly conductor: Conductor;
+  readonly taskBehavior: TaskBehaviorProvider;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
-  readonly front?: MasterFronts;
+  readonly listeners?: MasterListeners;
   /** Called for each trace line. */
-  readonly happened?: (who: string, what: string) => void;
+  readonly onTrace?: (source: string, message: string) => void;
 }
 
-const NETWORK = { latencyUs: { low: 100, high: 1_000 }, giveUpMs: { low: 5_000, high: 15_000 } };
+const NETWORK = { latencyUs: { low: 100, high: 1_000 }, sendTimeoutMs: { low: 5_000, high: 15_000 } };
 /** Disk sync latency. */
 const SYNC_MS: Range = { low: 1, high: 10 };
 /** Delay before restarting a process that exited by itself. */
 const RESTART_MS = 1_000;
 /** A closed port, so that a real request to a simulated agent cannot reach a real agent on this host. */
-const NOBODYS_PORT = 1;
+const CLOSED_PORT = 1;
 const LAUNCH_MS: Range = { low: 10, high: 500 };
 
 export class ClusterWorld {
@@ -42,7 +42,7 @@ export class ClusterWorld {
   readonly masters: readonly MasterMachine[];
   readonly agents: readonly AgentMachine[];
   readonly processes = new Map<string, UserProcess>();
-  readonly realWork = new RealWork();
+  readonly realIo = new RealIoTracker();
   readonly #options: WorldOptions;
   readonly #files = new Map<string, string>();
   /** Slowdown factor by agent. */
@@ -51,17 +51,17 @@ export class ClusterWorld {
   readonly #failed: (error: unknown) => void;
 
   constructor(options: WorldOptions, failed: (error: unknown) => void) {
-    const { seed, masters, agents, front } = options;
-    this.trace = new Trace(options.happened);
+    const { seed, masters, agents, listeners: front } = options;
+    this.trace = new Trace(options.onTrace);
     const { loop, trace } = this;
     this.#options = options;
     this.#failed = failed;
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
-    const parts: WorldParts = {
+    const parts: ClusterEnvironment = {
       ...{ loop, trace, network: this.network, options: clusterOptions(seed, masters) },
-      ...(front === undefined ? {} : { front }),
-      endedByItself: (machine, reason) => this.#restart(machine, reason),
+      ...(front === undefined ? {} : { listeners: front }),
+      onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),
     };
     this.masters = Array.from({ length: masters }, (_, i) => new MasterMachine(`m${i + 1}`, parts));
     this.agents = agents.map((hardware, i) => {
@@ -69,7 +69,7 @@ export class ClusterWorld {
       const machine = new AgentMachine(name, parts, this.#agentParts(name, i, hardware));
       this.#slowness.set(machine, hardware.slowness);
       machine.disk.setFaults({ syncLatencyMs: this.diskLatency(machine) });
-      machine.volumes.failNoMore();
+      machine.volumes.clearFailures();
       return machine;
     });
   }
@@ -85,11 +85,11 @@ export class ClusterWorld {
 
   /** A process restarted under the same name finds its earlier files. */
   startProcess(name: string): UserProcess {
-    const { loop, network, realWork } = this;
+    const { loop, network, realIo } = this;
     const { seed } = this.#options;
     const random = seededRandom(`${seed} process ${name} ${loop.now}`);
-    const process = new UserProcess({ name, loop, network, random, realWork, files: this.#files });
-    network.isLit(name);
+    const process = new UserProcess({ name, loop, network, random, realIo, files: this.#files });
+    network.poweredOn(name);
     this.processes.set(name, process);
     return process;
   }
@@ -100,7 +100,7 @@ export class ClusterWorld {
   }
 
   /** Returns the leader or, without one, the master with the highest applied index. */
-  furthest(): MasterMachine {
+  mostUpToDate(): MasterMachine {
     const applied = ({ master }: MasterMachine): number => master?.status().appliedIndex ?? -1;
     return this.leader() ?? (this.masters.toSorted((a, b) => applied(b) - applied(a))[0] as MasterMachine);
   }
@@ -115,27 +115,27 @@ export class ClusterWorld {
   }
 
   #watcher(): LoopWatcher {
-    const { trace, realWork, processes } = this;
+    const { trace, realIo, processes } = this;
     return {
       before: ({ at, life }) => trace.event(at, life.name),
       after: ({ name }) => {
-        if (processes.has(name)) realWork.look();
+        if (processes.has(name)) realIo.markActive();
       },
-      isHeld: () => realWork.isUnderWay(),
+      isFrozen: () => realIo.isPending(),
       failed: (error) => this.#failed(error),
     };
   }
 
   #restart(machine: Machine, reason: string): void {
     this.trace.line(machine.name, `ended: ${reason}`);
-    const life: Life = { name: "restart", alive: true };
+    const life: Incarnation = { name: "restart", alive: true };
     this.loop.schedule(RESTART_MS * 1_000, life, () => machine.start());
   }
 
-  #agentParts(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentParts {
+  #agentParts(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentMachineOptions {
     return {
-      ...agentEdges(number),
-      ...{ name: "containerd", info, gpus, port: NOBODYS_PORT },
+      ...createAgentFakes(number),
+      ...{ name: "containerd", info, gpus, port: CLOSED_PORT },
       observer: {
         started: ({ taskId }) => this.trace.line(name, `started ${taskId}`),
         signalled: () => undefined,
@@ -143,7 +143,7 @@ export class ClusterWorld {
         removed: () => undefined,
       },
       faults: { launchMs: times(LAUNCH_MS, slowness), launchFailure: 0 },
-      conduct: (spec) => conductOf(name, spec, this.#options.conductor),
+      behavior: (spec) => commandBehavior(name, spec, this.#options.taskBehavior),
     };
   }
 }

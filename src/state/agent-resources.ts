@@ -5,36 +5,36 @@ import { add, contains, type Resources, without } from "../allocator/index.ts";
 import type { Agent, Conversions } from "./model.ts";
 
 /** Returns the agent's total resources, including reservations and volumes. */
-export function totalOf(agent: Pick<Agent, "spec" | "conversions">): Resources {
+export function agentTotal(agent: Pick<Agent, "spec" | "conversions">): Resources {
   const { spec, conversions } = agent;
-  return conversions === undefined ? spec.resources : converted(spec.resources, conversions);
+  return conversions === undefined ? spec.resources : applyConversions(spec.resources, conversions);
 }
 
 /** Returns the total if the agent declared `declared`, or null if that no longer covers the converted resources. */
-export function totalWith(agent: Pick<Agent, "conversions">, own: Resources): Resources | null {
+export function agentTotalWith(agent: Pick<Agent, "conversions">, declared: Resources): Resources | null {
   const { conversions } = agent;
-  if (conversions === undefined) return own;
-  return contains(own, conversions.from) ? converted(own, conversions) : null;
+  if (conversions === undefined) return declared;
+  return contains(declared, conversions.from) ? applyConversions(declared, conversions) : null;
 }
 
 /** Adds an operation that converts `from` into `to`. Returns undefined if the conversions cancel out. */
-export function conversionsAfter(
+export function addConversion(
   before: Conversions | undefined,
   from: Resources,
   to: Resources,
 ): Conversions | undefined {
-  const { from: own, to: made } = before ?? { from: [], to: [] };
-  const taken = add(own, without(from, made));
-  const left = add(without(made, from), to);
-  const undone = common(taken, left);
+  const { from: source, to: result } = before ?? { from: [], to: [] };
+  const taken = add(source, without(from, result));
+  const left = add(without(result, from), to);
+  const undone = intersect(taken, left);
   const after = { from: without(taken, undone), to: without(left, undone) };
   return after.from.length === 0 && after.to.length === 0 ? undefined : after;
 }
 
-function converted(own: Resources, { from, to }: Conversions): Resources {
-  return add(without(own, from), to);
+function applyConversions(declared: Resources, { from, to }: Conversions): Resources {
+  return add(without(declared, from), to);
 }
 
-function common(a: Resources, b: Resources): Resources {
+function intersect(a: Resources, b: Resources): Resources {
   return without(a, without(a, b));
 }

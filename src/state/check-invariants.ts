@@ -12,7 +12,7 @@ import {
 } from "../allocator/index.ts";
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
-import { totalOf } from "./agent-resources.ts";
+import { agentTotal } from "./agent-resources.ts";
 import { isRemote } from "./evolve/agents.ts";
 import { isOfferable } from "./evolve/availability.ts";
 import { executorsOn } from "./evolve/executors.ts";
@@ -25,14 +25,14 @@ import {
   DIGESTS_MAX,
   FRAMEWORKS_MAX,
   GONE_AGENTS_MAX,
-  INVERSE_OFFERS_KEPT_MAX,
+  INVERSE_OFFERS_TRACKED_MAX,
   LISTED_ROLES_MAX,
   MACHINES_MAX,
   OPERATIONS_MAX,
-  ORDERS_KEPT_MAX,
+  OPERATOR_ACTIONS_MAX,
   QUOTAS_MAX,
+  RECENT_CHANGES_MAX,
   STATUSES_MAX,
-  STORE_CHANGES_KEPT_MAX,
   STORES_MAX,
   TOKENS_MAX,
   UNREACHABLE_TASKS_MAX,
@@ -40,20 +40,20 @@ import {
   WHITELIST_HOSTS_MAX,
 } from "./limits.ts";
 import { frameworkOf, isConnected } from "./lookups.ts";
-import { isDown, machineKey, plannedFor } from "./machines.ts";
+import { findMaintenance, isDown, machineKey } from "./machines.ts";
 import type { Agent, ClusterState, Framework, Task } from "./model.ts";
 import { countPairs, pairsOf } from "./pairs.ts";
 import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
 import { isTerminal } from "./statuses.ts";
-import { charactersOf, charactersOfChange, storeIdOf } from "./stores.ts";
-import { leftOf, usesOf } from "./usage.ts";
-import { keyOf, volumesIn } from "./volumes.ts";
+import { changeSize, entrySize, storeIdOf } from "./stores.ts";
+import { subtractUses, usesOf } from "./usage.ts";
+import { volumeKey, volumesIn } from "./volumes.ts";
 
 /** @throws InvariantError for the first invariant that is violated */
 export function checkInvariants(state: ClusterState): void {
   checkBounds(state);
   for (const framework of state.frameworks.values()) checkFramework(state, framework);
-  for (const framework of state.completedFrameworks.values()) checkCompleted(state, framework);
+  for (const framework of state.completedFrameworks.values()) checkCompletedFramework(state, framework);
   for (const agent of state.agents.values()) checkAgent(state, agent);
   checkOffers(state);
   checkAllocator(state.allocator);
@@ -62,7 +62,10 @@ export function checkInvariants(state: ClusterState): void {
   checkPolicy(state);
   checkMaintenance(state);
   checkStores(state);
-  assert(new QuotaPlan(state.allocator, new Map()).problem() === null, "the quota hierarchy is inconsistent");
+  assert(
+    new QuotaPlan(state.allocator, new Map()).validate() === null,
+    "the quota hierarchy is inconsistent",
+  );
   assert(state.allocator.agents.size === state.agents.size, "the allocator has a different number of agents");
   assert(
     state.allocator.frameworks.size === state.frameworks.size,
@@ -77,7 +80,7 @@ function checkBounds(state: ClusterState): void {
     ["agents", state.agents.size, AGENTS_MAX],
     ["gone agents", state.goneAgents.size, GONE_AGENTS_MAX],
     ["digests", state.digests.length, DIGESTS_MAX],
-    ["inverse offers", countPairs(state.maintenance.inverse), INVERSE_OFFERS_KEPT_MAX],
+    ["inverse offers", countPairs(state.maintenance.inverse), INVERSE_OFFERS_TRACKED_MAX],
     ["machines", state.maintenance.machines.size, MACHINES_MAX],
     ["operations", state.operations.size, OPERATIONS_MAX],
     ["quotas", state.allocator.quotas.size, QUOTAS_MAX],
@@ -86,22 +89,22 @@ function checkBounds(state: ClusterState): void {
     ["certificates", state.certificates.size, CERTIFICATES_MAX],
     ["revoked certificates", state.revokedCertificates.size, CERTIFICATES_REVOKED_MAX],
     ["stores", state.stores.all.size, STORES_MAX],
-    ["recent store changes", state.stores.recent.size, STORE_CHANGES_KEPT_MAX],
-    ["orders", state.orders.length, ORDERS_KEPT_MAX],
+    ["recent store changes", state.stores.recent.size, RECENT_CHANGES_MAX],
+    ["orders", state.orders.length, OPERATOR_ACTIONS_MAX],
     ["listed roles", state.policy.listedRoles?.size ?? 0, LISTED_ROLES_MAX],
     ["whitelisted hosts", state.policy.whitelist?.size ?? 0, WHITELIST_HOSTS_MAX],
   ];
-  for (const [what, size, max] of sizes) assert(size <= max, `more ${what} than allowed`, { size, max });
+  for (const [name, size, max] of sizes) assert(size <= max, `more ${name} than allowed`, { size, max });
 }
 
 function checkOperations({ operations, frameworks, agents, eventCount }: ClusterState): void {
   for (const [key, { number, frameworkId, agentId }] of operations) {
-    const facts = { number, frameworkId, agentId };
-    assert(key === number && number < eventCount, "an operation has an invalid number", facts);
+    const fields = { number, frameworkId, agentId };
+    assert(key === number && number < eventCount, "an operation has an invalid number", fields);
     assert(
       frameworks.has(frameworkId) && agents.has(agentId),
       "an unacknowledged operation refers to an unknown framework or agent",
-      facts,
+      fields,
     );
   }
 }
@@ -124,8 +127,8 @@ function checkWeights({ weights, allocator }: ClusterState): void {
 function checkPolicy({ policy }: ClusterState): void {
   const names = Object.keys(policy);
   assert(names.join() === Object.keys(DEFAULT_POLICY).join(), "settings are missing or unknown", { names });
-  const again = withChanges(DEFAULT_POLICY, policyChanges(DEFAULT_POLICY, policy));
-  const lost = Object.keys(policyChanges(policy, again));
+  const restored = withChanges(DEFAULT_POLICY, policyChanges(DEFAULT_POLICY, policy));
+  const lost = Object.keys(policyChanges(policy, restored));
   assert(lost.length === 0, "settings would differ after a restore", { lost });
   const hosts = [...(policy.whitelist ?? [])];
   assert(hosts.join() === [...hosts].sort().join(), "whitelisted hosts are not sorted");
@@ -138,13 +141,13 @@ function checkStores({ stores, frameworks, eventCount }: ClusterState): void {
     assert(id === storeIdOf(store) && entries.size > 0, "a store is empty or registered under the wrong id", {
       id,
     });
-    const isAlone = frameworkId !== undefined && !frameworks.has(frameworkId);
-    assert(!isAlone, "a store has outlived its framework", { id, frameworkId });
+    const isOrphaned = frameworkId !== undefined && !frameworks.has(frameworkId);
+    assert(!isOrphaned, "a store has outlived its framework", { id, frameworkId });
     let counted = 0;
     for (const [key, entry] of entries) {
-      counted += charactersOf(entry);
-      const isSound = key === entry.key && entry.version > 0 && entry.version <= eventCount;
-      assert(isSound, "a store entry has the wrong key or an invalid version", { id, key });
+      counted += entrySize(entry);
+      const isValid = key === entry.key && entry.version > 0 && entry.version <= eventCount;
+      assert(isValid, "a store entry has the wrong key or an invalid version", { id, key });
     }
     assert(counted === characters, "a store's cached size is wrong", { id, counted, characters });
   }
@@ -153,7 +156,7 @@ function checkStores({ stores, frameworks, eventCount }: ClusterState): void {
   for (const change of stores.recent.values()) {
     assert(change.revision > before, "recent store changes are out of order", { before });
     before = change.revision;
-    characters += charactersOfChange(change);
+    characters += changeSize(change);
   }
   assert(characters === stores.recentCharacters, "the cached size of recent store changes is wrong");
 }
@@ -178,22 +181,22 @@ function checkMaintenance(state: ClusterState): void {
     assert(state.agents.has(id), "inverse offers refer to an unknown agent", { id });
   for (const agent of state.agents.values()) {
     const { id, spec, offers } = agent;
-    const asked = state.maintenance.inverse.get(id);
+    const inverseOffers = state.maintenance.inverse.get(id);
     assert(
-      (asked !== undefined) === (plannedFor(state, spec) !== undefined),
+      (inverseOffers !== undefined) === (findMaintenance(state, spec) !== undefined),
       "inverse offers do not match the maintenance schedule",
       { id },
     );
-    for (const [frameworkId, { offerId }] of asked ?? []) {
-      const isThere = isOfferable(agent) && isConnected(state.frameworks.get(frameworkId));
+    for (const [frameworkId, { offerId }] of inverseOffers ?? []) {
+      const isAvailable = isOfferable(agent) && isConnected(state.frameworks.get(frameworkId));
       assert(
-        offerId === null || isThere,
+        offerId === null || isAvailable,
         "an outstanding inverse offer has a disconnected framework or an inactive agent",
         { id, frameworkId },
       );
     }
-    const isKeptAway = offers.size === 0 || !isDown(state, spec);
-    assert(isKeptAway, "an agent on a down machine has offers", { id });
+    const respectsMaintenance = offers.size === 0 || !isDown(state, spec);
+    assert(respectsMaintenance, "an agent on a down machine has offers", { id });
   }
 }
 
@@ -218,47 +221,47 @@ function checkFramework(state: ClusterState, framework: Framework): void {
   assert(framework.unreachableTasks.size <= UNREACHABLE_TASKS_MAX, "too many unreachable tasks", { id });
   for (const task of framework.tasks.values()) checkTask(state, framework, task);
   for (const task of framework.unreachableTasks.values()) checkUnreachable(state, framework, task);
-  for (const task of framework.completedTasks) checkHistory(task);
+  for (const task of framework.completedTasks) checkCompletedTask(task);
   for (const [agentId, executorId] of pairsOf(framework.executors)) {
-    const indexed = state.agents.get(agentId)?.executors.get(id)?.has(executorId);
-    assert(indexed === true, "an executor is missing from its agent's index", { id, agentId, executorId });
+    const isIndexed = state.agents.get(agentId)?.executors.get(id)?.has(executorId);
+    assert(isIndexed === true, "an executor is missing from its agent's index", { id, agentId, executorId });
   }
 }
 
 function checkTask(state: ClusterState, framework: Framework, task: Task): void {
-  const facts = { id: task.id, frameworkId: framework.id, state: task.state };
-  assert(indexed(state, framework, task), "a task is missing from its agent's index", facts);
-  assert(!framework.unreachableTasks.has(task.id), "a task is live and unreachable", facts);
+  const fields = { id: task.id, frameworkId: framework.id, state: task.state };
+  assert(isIndexed(state, framework, task), "a task is missing from its agent's index", fields);
+  assert(!framework.unreachableTasks.has(task.id), "a task is live and unreachable", fields);
   assert(
     task.holdsResources === !isTerminal(task.state),
     "holdsResources does not match the task's state",
-    facts,
+    fields,
   );
-  assert(task.statuses.length <= STATUSES_MAX, "too many statuses", facts);
+  assert(task.statuses.length <= STATUSES_MAX, "too many statuses", fields);
   const kind = state.agents.get(task.agentId)?.connection.kind;
-  assert(kind !== "unreachable" || isTerminal(task.state), "a live task on an unreachable agent", facts);
+  assert(kind !== "unreachable" || isTerminal(task.state), "a live task on an unreachable agent", fields);
 }
 
 function checkUnreachable(state: ClusterState, framework: Framework, task: Task): void {
-  const facts = { id: task.id, frameworkId: framework.id, state: task.state };
+  const fields = { id: task.id, frameworkId: framework.id, state: task.state };
   const kind = state.agents.get(task.agentId)?.connection.kind;
-  assert(indexed(state, framework, task), "an unreachable task is missing from its agent's index", facts);
-  const away = kind === "unreachable" || kind === "disconnected";
-  assert(away, "an unreachable task on an agent that is connected", { ...facts, kind });
-  assert(!task.holdsResources, "an unreachable task holds resources", facts);
+  assert(isIndexed(state, framework, task), "an unreachable task is missing from its agent's index", fields);
+  const isAbsent = kind === "unreachable" || kind === "disconnected";
+  assert(isAbsent, "an unreachable task on an agent that is connected", { ...fields, kind });
+  assert(!task.holdsResources, "an unreachable task holds resources", fields);
 }
 
-function indexed(state: ClusterState, framework: Framework, task: Task): boolean {
+function isIndexed(state: ClusterState, framework: Framework, task: Task): boolean {
   return state.agents.get(task.agentId)?.tasks.get(framework.id)?.has(task.id) === true;
 }
 
-function checkHistory(task: Task): void {
-  const facts = { id: task.id, state: task.state };
-  assert(!task.holdsResources, "a completed task holds resources", facts);
-  assert(task.unacknowledged === null, "a completed task waits for an acknowledgement", facts);
+function checkCompletedTask(task: Task): void {
+  const fields = { id: task.id, state: task.state };
+  assert(!task.holdsResources, "a completed task holds resources", fields);
+  assert(task.unacknowledged === null, "a completed task waits for an acknowledgement", fields);
 }
 
-function checkCompleted(state: ClusterState, framework: Framework): void {
+function checkCompletedFramework(state: ClusterState, framework: Framework): void {
   const { id, tasks, unreachableTasks, executors, offers, connection } = framework;
   const left = tasks.size + unreachableTasks.size + executors.size + offers.size;
   assert(
@@ -299,9 +302,9 @@ function checkAgent(state: ClusterState, agent: Agent): void {
 /** Checks that the volume list sent to the agent matches its resources. */
 function checkVolumes(agent: Agent): void {
   const { id, volumes = [] } = agent;
-  const found = volumesIn(totalOf(agent)).map(keyOf).sort();
+  const found = volumesIn(agentTotal(agent)).map(volumeKey).sort();
   assert(
-    equalTexts(volumes.map(keyOf).sort(), found),
+    equalStrings(volumes.map(volumeKey).sort(), found),
     "an agent's volume list does not match its resources",
     {
       id,
@@ -317,18 +320,20 @@ function checkVolumes(agent: Agent): void {
   );
 }
 
-function equalTexts(a: readonly string[], b: readonly string[]): boolean {
+function equalStrings(a: readonly string[], b: readonly string[]): boolean {
   return a.length === b.length && a.every((text, at) => text === b[at]);
 }
 
 function checkHoldings(state: ClusterState, agent: Agent): void {
   const holdings = [...holdingsOn(state, agent)];
-  const left = leftOf(
-    totalOf(agent),
+  const left = subtractUses(
+    agentTotal(agent),
     holdings.map(({ resources }) => resources),
   );
   const total = state.allocator.agents.get(agent.id)?.total ?? NO_RESOURCES;
-  assert(equal(total, totalOf(agent)), "the allocator has a different total for the agent", { id: agent.id });
+  assert(equal(total, agentTotal(agent)), "the allocator has a different total for the agent", {
+    id: agent.id,
+  });
   assert(left !== null, "offered and used resources exceed the agent's total", { id: agent.id });
   const byClient = new Map<string, Resources>();
   for (const { frameworkId, role, resources } of holdings) {
@@ -357,7 +362,7 @@ function checkOptimistic(state: ClusterState, agent: Agent): void {
   const frameworkIds = new Set(offers.filter(({ optimistic }) => optimistic).map((each) => each.frameworkId));
   for (const frameworkId of frameworkIds) {
     const own = offers.filter((offer) => offer.frameworkId === frameworkId).map(({ resources }) => resources);
-    const left = leftOf(totalOf(agent), [...usesOf(state, agent), ...own].map(exclusiveOf));
+    const left = subtractUses(agentTotal(agent), [...usesOf(state, agent), ...own].map(exclusiveOf));
     assert(left !== null, "an optimistic offer overlaps used resources or the framework's other offers", {
       id: agent.id,
       frameworkId,
@@ -409,8 +414,8 @@ function checkOffers(state: ClusterState): void {
   }
   const isOptimistic = state.policy.optimisticAfterMs !== null;
   for (const { live, frameworkId, waitsSince } of state.allocator.clients.values()) {
-    const isRight = (waitsSince !== null) === (live && isOptimistic);
-    assert(isRight, "waitsSince must be set exactly for live clients while optimistic offers are enabled", {
+    const isValid = (waitsSince !== null) === (live && isOptimistic);
+    assert(isValid, "waitsSince must be set exactly for live clients while optimistic offers are enabled", {
       frameworkId,
       waitsSince,
     });

@@ -3,10 +3,10 @@
 import { asWallMillis, type Millis, type WallMillis } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
-import { isLaunches, launchesTogether, separateLaunches } from "./codec/launches.ts";
-import { packedBytesAtMost } from "./codec/packed-size.ts";
+import { batchLaunches, expandLaunchBatch, isLaunchBatch } from "./codec/launches.ts";
+import { maxPackedBytes } from "./codec/packed-size.ts";
 import { packValue, packValueAfter, unpackValue } from "./codec/packing.ts";
-import { eventsOfRows, isEncodedUpdate, rowsOf, type StatusRows } from "./codec/status-rows.ts";
+import { fromStatusRows, isEncodedUpdate, type StatusRows, toStatusRows } from "./codec/status-rows.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
 import type { Event } from "./events.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, WALL_TIME_SINCE } from "./migrations/index.ts";
@@ -47,9 +47,9 @@ const ROW_BYTES_MAX = 128;
 
 /** @param format ClusterState.format after these events. Format 3 does not store the wall-clock time. */
 export function encodeEntry({ time, wall, events }: Entry, format: number): Uint8Array {
-  const items = launchesTogether(events);
+  const items = batchLaunches(events);
   const head = format < WALL_TIME_SINCE ? [format, time] : [format, time, wall - time];
-  const rows = rowsOf(items, format < WALL_TIME_SINCE ? time : wall);
+  const rows = toStatusRows(items, format < WALL_TIME_SINCE ? time : wall);
   return rows === null ? packValue([...head, items]) : encodeRows(head, rows);
 }
 
@@ -70,11 +70,11 @@ function encodeRows(head: readonly number[], { items, names, cells, bodies }: St
 }
 
 /** Returns an upper bound on the bytes that the events add to an entry. */
-export function eventsBytesAtMost(events: readonly Event[]): number {
+export function maxEventBytes(events: readonly Event[]): number {
   let bytes = 0;
   for (const event of events) {
     if (!isEncodedUpdate(event)) {
-      bytes += packedBytesAtMost(event);
+      bytes += maxPackedBytes(event);
       continue;
     }
     const { frameworkId, taskId, agentId, status } = event;
@@ -94,40 +94,40 @@ function decodeRows(bytes: Uint8Array): Result<Entry, DecodeError> {
   const length = new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
   const end = ROWS_HEAD_BYTES + length;
   if (end > bytes.length) return err(malformed("the entry's packed part is truncated"));
-  const unpacked = unpackTimed(bytes.subarray(ROWS_HEAD_BYTES, end), 3);
+  const unpacked = unpackWithHeader(bytes.subarray(ROWS_HEAD_BYTES, end), 3);
   if (!unpacked.ok) return unpacked;
   const { times, rest } = unpacked.value;
-  const events = eventsOfRows(rest, bytes.subarray(end), times.wall);
-  return events === null ? err(malformed("the entry's status rows are invalid")) : entryOf(times, events);
+  const events = fromStatusRows(rest, bytes.subarray(end), times.wall);
+  return events === null ? err(malformed("the entry's status rows are invalid")) : toEntry(times, events);
 }
 
 function decodePacked(bytes: Uint8Array): Result<Entry, DecodeError> {
-  const unpacked = unpackTimed(bytes, 1);
+  const unpacked = unpackWithHeader(bytes, 1);
   if (!unpacked.ok) return unpacked;
   const { times, rest } = unpacked.value;
   const [events] = rest;
   if (!Array.isArray(events)) return err(malformed("the entry has no events"));
-  return entryOf(times, events as readonly unknown[]);
+  return toEntry(times, events as readonly unknown[]);
 }
 
 /** The fields that precede an entry's events. */
-interface Times {
+interface EntryHeader {
   readonly version: number;
   readonly time: Millis;
   readonly wall: WallMillis;
 }
 
 /** @param length number of elements after the timestamps */
-function unpackTimed(
+function unpackWithHeader(
   bytes: Uint8Array,
   length: number,
-): Result<{ readonly times: Times; readonly rest: readonly unknown[] }, DecodeError> {
+): Result<{ readonly times: EntryHeader; readonly rest: readonly unknown[] }, DecodeError> {
   const unpacked = unpackVersioned(bytes, (version) => length + (version < WALL_TIME_SINCE ? 2 : 3));
   if (!unpacked.ok) return unpacked;
   const { version, parts } = unpacked.value;
-  const [time, ahead] = version < WALL_TIME_SINCE ? [parts[0], 0] : parts;
-  if (!isTime(time) || !isTime(ahead)) return err(malformed("the entry has no time"));
-  const times = { version, time, wall: asWallMillis(time + ahead) };
+  const [time, wallOffset] = version < WALL_TIME_SINCE ? [parts[0], 0] : parts;
+  if (!isTime(time) || !isTime(wallOffset)) return err(malformed("the entry has no time"));
+  const times = { version, time, wall: asWallMillis(time + wallOffset) };
   return ok({ times, rest: parts.slice(-length) });
 }
 
@@ -135,11 +135,14 @@ function isTime(time: unknown): time is Millis {
   return typeof time === "number" && Number.isSafeInteger(time);
 }
 
-function entryOf({ version, time, wall }: Times, events: readonly unknown[]): Result<Entry, DecodeError> {
+function toEntry(
+  { version, time, wall }: EntryHeader,
+  events: readonly unknown[],
+): Result<Entry, DecodeError> {
   const decoded: Event[] = [];
   for (const raw of events) {
-    if (isLaunches(raw)) {
-      const launched = separateLaunches(raw);
+    if (isLaunchBatch(raw)) {
+      const launched = expandLaunchBatch(raw);
       if (launched === null) return err(malformed("a batch of launches is invalid"));
       pushAll(decoded, launched);
       continue;

@@ -24,7 +24,7 @@ import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
 import type {
   AccessToken,
   AgentSpec,
-  CertificateFacts,
+  CertificateInfo,
   DrainConfig,
   FaultDomain,
   FrameworkSpec,
@@ -72,12 +72,12 @@ export interface Settings {
   readonly initialWeights?: readonly RoleWeight[];
 }
 
-export type Command = Wish & {
+export type Command = CommandBody & {
   /** The requesting principal, if known. It is recorded in the events. */
   readonly askedBy?: string;
 };
 
-type Wish =
+type CommandBody =
   /** A master has become leader. If `policy` is omitted, the logged policy stays in effect. */
   | { readonly kind: "lead"; readonly memberId: MemberId; readonly term: Term; readonly policy?: Policy }
   /** The leader's offer policy was reconfigured. */
@@ -206,8 +206,8 @@ type Wish =
   | { readonly kind: "remove-store"; readonly store: StoreName }
   | { readonly kind: "revoke-token"; readonly tokenId: string }
   /** A client has presented the certificate, or it has just been issued. */
-  | { readonly kind: "note-certificate"; readonly certificate: CertificateFacts }
-  | { readonly kind: "revoke-certificate"; readonly certificate: CertificateFacts }
+  | { readonly kind: "note-certificate"; readonly certificate: CertificateInfo }
+  | { readonly kind: "revoke-certificate"; readonly certificate: CertificateInfo }
   /** Unbinds the agent id from its certificate, so that the next agent to register with the id takes it over. */
   | { readonly kind: "release-agent"; readonly agentId: AgentId }
   /** All masters can read `format`. */
@@ -320,18 +320,18 @@ export interface Conversion {
 export interface MarkAgentGone {
   readonly kind: "mark-agent-gone";
   readonly agentId: AgentId;
-  readonly begun?: AgentsEnd;
+  readonly begun?: AgentRemovalProgress;
 }
 
 /** `machines` is non-empty and has no duplicates. */
 export interface StartMaintenance {
   readonly kind: "start-maintenance";
   readonly machines: readonly MachineId[];
-  readonly begun?: AgentsEnd;
+  readonly begun?: AgentRemovalProgress;
 }
 
 /** Progress of an agent removal whose tasks were partly terminated in earlier log entries. */
-export interface AgentsEnd {
+export interface AgentRemovalProgress {
   /** The former connection of the agent whose tasks are partly terminated, which now counts as disconnected. */
   readonly connectionId: string | null;
 }

@@ -4,7 +4,7 @@
 import { allocate } from "../allocator/index.ts";
 import { assertNever } from "../kernel/assert.ts";
 import type { OfferId } from "../kernel/ids.ts";
-import { packedBytesAtMost } from "./codec/packed-size.ts";
+import { maxPackedBytes } from "./codec/packed-size.ts";
 import type { Command, Context } from "./commands.ts";
 import { decideAccept, decideDecline } from "./decide/accept.ts";
 import { decideDisconnectAgent, decideRegister, decideUnregister } from "./decide/agents.ts";
@@ -13,7 +13,7 @@ import { decideNoteCertificate, decideReleaseAgent, decideRevokeCertificate } fr
 import { decideCorrect } from "./decide/corrections.ts";
 import { decideExpire } from "./decide/deadlines.ts";
 import { accepted, type Decision } from "./decide/decision.ts";
-import { decideRaiseFormat, refusedUnlessReadable } from "./decide/format.ts";
+import { decideRaiseFormat, enforceFormat } from "./decide/format.ts";
 import {
   decideDisconnect,
   decideRevive,
@@ -22,7 +22,7 @@ import {
   decideTeardown,
   decideUpdateFramework,
 } from "./decide/frameworks.ts";
-import { decideInverseAnswer } from "./decide/inverse-offers.ts";
+import { decideInverseOfferResponse } from "./decide/inverse-offers.ts";
 import { decideLead, decideSetPolicy } from "./decide/lead.ts";
 import { decideSchedule, decideStartMaintenance, decideStopMaintenance } from "./decide/maintenance.ts";
 import { messageExecutor, messageFramework, shutdownExecutor } from "./decide/messages.ts";
@@ -30,7 +30,7 @@ import { decideOperate } from "./decide/operate.ts";
 import { decideAcknowledgeOperation, decideReconcileOperations } from "./decide/operations.ts";
 import { decideRemoveQuota, decideSetQuota, decideUpdateQuotas } from "./decide/quotas.ts";
 import { decideReconcile } from "./decide/reconcile.ts";
-import { signed } from "./decide/signed.ts";
+import { withPrincipal } from "./decide/signed.ts";
 import { decideChangeStore, decideRemoveStore } from "./decide/stores.ts";
 import {
   decideAcknowledge,
@@ -87,10 +87,10 @@ type OperatorCommand = Extract<
 
 /** Returns the events to apply in order and log as one entry, or a rejection. */
 export function decide(state: ClusterState, command: Command, context: Context): Decision {
-  return refusedUnlessReadable(state, signed(state, command.askedBy, decideNow(state, command, context)));
+  return enforceFormat(state, withPrincipal(state, command.askedBy, dispatch(state, command, context)));
 }
 
-function decideNow(state: ClusterState, command: Command, context: Context): Decision {
+function dispatch(state: ClusterState, command: Command, context: Context): Decision {
   switch (command.kind) {
     case "lead":
       return decideLead(state, command, context);
@@ -125,7 +125,7 @@ function decideNow(state: ClusterState, command: Command, context: Context): Dec
     case "shutdown-executor":
       return shutdownExecutor(state, command);
     case "answer-inverse-offers":
-      return decideInverseAnswer(state, command, context);
+      return decideInverseOfferResponse(state, command, context);
     case "set-policy":
       return decideSetPolicy(state, command.policy);
     case "raise-format":
@@ -217,19 +217,19 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
 function decideAllocate(state: ClusterState, context: Context): Decision {
   const { now } = context;
   const options = allocateOptions(state, context.constraintCache);
-  const cut = { ...options, offersMax: OFFERS_PER_CYCLE_MAX };
+  const limited = { ...options, offersMax: OFFERS_PER_CYCLE_MAX };
   const allocations =
-    context.cycles?.next(state.allocator, now, cut, state.minted.offers) ??
-    allocate(state.allocator, now, cut);
+    context.cycles?.next(state.allocator, now, limited, state.minted.offers) ??
+    allocate(state.allocator, now, limited);
   if (allocations.length === 0) return accepted([]);
   const offers: Offer[] = [];
   let bytes = 0;
   for (const allocation of allocations) {
     const id = `${state.clusterId}-O${state.minted.offers + offers.length}` as OfferId;
     const offer = { id, ...allocation, madeAt: now };
-    bytes += packedBytesAtMost(offer);
+    bytes += maxPackedBytes(offer);
     if (bytes > OFFERS_BYTES_MAX && offers.length > 0) {
-      context.cycles?.goBackTo(offers.length);
+      context.cycles?.rewindTo(offers.length);
       break;
     }
     offers.push(offer);

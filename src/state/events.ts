@@ -21,7 +21,7 @@ import type { UserRequest } from "../kernel/user-request.ts";
 import type {
   AccessToken,
   AgentSpec,
-  CertificateFacts,
+  CertificateInfo,
   DrainConfig,
   FaultDomain,
   FrameworkSpec,
@@ -38,15 +38,15 @@ import type {
 import type { RecordedPolicy } from "./policy.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
 
-export type Event = Fact & {
+export type Event = EventBody & {
   /** The principal of the operator or framework that requested this. Since format 5. */
   readonly askedBy?: string;
 };
 
-type Fact =
+type EventBody =
   | ClusterEvent
-  | FrameworkLifeEvent
-  | AgentLifeEvent
+  | FrameworkLifecycleEvent
+  | AgentLifecycleEvent
   | AgentAvailabilityEvent
   | MaintenanceEvent
   | OfferEvent
@@ -75,9 +75,9 @@ export type TokenEvent =
 /** Client and agent certificates. Since format 6. */
 export type CertificateEvent =
   /** The certificate was issued, or presented for the first time. */
-  | { readonly kind: "CertificateSeen"; readonly certificate: CertificateFacts }
+  | { readonly kind: "CertificateSeen"; readonly certificate: CertificateInfo }
   /** The certificate may never have been presented. */
-  | { readonly kind: "CertificateRevoked"; readonly certificate: CertificateFacts }
+  | { readonly kind: "CertificateRevoked"; readonly certificate: CertificateInfo }
   /** Binds the agent id to certificates with the name `holder`. */
   | { readonly kind: "AgentClaimed"; readonly agentId: AgentId; readonly holder: string }
   /** Unbinds the agent id, so that the next agent to register with it claims it. */
@@ -148,7 +148,7 @@ export interface LeaderElected {
   readonly domain?: FaultDomain;
 }
 
-export type FrameworkLifeEvent =
+export type FrameworkLifecycleEvent =
   | FrameworkSubscribed
   | FrameworkUpdated
   | {
@@ -202,7 +202,7 @@ export interface FrameworkRemoved {
   readonly agentIds: readonly AgentId[];
 }
 
-export type AgentLifeEvent =
+export type AgentLifecycleEvent =
   | {
       readonly kind: "AgentRegistered";
       readonly agentId: AgentId;

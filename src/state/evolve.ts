@@ -4,7 +4,7 @@ import { assert } from "../kernel/assert.ts";
 import type { Millis, WallMillis } from "../kernel/ids.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
 import type { Event } from "./events.ts";
-import { noteOrder } from "./evolve/orders.ts";
+import { recordOperatorAction } from "./evolve/orders.ts";
 import type { ClusterState } from "./model.ts";
 
 /**
@@ -24,5 +24,5 @@ export function evolve(state: ClusterState, event: Event, time: Millis, wall: Mi
     wall: WallMillis,
   ) => void;
   reduce(state, event, state.wall);
-  if (event.askedBy !== undefined) noteOrder(state, event, event.askedBy);
+  if (event.askedBy !== undefined) recordOperatorAction(state, event, event.askedBy);
 }

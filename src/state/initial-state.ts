@@ -4,7 +4,7 @@ import { asMillis, asWallMillis } from "../kernel/ids.ts";
 import { OLDEST_FORMAT_WRITTEN } from "./migrations/index.ts";
 import type { ClusterState } from "./model.ts";
 import { DEFAULT_POLICY } from "./policy.ts";
-import { noStores } from "./stores.ts";
+import { createStores } from "./stores.ts";
 
 export function createClusterState(): ClusterState {
   return {
@@ -31,7 +31,7 @@ export function createClusterState(): ClusterState {
     tokens: new Map(),
     certificates: new Map(),
     revokedCertificates: new Map(),
-    stores: noStores(),
+    stores: createStores(),
     orders: [],
     digests: [],
   };

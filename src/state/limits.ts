@@ -54,7 +54,7 @@ export const OPERATION_RETRY_MS_MIN = 10_000;
 export const OPERATION_RETRY_MS_MAX = 600_000;
 
 /** Operation statuses resent per `expire`. */
-export const OPERATIONS_TOLD_MAX = 1_000;
+export const OPERATION_RETRIES_MAX = 1_000;
 
 /** Access tokens. Further ones are rejected. */
 export const TOKENS_MAX = 10_000;
@@ -71,7 +71,7 @@ export const CERTIFICATES_REVOKED_MAX = 10_000;
  * Minimum time that a certificate, revoked or not, is retained after it expires, to allow for clock skew. In
  * milliseconds.
  */
-export const CERTIFICATE_REVOKED_MS = 24 * 60 * 60 * 1_000;
+export const CERTIFICATE_RETENTION_MS = 24 * 60 * 60 * 1_000;
 
 /** Key-value stores. Further ones are rejected. */
 export const STORES_MAX = 1_000;
@@ -90,13 +90,13 @@ export const STORE_KEY_CHARACTERS_MAX = 1_024;
 export const STORE_NAME_CHARACTERS_MAX = 255;
 export const STORE_CHANGE_ID_CHARACTERS_MAX = 64;
 /** Count and total size of the recent changes, across all stores, that are retained for watchers. */
-export const STORE_CHANGES_KEPT_MAX = 10_000;
-export const STORE_CHANGES_KEPT_CHARACTERS_MAX = 16 * 1024 * 1024;
+export const RECENT_CHANGES_MAX = 10_000;
+export const RECENT_CHANGES_CHARACTERS_MAX = 16 * 1024 * 1024;
 
 /** Operator actions retained in the state. The log has all of them. */
-export const ORDERS_KEPT_MAX = 50;
+export const OPERATOR_ACTIONS_MAX = 50;
 /** Subjects recorded per operator action. */
-export const ORDER_SUBJECTS_MAX = 8;
+export const ACTION_SUBJECTS_MAX = 8;
 
 /** Maximum filter duration in milliseconds: 365 days. */
 export const REFUSE_MS_MAX = 365 * 24 * 60 * 60 * 1_000;
@@ -126,7 +126,7 @@ export const EXPIRY_EVENTS_MAX = 4_096;
 export const TASKS_AT_ONCE_MAX = 2_048;
 
 /** Size of the task terminations in one entry of a framework removal: half of an entry's capacity. */
-export const ENDS_BYTES_MAX = 4 * 1024 * 1024;
+export const TERMINATIONS_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Size of the corrections for a registering agent in one entry, excluding task events. */
 export const CORRECTIONS_BYTES_MAX = 2 * 1024 * 1024;
@@ -138,7 +138,7 @@ export const EXPIRED_OFFERS_MAX = 10_000;
 export const INVERSE_OFFERS_MAX = 1_000;
 
 /** Agent-framework pairs whose inverse offers are tracked. Further pairs get no inverse offer. */
-export const INVERSE_OFFERS_KEPT_MAX = 20_000;
+export const INVERSE_OFFERS_TRACKED_MAX = 20_000;
 
 /** Machines in the maintenance schedule. Larger schedules are rejected. */
 export const MACHINES_MAX = 10_000;

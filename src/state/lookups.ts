@@ -1,15 +1,15 @@
 // Lookup helpers for the cluster state.
-import { assert, present } from "../kernel/assert.ts";
+import { assert, assertDefined } from "../kernel/assert.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../kernel/ids.ts";
 import type { Agent, ClusterState, Executor, Framework, Task } from "./model.ts";
 
 /** For ids taken from an event. Throws if the framework does not exist. */
 export function frameworkOf(state: ClusterState, frameworkId: FrameworkId): Framework {
-  return present(state.frameworks.get(frameworkId), "event for an unknown framework", { frameworkId });
+  return assertDefined(state.frameworks.get(frameworkId), "event for an unknown framework", { frameworkId });
 }
 
 export function agentOf(state: ClusterState, agentId: AgentId): Agent {
-  return present(state.agents.get(agentId), "event for an unknown agent", { agentId });
+  return assertDefined(state.agents.get(agentId), "event for an unknown agent", { agentId });
 }
 
 /** Finds a live or unreachable task. */
@@ -19,7 +19,10 @@ export function findTask(state: ClusterState, frameworkId: FrameworkId, taskId: 
 }
 
 export function taskOf(state: ClusterState, frameworkId: FrameworkId, taskId: TaskId): Task {
-  return present(findTask(state, frameworkId, taskId), "event for an unknown task", { frameworkId, taskId });
+  return assertDefined(findTask(state, frameworkId, taskId), "event for an unknown task", {
+    frameworkId,
+    taskId,
+  });
 }
 
 export function findExecutor(
@@ -35,7 +38,7 @@ export function isConnected(party: { readonly connection: { readonly kind: strin
 }
 
 /** Adds a duration, saturating at Number.MAX_SAFE_INTEGER, which means "never". */
-export function after(now: Millis, spanMs: number): Millis {
-  assert(spanMs >= 0, "a duration is negative", { spanMs });
-  return Math.min(now + spanMs, Number.MAX_SAFE_INTEGER) as Millis;
+export function after(now: Millis, durationMs: number): Millis {
+  assert(durationMs >= 0, "a duration is negative", { spanMs: durationMs });
+  return Math.min(now + durationMs, Number.MAX_SAFE_INTEGER) as Millis;
 }

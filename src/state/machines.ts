@@ -15,7 +15,7 @@ export function machineOf({ hostname, ip }: AgentSpec): MachineId {
 }
 
 /** Returns the maintenance entry for the agent's machine, or undefined if none is scheduled. */
-export function plannedFor(
+export function findMaintenance(
   { maintenance }: { readonly maintenance: Pick<Maintenance, "machines"> },
   spec: AgentSpec,
 ): Machine | undefined {
@@ -24,18 +24,18 @@ export function plannedFor(
 }
 
 export function isDown(state: ClusterState, spec: AgentSpec): boolean {
-  return plannedFor(state, spec)?.mode === "down";
+  return findMaintenance(state, spec)?.mode === "down";
 }
 
 /** Returns the agents on the machines in registration order. `"registered"` excludes unreachable ones. */
 export function agentsOn(
   state: ClusterState,
   machines: ReadonlySet<string>,
-  which: "all" | "registered",
+  scope: "all" | "registered",
 ): readonly Agent[] {
   return [...state.agents.values()].filter(
     ({ spec, connection }) =>
-      (which === "all" || connection.kind !== "unreachable") && machines.has(machineKey(machineOf(spec))),
+      (scope === "all" || connection.kind !== "unreachable") && machines.has(machineKey(machineOf(spec))),
   );
 }
 

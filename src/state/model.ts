@@ -3,10 +3,10 @@
 // timestamps use wall-clock time.
 // Property names are part of the snapshot format and cannot be renamed.
 import type {
-  AgentFacts,
+  AgentProperties,
   AllocatorState,
   ConversionType,
-  Minimum,
+  MinAllocatable,
   RoleConstraints,
 } from "../allocator/index.ts";
 import type { Resources } from "../allocator/resources.ts";
@@ -80,7 +80,7 @@ export interface ClusterState {
   revokedCertificates: Map<string, RevokedCertificate>;
   stores: Stores;
   /** The audit log of recent operator actions. Newest last, at most OPERATOR_ACTIONS_MAX. */
-  orders: Order[];
+  orders: OperatorAction[];
   /** State digests computed by the leader, which replicas compare with their own. Newest last, at most DIGESTS_MAX. */
   digests: { readonly index: LogIndex; readonly digest: string }[];
 }
@@ -104,7 +104,7 @@ export interface AccessToken {
 }
 
 /** The contents of a certificate signed by the cluster's CA. */
-export interface CertificateFacts {
+export interface CertificateInfo {
   /** Derived from the key and the serial number. */
   readonly id: string;
   readonly name: string;
@@ -112,16 +112,16 @@ export interface CertificateFacts {
   readonly expiresAt: WallMillis;
 }
 
-export interface KnownCertificate extends CertificateFacts {
+export interface KnownCertificate extends CertificateInfo {
   readonly seenAt: WallMillis;
 }
 
-export interface RevokedCertificate extends CertificateFacts {
+export interface RevokedCertificate extends CertificateInfo {
   readonly revokedAt: WallMillis;
 }
 
 /** An audit record of an operator action. */
-export interface Order {
+export interface OperatorAction {
   readonly at: WallMillis;
   readonly by: string;
   /** The event kind. */
@@ -170,7 +170,7 @@ export interface FrameworkSpec {
   readonly roles: readonly RoleName[];
   readonly capabilities: readonly FrameworkCapability[];
   /** Per-role minimum offer sizes, which override the cluster's. */
-  readonly minimums?: readonly { readonly role: RoleName; readonly minimum: Minimum }[];
+  readonly minimums?: readonly { readonly role: RoleName; readonly minimum: MinAllocatable }[];
   /** The FrameworkInfo as received, without `id`. */
   readonly wire: Opaque;
 }
@@ -325,7 +325,7 @@ export interface AgentSpec {
   /** The agent supports task groups. */
   readonly takesGroups?: true;
   /** The attributes that offer constraints match on. Missing for agents in logs of older versions. */
-  readonly facts?: AgentFacts;
+  readonly facts?: AgentProperties;
   /** The AgentInfo as received, without `id`. */
   readonly wire: Opaque;
 }

@@ -27,16 +27,16 @@ function allocated(resource: unknown, role: RoleName): unknown {
 }
 
 /** Deep equality that ignores field order and treats undefined fields as absent. */
-export function sameOpaque(a: unknown, b: unknown): boolean {
+export function opaqueEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
   if (a instanceof Uint8Array || b instanceof Uint8Array) return sameBytes(a, b);
   if (Array.isArray(a) || Array.isArray(b)) {
     if (!Array.isArray(a) || !Array.isArray(b) || a.length !== b.length) return false;
-    return a.every((item: unknown, index) => sameOpaque(item, b[index]));
+    return a.every((item: unknown, index) => opaqueEqual(item, b[index]));
   }
   if (!isObject(a) || !isObject(b)) return false;
   const names = new Set([...Object.keys(a), ...Object.keys(b)]);
-  return [...names].every((name) => sameOpaque(a[name], b[name]));
+  return [...names].every((name) => opaqueEqual(a[name], b[name]));
 }
 
 function sameBytes(a: unknown, b: unknown): boolean {

@@ -39,7 +39,7 @@ export function countPairs(map: ReadonlyMap<unknown, ReadonlyMap<unknown, unknow
 }
 
 /** Evicts the oldest keys until at most `max` remain. */
-export function keepNewest<Key, Value>(map: Map<Key, Value>, max: number): void {
+export function evictOldest<Key, Value>(map: Map<Key, Value>, max: number): void {
   for (const key of map.keys()) {
     if (map.size <= max) return;
     map.delete(key);

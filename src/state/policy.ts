@@ -29,7 +29,7 @@ type Recorded<Value> = Value extends ReadonlySet<infer Item> ? readonly Item[] :
 
 interface Setting<Value> {
   /** The default, as in Mesos. */
-  readonly standard: Value;
+  readonly defaultValue: Value;
   record(value: Value): Recorded<Value>;
   restore(recorded: Recorded<Value>): Value;
 }
@@ -53,19 +53,19 @@ const ANY_ROLE = "*";
 const NAMES = Object.keys(SETTINGS) as readonly (keyof Policy)[];
 
 export const DEFAULT_POLICY: Policy = Object.fromEntries(
-  NAMES.map((name) => [name, SETTINGS[name].standard]),
+  NAMES.map((name) => [name, SETTINGS[name].defaultValue]),
 ) as unknown as Policy;
 
 /** Fills in defaults for the missing settings. */
-export function policyOf(given: Partial<Policy>): Policy {
-  return { ...DEFAULT_POLICY, ...given };
+export function policyOf(settings: Partial<Policy>): Policy {
+  return { ...DEFAULT_POLICY, ...settings };
 }
 
 /** Converts the given settings to log form. */
-export function recordedSettings(given: Partial<Policy>): RecordedPolicy {
-  const policy = policyOf(given);
+export function recordedSettings(settings: Partial<Policy>): RecordedPolicy {
+  const policy = policyOf(settings);
   return Object.fromEntries(
-    NAMES.filter((name) => given[name] !== undefined).map((name) => [name, recorded(name, policy)]),
+    NAMES.filter((name) => settings[name] !== undefined).map((name) => [name, recorded(name, policy)]),
   );
 }
 
@@ -73,8 +73,8 @@ export function recordedSettings(given: Partial<Policy>): RecordedPolicy {
 export function policyChanges(before: Policy, after: Policy): RecordedPolicy {
   const changed = NAMES.filter((name) => before[name] !== after[name])
     .map((name) => [name, recorded(name, before), recorded(name, after)] as const)
-    .filter(([, old, now]) => JSON.stringify(old) !== JSON.stringify(now));
-  return Object.fromEntries(changed.map(([name, , now]) => [name, now]));
+    .filter(([, old, next]) => JSON.stringify(old) !== JSON.stringify(next));
+  return Object.fromEntries(changed.map(([name, , next]) => [name, next]));
 }
 
 /** @throws InvariantError if a setting is unknown */
@@ -101,21 +101,21 @@ export function unlistedRoles<Role extends string>(
 }
 
 /** A setting whose value is already plain data. */
-function plain<Value>(standard: Value & Recorded<Value>): Setting<Value> {
+function plain<Value>(defaultValue: Value & Recorded<Value>): Setting<Value> {
   return {
-    standard,
+    defaultValue,
     record: (value) => value as Recorded<Value>,
     restore: (value) => value as Value,
   };
 }
 
 function names(): Setting<ReadonlySet<string>> {
-  return { standard: new Set(), record: sorted, restore: (list) => new Set(list) };
+  return { defaultValue: new Set(), record: sorted, restore: (list) => new Set(list) };
 }
 
 function namesOrNull(): Setting<ReadonlySet<string> | null> {
   return {
-    standard: null,
+    defaultValue: null,
     record: (set) => (set === null ? null : sorted(set)),
     restore: (list) => (list === null ? null : new Set(list)),
   };

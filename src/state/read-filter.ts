@@ -1,17 +1,17 @@
 // Filters the state, events and marks down to what one user may read. Views and `why` run on the filtered state, so
 // they need no checks of their own.
 import type { Acls, Rule } from "../access/acls.ts";
-import type { Action, Permission, Subject } from "../access/actions.ts";
-import type { Caller } from "../access/callers.ts";
+import type { AclObject, Action, Permission } from "../access/actions.ts";
+import type { Principal } from "../access/callers.ts";
 import { pathOfJob } from "../access/service-rules.ts";
-import { isVisible, mayDoToAll } from "../access/verdicts.ts";
-import { pathInId, taskSubject, workloadsOf } from "../access/workloads.ts";
-import type { ClusterState, Framework, Order } from "./model.ts";
+import { isAllowedForAll, isVisible } from "../access/verdicts.ts";
+import { pathInId, taskAclObject, workloadsOf } from "../access/workloads.ts";
+import type { ClusterState, Framework, OperatorAction } from "./model.ts";
 import type { Store } from "./stores.ts";
 
 /** A user and the ACLs as plain JSON, so that it can cross threads and be part of a response cache key. */
 export interface Reader {
-  readonly caller: Caller | null;
+  readonly caller: Principal | null;
   readonly acls: {
     readonly permissive: boolean;
     readonly rules: readonly [Action, readonly Rule[]][];
@@ -21,31 +21,31 @@ export interface Reader {
 const ALL_WORK = ["view_frameworks", "view_tasks", "view_executors", "view_services"] as const;
 
 /** Returns undefined if the user may read everything. */
-export function readerOf(acls: Acls | null, caller: Caller | null): Reader | undefined {
+export function readerOf(acls: Acls | null, caller: Principal | null): Reader | undefined {
   const all = [...ALL_WORK, "use_stores", "manage_tokens"] as const;
-  if (all.every((permission) => mayDoToAll(acls, caller, permission))) return undefined;
+  if (all.every((permission) => isAllowedForAll(acls, caller, permission))) return undefined;
   return { caller, acls: acls === null ? null : { permissive: acls.permissive, rules: [...acls.rules] } };
 }
 
-export function visibleState(state: ClusterState, acls: Acls | null, caller: Caller | null): ClusterState {
+export function visibleState(state: ClusterState, acls: Acls | null, caller: Principal | null): ClusterState {
   const reader = readerOf(acls, caller);
   return reader === undefined ? state : new ReadFilter(reader).state(state);
 }
 
 /** Event kinds that name no framework, task, store or credential. */
-const OF_CLUSTER =
+const CLUSTER_EVENT_KINDS =
   /^(ClusterFounded|FormatRaised|LeaderElected|PolicyChanged|WeightsUpdated|QuotasUpdated|Maintenance.*|Agent(Registered|Disconnected|Unreachable|Removed|Deactivated|Reactivated|DrainStarted|Drained))$/;
-const OF_CREDENTIALS = /^(Token|Certificate|AgentClaimed|AgentReleased)/;
+const CREDENTIAL_EVENT_KINDS = /^(Token|Certificate|AgentClaimed|AgentReleased)/;
 
 export class ReadFilter {
-  readonly #caller: Caller | null;
+  readonly #caller: Principal | null;
   readonly #acls: Acls | null;
   readonly #seesAllWork: boolean;
 
   constructor({ caller, acls }: Reader) {
     this.#caller = caller;
     this.#acls = acls === null ? null : { permissive: acls.permissive, rules: new Map(acls.rules) };
-    this.#seesAllWork = ALL_WORK.every((permission) => mayDoToAll(this.#acls, caller, permission));
+    this.#seesAllWork = ALL_WORK.every((permission) => isAllowedForAll(this.#acls, caller, permission));
   }
 
   /** Resource totals still cover the whole cluster. */
@@ -53,23 +53,23 @@ export class ReadFilter {
     const all = new Map(
       [...state.stores.all].flatMap(([id, store]) => this.#store(store).map((each) => [id, each] as const)),
     );
-    const orders = state.orders.filter((order) => this.seesOrder(order));
-    const seen = { ...state, orders, stores: { ...state.stores, all, recent: new Map() } };
-    if (this.#seesAllWork) return seen;
+    const orders = state.orders.filter((action) => this.seesOperatorAction(action));
+    const visible = { ...state, orders, stores: { ...state.stores, all, recent: new Map() } };
+    if (this.#seesAllWork) return visible;
     const frameworks = this.#frameworks(state.frameworks);
     const agents = [...state.agents].map(([id, agent]) => {
-      const isSeen = ([frameworkId]: readonly [Framework["id"], unknown]) => frameworks.has(frameworkId);
+      const isReadable = ([frameworkId]: readonly [Framework["id"], unknown]) => frameworks.has(frameworkId);
       return [
         id,
         {
           ...agent,
-          tasks: new Map([...agent.tasks].filter(isSeen)),
-          executors: new Map([...agent.executors].filter(isSeen)),
+          tasks: new Map([...agent.tasks].filter(isReadable)),
+          executors: new Map([...agent.executors].filter(isReadable)),
         },
       ] as const;
     });
     return {
-      ...seen,
+      ...visible,
       frameworks,
       completedFrameworks: this.#frameworks(state.completedFrameworks),
       agents: new Map(agents),
@@ -77,32 +77,32 @@ export class ReadFilter {
     };
   }
 
-  seesOrder({ kind, about, via }: Pick<Order, "kind"> & Partial<Order>): boolean {
+  seesOperatorAction({ kind, about, via }: Pick<OperatorAction, "kind"> & Partial<OperatorAction>): boolean {
     if (via !== undefined) return about?.every((path) => this.#sees("view_services", { path })) === true;
-    if (OF_CREDENTIALS.test(kind)) return this.#sees("manage_tokens", {});
-    return this.#seesAllWork || OF_CLUSTER.test(kind);
+    if (CREDENTIAL_EVENT_KINDS.test(kind)) return this.#sees("manage_tokens", {});
+    return this.#seesAllWork || CLUSTER_EVENT_KINDS.test(kind);
   }
 
   /**
    * Hides events from a restricted user unless they are known to be harmless.
    * @param state used to look up framework owners
    */
-  seesEvent(event: { readonly kind: Order["kind"] }, now: ClusterState): boolean {
+  seesEvent(event: { readonly kind: OperatorAction["kind"] }, state: ClusterState): boolean {
     const { store, frameworkId, taskId } = event as {
       readonly store?: Pick<Store, "owner" | "name">;
       readonly frameworkId?: Framework["id"];
       readonly taskId?: string;
     };
     if (store !== undefined) return this.#seesWhole(store);
-    if (this.seesOrder({ kind: event.kind })) return true;
+    if (this.seesOperatorAction({ kind: event.kind })) return true;
     if (frameworkId === undefined || taskId === undefined) return false;
-    const framework = now.frameworks.get(frameworkId) ?? now.completedFrameworks.get(frameworkId);
-    return framework !== undefined && this.#sees("view_tasks", taskSubject(ownerOf(framework), taskId));
+    const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
+    return framework !== undefined && this.#sees("view_tasks", taskAclObject(ownerOf(framework), taskId));
   }
 
   /** Marks are stored as text without ids, so they can be filtered only by kind. */
   seesMark({ kind, text }: { readonly kind: string; readonly text: string }): boolean {
-    if (kind === "order" && OF_CREDENTIALS.test(text)) return this.#sees("manage_tokens", {});
+    if (kind === "order" && CREDENTIAL_EVENT_KINDS.test(text)) return this.#sees("manage_tokens", {});
     return this.#seesAllWork || kind === "election" || kind === "agent";
   }
 
@@ -110,24 +110,24 @@ export class ReadFilter {
     return this.#seesAllWork;
   }
 
-  #sees(permission: Permission, subject: Subject): boolean {
+  #sees(permission: Permission, subject: AclObject): boolean {
     return isVisible(this.#acls, this.#caller, permission, subject);
   }
 
   #frameworks(all: ClusterState["frameworks"]): ClusterState["frameworks"] {
-    const seen: ClusterState["frameworks"] = new Map();
+    const visible: ClusterState["frameworks"] = new Map();
     for (const [id, framework] of all) {
       const owner = ownerOf(framework);
       if (!this.#sees("view_frameworks", owner)) continue;
-      const isSeen = (taskId: string): boolean => this.#sees("view_tasks", taskSubject(owner, taskId));
-      seen.set(id, {
+      const isReadable = (taskId: string): boolean => this.#sees("view_tasks", taskAclObject(owner, taskId));
+      visible.set(id, {
         ...framework,
-        tasks: new Map([...framework.tasks].filter(([taskId]) => isSeen(taskId))),
-        unreachableTasks: new Map([...framework.unreachableTasks].filter(([taskId]) => isSeen(taskId))),
-        completedTasks: framework.completedTasks.filter((task) => isSeen(task.id)),
+        tasks: new Map([...framework.tasks].filter(([taskId]) => isReadable(taskId))),
+        unreachableTasks: new Map([...framework.unreachableTasks].filter(([taskId]) => isReadable(taskId))),
+        completedTasks: framework.completedTasks.filter((task) => isReadable(task.id)),
       });
     }
-    return seen;
+    return visible;
   }
 
   #seesWhole({ owner, name }: Pick<Store, "owner" | "name">): boolean {
@@ -147,7 +147,7 @@ export class ReadFilter {
   }
 }
 
-function ownerOf({ spec: { user, principal, name } }: Framework): Subject {
+function ownerOf({ spec: { user, principal, name } }: Framework): AclObject {
   return { user, ...(principal === null ? {} : { principal }), ...workloadsOf(name) };
 }
 

@@ -1,10 +1,10 @@
 // Supplies the allocator with frameworks' per-role requirements and agents' attributes. They are read from the state,
 // so a restored state allocates identically.
 import type {
-  AgentFacts,
+  AgentProperties,
   AllocateOptions,
   ConstraintCache,
-  Minimum,
+  MinAllocatable,
   RequirementsSource,
   RoleConstraints,
 } from "../allocator/index.ts";
@@ -22,31 +22,31 @@ export function allocateOptions(state: ClusterState, cache?: ConstraintCache): A
     outstanding: () => state.offers.values(),
     requirements: {
       requirementsOf: requirementsIn(state),
-      factsOf: (agentId) => factsOf(state, agentId),
+      propertiesOf: (agentId) => factsOf(state, agentId),
       ...(cache === undefined ? {} : { cache }),
     },
   };
 }
 
 /** Indexed by role, because a framework may have thousands of roles. */
-interface Asked {
+interface FrameworkRequirements {
   readonly constraints: ReadonlyMap<RoleName, RoleConstraints>;
-  readonly minimums: ReadonlyMap<RoleName, Minimum>;
+  readonly minimums: ReadonlyMap<RoleName, MinAllocatable>;
 }
 
 /** Caches each framework's requirements on first use. Valid only while the state is unchanged. */
 function requirementsIn(state: ClusterState): RequirementsSource["requirementsOf"] {
-  const known = new Map<FrameworkId, Asked>();
+  const cache = new Map<FrameworkId, FrameworkRequirements>();
   return (frameworkId, role) => {
-    const asked = known.get(frameworkId) ?? askedBy(state.frameworks.get(frameworkId));
-    known.set(frameworkId, asked);
-    const constraints = asked.constraints.get(role) ?? null;
-    const minimum = asked.minimums.get(role) ?? null;
+    const requirements = cache.get(frameworkId) ?? readRequirements(state.frameworks.get(frameworkId));
+    cache.set(frameworkId, requirements);
+    const constraints = requirements.constraints.get(role) ?? null;
+    const minimum = requirements.minimums.get(role) ?? null;
     return constraints === null && minimum === null ? null : { constraints, minimum };
   };
 }
 
-function askedBy(framework: Framework | undefined): Asked {
+function readRequirements(framework: Framework | undefined): FrameworkRequirements {
   const { offerConstraints = [], spec } = framework ?? {};
   return {
     constraints: new Map(offerConstraints.map(({ role, constraints }) => [role, constraints])),
@@ -54,13 +54,13 @@ function askedBy(framework: Framework | undefined): Asked {
   };
 }
 
-function factsOf(state: ClusterState, agentId: AgentId): AgentFacts {
+function factsOf(state: ClusterState, agentId: AgentId): AgentProperties {
   const spec = state.agents.get(agentId)?.spec;
-  return spec?.facts ?? factsFromTexts(spec);
+  return spec?.facts ?? attributesAsText(spec);
 }
 
 /** For agents that registered under an older version: treats all attributes as text. */
-function factsFromTexts(spec: AgentSpec | undefined): AgentFacts {
+function attributesAsText(spec: AgentSpec | undefined): AgentProperties {
   const attributes = Object.entries(spec?.attributes ?? {}).map(([name, text]) => ({ name, text }));
   return { hostname: spec?.hostname ?? "", region: null, zone: null, attributes };
 }

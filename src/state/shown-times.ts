@@ -6,12 +6,12 @@ import type { ClusterState } from "./model.ts";
 type Clocks = Pick<ClusterState, "time" | "wall">;
 
 /** @param clusterTime "never" is returned unchanged */
-export function shownAt({ time, wall }: Clocks, moment: Millis): Millis {
-  return moment >= Number.MAX_SAFE_INTEGER ? moment : ((moment + wall - time) as Millis);
+export function toWallTime({ time, wall }: Clocks, clusterTime: Millis): Millis {
+  return clusterTime >= Number.MAX_SAFE_INTEGER ? clusterTime : ((clusterTime + wall - time) as Millis);
 }
 
 /** Converts the filter expiry times and the roles' wait times. */
-export function shownExplanation(
+export function explanationInWallTime(
   clocks: Clocks,
   { roles, agents }: Explanation,
 ): Pick<Explanation, "roles" | "agents"> {
@@ -21,26 +21,27 @@ export function shownExplanation(
       const { since, seesAllFrom } = role.waiting;
       return {
         ...role,
-        waiting: { since: shownAt(clocks, since), seesAllFrom: shownAt(clocks, seesAllFrom) },
+        waiting: { since: toWallTime(clocks, since), seesAllFrom: toWallTime(clocks, seesAllFrom) },
       };
     }),
-    agents: agents.map((agent) => ({ ...agent, verdict: shownVerdict(clocks, agent.verdict) })),
+    agents: agents.map((agent) => ({ ...agent, verdict: verdictInWallTime(clocks, agent.verdict) })),
   };
 }
 
 type Verdict = AgentVerdict["verdict"];
-type Refusals = Extract<Verdict, { readonly kind: "refused" }>["reasons"];
+type Rejections = Extract<Verdict, { readonly kind: "refused" }>["reasons"];
 
-function shownVerdict(clocks: Clocks, verdict: Verdict): Verdict {
-  if (verdict.kind === "refused") return { ...verdict, reasons: shownRefusals(clocks, verdict.reasons) };
-  return verdict.kind === "closed" ? { ...verdict, own: shownRefusals(clocks, verdict.own) } : verdict;
+function verdictInWallTime(clocks: Clocks, verdict: Verdict): Verdict {
+  if (verdict.kind === "refused")
+    return { ...verdict, reasons: rejectionsInWallTime(clocks, verdict.reasons) };
+  return verdict.kind === "closed" ? { ...verdict, own: rejectionsInWallTime(clocks, verdict.own) } : verdict;
 }
 
-function shownRefusals(clocks: Clocks, refusals: Refusals): Refusals {
-  return refusals.map((refusal) => {
-    const { reason } = refusal;
-    if (reason.kind !== "filter") return refusal;
-    const filter = { ...reason.filter, until: shownAt(clocks, reason.filter.until) };
-    return { ...refusal, reason: { ...reason, filter } };
+function rejectionsInWallTime(clocks: Clocks, rejections: Rejections): Rejections {
+  return rejections.map((rejection) => {
+    const { reason } = rejection;
+    if (reason.kind !== "filter") return rejection;
+    const filter = { ...reason.filter, until: toWallTime(clocks, reason.filter.until) };
+    return { ...rejection, reason: { ...reason, filter } };
   });
 }

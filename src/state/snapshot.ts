@@ -3,11 +3,11 @@
 // stopped. See checkpoint/walk.ts for incremental snapshots.
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
-import type { Hash, NewHash } from "../kernel/ports.ts";
+import type { Hash, HashFactory } from "../kernel/ports.ts";
 import type { Result } from "../kernel/result.ts";
 import { createSnapshotDecoder } from "./checkpoint/decoder.ts";
-import { joined } from "./checkpoint/joined.ts";
-import { beginWalk } from "./checkpoint/walk.ts";
+import { concatChunks } from "./checkpoint/joined.ts";
+import { startSnapshotWalk } from "./checkpoint/walk.ts";
 import type { DecodeError } from "./codec.ts";
 import type { ClusterState } from "./model.ts";
 
@@ -16,9 +16,9 @@ export { createClusterState } from "./initial-state.ts";
 /** Encodes the state in one step, without computing a digest. For tools and tests; masters use a walk. */
 export function encodeSnapshot(state: ClusterState): Uint8Array {
   const chunks: Uint8Array[] = [];
-  const walk = beginWalk(state, undefined, () => NO_HASH);
+  const walk = startSnapshotWalk(state, undefined, () => NO_HASH);
   for (let chunk = walk.next(); chunk !== null; chunk = walk.next()) chunks.push(chunk);
-  return joined(chunks);
+  return concatChunks(chunks);
 }
 
 const NO_HASH: Hash = { update: () => undefined, digest: () => new Uint8Array() };
@@ -36,8 +36,8 @@ export function digestOf(snapshot: Uint8Array): string {
 }
 
 /** @param chunkUnitsMax must match the masters whose digests are compared with this one */
-export function digest(state: ClusterState, chunkUnitsMax?: number, newHash?: NewHash): string {
-  const walk = beginWalk(state, chunkUnitsMax, newHash);
-  while (!walk.over()) walk.next();
+export function digest(state: ClusterState, chunkUnitsMax?: number, newHash?: HashFactory): string {
+  const walk = startSnapshotWalk(state, chunkUnitsMax, newHash);
+  while (!walk.isDone()) walk.next();
   return walk.digest();
 }

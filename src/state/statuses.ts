@@ -75,7 +75,7 @@ export function orLost(framework: { readonly spec: FrameworkSpec }, state: TaskS
 }
 
 /** Returns the ids that identify a task in events. */
-export function refOf(
+export function taskRef(
   framework: Framework,
   task: Task,
 ): { frameworkId: FrameworkId; taskId: TaskId; agentId: AgentId } {

@@ -1,11 +1,11 @@
 // Frameworks' key-value stores. A store has an owner, a name and versioned keys. A revision is the cluster's event
 // count at the time of a change, so revisions are unique and increase across all stores.
 import type { FrameworkId } from "../kernel/ids.ts";
-import { ownText } from "../kernel/own-text.ts";
+import { detachString } from "../kernel/own-text.ts";
 import { STORE_ENTRY_CHARACTERS } from "./limits.ts";
 
 /** msgpackr decodes longer strings into their own memory, so they need no copy. */
-const CUT_CHARACTERS_MAX = 128;
+const SLICED_STRING_CHARACTERS_MAX = 128;
 
 export interface Stores {
   /** By `storeIdOf`; at most STORES_MAX. */
@@ -53,7 +53,7 @@ export interface RecentChange {
   readonly deleted: readonly string[];
 }
 
-export function noStores(): Stores {
+export function createStores(): Stores {
   return { all: new Map(), recent: new Map(), recentCharacters: 0, forgotten: 0 };
 }
 
@@ -73,19 +73,23 @@ export function findStore({ all }: Stores, { owner, name }: StoreName): Store | 
 }
 
 /** Returns the entry's size in characters, including a fixed overhead. */
-export function charactersOf({ key, value }: StoreValue): number {
+export function entrySize({ key, value }: StoreValue): number {
   return STORE_ENTRY_CHARACTERS + key.length + value.length;
 }
 
 /** Copies the entry's strings, so that a long-lived entry does not retain the buffer it was decoded from. */
-export function ownEntry(entry: StoredEntry): StoredEntry {
+export function detachEntry(entry: StoredEntry): StoredEntry {
   const { key, value } = entry;
-  return { ...entry, key: ownText(key), value: value.length > CUT_CHARACTERS_MAX ? value : ownText(value) };
+  return {
+    ...entry,
+    key: detachString(key),
+    value: value.length > SLICED_STRING_CHARACTERS_MAX ? value : detachString(value),
+  };
 }
 
-export function charactersOfChange({ put, deleted }: Pick<RecentChange, "put" | "deleted">): number {
+export function changeSize({ put, deleted }: Pick<RecentChange, "put" | "deleted">): number {
   let characters = STORE_ENTRY_CHARACTERS;
-  for (const entry of put) characters += charactersOf(entry);
+  for (const entry of put) characters += entrySize(entry);
   for (const key of deleted) characters += STORE_ENTRY_CHARACTERS + key.length;
   return characters;
 }

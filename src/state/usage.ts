@@ -1,5 +1,5 @@
 // Resource usage on an agent. Uses are subtracted one by one, because a union would hide a port that is used twice.
-import { contains, has, type Resources, withoutExclusive } from "../allocator/index.ts";
+import { contains, hasResource, type Resources, withoutExclusive } from "../allocator/index.ts";
 import type { FrameworkId, TaskId } from "../kernel/ids.ts";
 import { executorsOn } from "./evolve/executors.ts";
 import { frameworkOf, taskOf } from "./lookups.ts";
@@ -13,24 +13,24 @@ import { pairsOf } from "./pairs.ts";
 export function* usesOf(
   state: ClusterState,
   agent: Agent,
-  comesBack: (frameworkId: FrameworkId, taskId: TaskId) => boolean = () => true,
+  willReturn: (frameworkId: FrameworkId, taskId: TaskId) => boolean = () => true,
 ): Generator<Resources> {
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const task = taskOf(state, frameworkId, taskId);
-    const away = frameworkOf(state, frameworkId).unreachableTasks.has(taskId);
-    if (task.holdsResources || (away && comesBack(frameworkId, taskId))) yield task.resources;
+    const isUnreachable = frameworkOf(state, frameworkId).unreachableTasks.has(taskId);
+    if (task.holdsResources || (isUnreachable && willReturn(frameworkId, taskId))) yield task.resources;
   }
   for (const [, executor] of executorsOn(state, agent)) yield executor.resources;
 }
 
 /** Returns true if a task or an executor holds any of the resources. */
 export function isInUse(uses: Iterable<Resources>, resources: Resources): boolean {
-  for (const use of uses) if (resources.some((resource) => has(use, resource))) return true;
+  for (const use of uses) if (resources.some((resource) => hasResource(use, resource))) return true;
   return false;
 }
 
 /** Returns the total minus the uses, or null if they do not fit. Shared resources are not subtracted. */
-export function leftOf(total: Resources, uses: Iterable<Resources>): Resources | null {
+export function subtractUses(total: Resources, uses: Iterable<Resources>): Resources | null {
   let left = total;
   for (const use of uses) {
     if (!contains(left, use)) return null;

@@ -1,6 +1,6 @@
 // Finds and identifies persistent volumes among resources. A volume's mount settings (`DiskInfo.volume`: path and mode)
 // may differ between uses, so they are not part of its identity.
-import { type Meta, metaOf } from "../allocator/meta.ts";
+import { type Meta, parseMeta } from "../allocator/meta.ts";
 import { makeResources } from "../allocator/resource-parts.ts";
 import type { Resource, Resources } from "../allocator/resources.ts";
 import { asId, type RoleName } from "../kernel/ids.ts";
@@ -16,13 +16,15 @@ export function volumesAfter(
   converted: Resources,
   stamp: number,
 ): readonly AgentVolume[] | undefined {
-  const made = volumesIn(converted);
-  if (made.length === 0 && volumesIn(consumed).length === 0) return before;
-  const kept = new Set(made.map(keyOf));
-  const gone = new Set(volumesIn(consumed).map(keyOf));
-  const left = (before ?? []).filter((volume) => !gone.has(keyOf(volume)) || kept.has(keyOf(volume)));
-  const known = new Set(left.map(keyOf));
-  const fresh = made.filter((volume) => !known.has(keyOf(volume)));
+  const created = volumesIn(converted);
+  if (created.length === 0 && volumesIn(consumed).length === 0) return before;
+  const retained = new Set(created.map(volumeKey));
+  const gone = new Set(volumesIn(consumed).map(volumeKey));
+  const left = (before ?? []).filter(
+    (volume) => !gone.has(volumeKey(volume)) || retained.has(volumeKey(volume)),
+  );
+  const known = new Set(left.map(volumeKey));
+  const fresh = created.filter((volume) => !known.has(volumeKey(volume)));
   return [...left, ...fresh.map((volume) => ({ ...volume, since: stamp }))];
 }
 
@@ -30,30 +32,32 @@ export function volumesAfter(
 export function volumesIn(resources: Resources): readonly Omit<AgentVolume, "since">[] {
   const volumes = new Map<string, Omit<AgentVolume, "since">>();
   for (const { meta } of resources) {
-    const volume = volumeOf(metaOf(meta));
-    if (volume !== null) volumes.set(keyOf(volume), volume);
+    const volume = volumeOf(parseMeta(meta));
+    if (volume !== null) volumes.set(volumeKey(volume), volume);
   }
   return [...volumes.values()];
 }
 
-export function keyOf({ role, id }: Pick<AgentVolume, "role" | "id">): string {
+export function volumeKey({ role, id }: Pick<AgentVolume, "role" | "id">): string {
   return JSON.stringify([role, id]);
 }
 
 /** Replaces each volume with the matching known one, ignoring mount settings. Unknown volumes are left unchanged. */
 export function withKnownVolumes(resources: Resources, known: Resources): Resources {
   if (!resources.some(isVolume)) return resources;
-  const byVolume = new Map(known.filter(isVolume).map((resource) => [volumeText(resource), resource.meta]));
+  const byVolume = new Map(
+    known.filter(isVolume).map((resource) => [comparisonKey(resource), resource.meta]),
+  );
   const parts = resources.map((resource) => ({
     ...resource,
-    meta: (isVolume(resource) ? byVolume.get(volumeText(resource)) : undefined) ?? resource.meta,
+    meta: (isVolume(resource) ? byVolume.get(comparisonKey(resource)) : undefined) ?? resource.meta,
   }));
   const made = makeResources(parts);
   return made.ok ? made.value : resources;
 }
 
 function isVolume({ meta }: Resource): boolean {
-  return meta !== "" && volumeOf(metaOf(meta)) !== null;
+  return meta !== "" && volumeOf(parseMeta(meta)) !== null;
 }
 
 function volumeOf({ disk, reservations = [] }: Meta): Omit<AgentVolume, "since"> | null {
@@ -67,8 +71,8 @@ function volumeOf({ disk, reservations = [] }: Meta): Omit<AgentVolume, "since">
 }
 
 /** Returns a comparison key without the mount settings and the principal, which Mesos also ignores. */
-function volumeText({ name, meta }: Resource): string {
-  const { disk, ...rest } = metaOf(meta);
+function comparisonKey({ name, meta }: Resource): string {
+  const { disk, ...rest } = parseMeta(meta);
   const { volume: _volume, persistence, ...source } = disk ?? {};
   return JSON.stringify([name, rest, source, persistence?.id]);
 }

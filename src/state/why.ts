@@ -1,12 +1,12 @@
 // Explains why a framework gets no offers or a task is still pending. Combines the allocator's explanation of the next
 // cycle with cluster state: which frameworks hold each agent and since when, and what a task is waiting for. The report
 // is plain data; the CLI and the web UI render it.
-import { taskSubject, workloadsOf } from "../access/workloads.ts";
+import { taskAclObject, workloadsOf } from "../access/workloads.ts";
 import {
   type AgentVerdict,
   type Explanation,
   explain,
-  format,
+  formatResources,
   NO_RESOURCES,
   type Resources,
   sum,
@@ -15,10 +15,10 @@ import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "..
 import { pushAll } from "../kernel/lists.ts";
 import { executorsOn } from "./evolve/executors.ts";
 import { after, findExecutor } from "./lookups.ts";
-import { machineText, plannedFor } from "./machines.ts";
-import type { Agent, ClusterState, Deactivation, Framework, Offer, Order, Task } from "./model.ts";
+import { findMaintenance, machineText } from "./machines.ts";
+import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
 import { allocateOptions } from "./requirements.ts";
-import { shownAt, shownExplanation } from "./shown-times.ts";
+import { explanationInWallTime, toWallTime } from "./shown-times.ts";
 import { groupOf } from "./task-groups.ts";
 
 export interface WhyReport {
@@ -42,10 +42,10 @@ export interface WhyReport {
    * Recent operator actions on the framework, its roles, the task's agent and excluded agents. Omitted if there are
    * none.
    */
-  readonly orders?: readonly Order[];
+  readonly orders?: readonly OperatorAction[];
 }
 
-const MACHINES_SHOWN_MAX = 10;
+const MACHINES_LISTED_MAX = 10;
 
 /** Omits the stream id, which acts as the framework's credential. */
 export type ConnectionView =
@@ -85,19 +85,19 @@ export interface GroupView {
   readonly resources: Resources;
 }
 
-const GROUP_TASKS_SHOWN_MAX = 10;
+const GROUP_TASKS_LISTED_MAX = 10;
 
 export interface AgentView extends AgentVerdict {
   readonly hostname: string;
   /** Set if an operator has deactivated or drained the agent. */
-  readonly keptOut: KeptOut | null;
+  readonly keptOut: AgentExclusion | null;
   /** The start of the machine's scheduled maintenance, or null. */
   readonly unavailableFrom: Millis | null;
   /** The frameworks that use or are offered resources of the agent. */
   readonly holders: readonly Holder[];
 }
 
-export interface KeptOut {
+export interface AgentExclusion {
   readonly kind: "deactivated" | "draining" | "drained";
   readonly since: Millis;
 }
@@ -128,7 +128,7 @@ const RUN_PREFIX = "run ";
 export function findSubjects(
   state: ClusterState,
   text: string,
-  isCalled: (task: Task) => boolean,
+  hasName: (task: Task) => boolean,
 ): readonly WhySubject[] {
   const exact: WhySubject[] = [];
   const named: WhySubject[] = [];
@@ -138,12 +138,12 @@ export function findSubjects(
     const tasks = tasksOf(framework);
     const task = tasks.find((each) => each.id === text);
     if (task !== undefined) exact.push({ frameworkId: id, taskId: task.id });
-    const called = tasks.filter((each) => each !== task && isCalled(each));
+    const matching = tasks.filter((each) => each !== task && hasName(each));
     pushAll(
       named,
-      called.map((each) => ({ frameworkId: id, taskId: each.id })),
+      matching.map((each) => ({ frameworkId: id, taskId: each.id })),
     );
-    if (called.length === 0 && spec.name === `${RUN_PREFIX}${text}`) named.push({ frameworkId: id });
+    if (matching.length === 0 && spec.name === `${RUN_PREFIX}${text}`) named.push({ frameworkId: id });
   }
   const found = [...exact, ...named];
   return found.length > 0 ? found : inRole(state, text);
@@ -174,19 +174,19 @@ export function why(
   const explanation =
     active === undefined
       ? null
-      : shownExplanation(state, explain(state.allocator, now, framework.id, needs, options));
+      : explanationInWallTime(state, explain(state.allocator, now, framework.id, needs, options));
   const agents = (explanation?.agents ?? []).map((verdict) => agentView(state, verdict));
   const keptOut = agents.filter((agent) => agent.keptOut !== null).map(({ agentId }) => agentId);
-  const orders = ordersAbout(state, [
+  const orders = findOperatorActions(state, [
     framework.id,
     ...framework.spec.roles,
     ...keptOut,
     ...(task === undefined
       ? []
-      : [task.agentId, taskSubject(workloadsOf(framework.spec.name), task.id).path ?? ""]),
+      : [task.agentId, taskAclObject(workloadsOf(framework.spec.name), task.id).path ?? ""]),
   ]);
   return {
-    at: shownAt(state, now),
+    at: toWallTime(state, now),
     framework: {
       id: framework.id,
       name: framework.spec.name,
@@ -202,20 +202,20 @@ export function why(
   };
 }
 
-function ordersAbout({ orders }: ClusterState, names: readonly string[]): readonly Order[] {
+function findOperatorActions({ orders }: ClusterState, names: readonly string[]): readonly OperatorAction[] {
   return orders.filter(({ about }) => about.some((name) => names.includes(name)));
 }
 
 function machinesDown({ maintenance }: ClusterState): readonly string[] {
   const down = [...maintenance.machines.values()].filter(({ mode }) => mode === "down");
-  return down.slice(0, MACHINES_SHOWN_MAX).map(({ id }) => machineText(id));
+  return down.slice(0, MACHINES_LISTED_MAX).map(({ id }) => machineText(id));
 }
 
 function connectionOf(state: ClusterState, { connection }: Framework): ConnectionView {
   if (connection.kind === "connected") return { kind: "connected" };
   return connection.kind === "completed"
     ? connection
-    : { ...connection, deadline: shownAt(state, connection.deadline) };
+    : { ...connection, deadline: toWallTime(state, connection.deadline) };
 }
 
 function tasksOf(framework: Framework): readonly Task[] {
@@ -243,7 +243,7 @@ function groupView(framework: Framework, task: Task, size: number): GroupView {
   const executor = executorId === null ? undefined : findExecutor(framework, agentId, executorId);
   return {
     size,
-    taskIds: tasks.slice(0, GROUP_TASKS_SHOWN_MAX).map(({ id }) => id),
+    taskIds: tasks.slice(0, GROUP_TASKS_LISTED_MAX).map(({ id }) => id),
     resources: sum([...tasks.map(({ resources }) => resources), executor?.resources ?? NO_RESOURCES]),
   };
 }
@@ -254,7 +254,7 @@ function offersOf(state: ClusterState, framework: Framework): readonly OfferView
     const offer = state.offers.get(offerId);
     if (offer === undefined) continue;
     const { id, agentId, role, resources, optimistic } = offer;
-    const madeAt = shownAt(state, offer.madeAt);
+    const madeAt = toWallTime(state, offer.madeAt);
     const view = { id, agentId, hostname: hostnameOf(state, agentId), role, resources, madeAt };
     views.push(optimistic === true ? { ...view, optimistic } : view);
   }
@@ -264,13 +264,13 @@ function offersOf(state: ClusterState, framework: Framework): readonly OfferView
 function agentView(state: ClusterState, verdict: AgentVerdict): AgentView {
   const agent = state.agents.get(verdict.agentId);
   const holders = agent === undefined ? [] : holdersOf(state, agent);
-  const keptOut = agent?.deactivation === undefined ? null : keptOutBy(agent.deactivation);
-  const planned = agent === undefined ? undefined : plannedFor(state, agent.spec);
+  const keptOut = agent?.deactivation === undefined ? null : toExclusion(agent.deactivation);
+  const planned = agent === undefined ? undefined : findMaintenance(state, agent.spec);
   const unavailableFrom = planned === undefined ? null : millisOf(planned.unavailability.start);
   return { ...verdict, hostname: hostnameOf(state, verdict.agentId), keptOut, unavailableFrom, holders };
 }
 
-function keptOutBy({ since, drain }: Deactivation): KeptOut {
+function toExclusion({ since, drain }: Deactivation): AgentExclusion {
   return drain === null ? { kind: "deactivated", since } : { kind: drain.state, since: drain.since };
 }
 
@@ -312,7 +312,7 @@ function holder(
   offers: readonly Offer[],
 ): Holder {
   const [oldest] = offers;
-  const since = oldest === undefined ? null : shownAt(state, oldest.madeAt);
+  const since = oldest === undefined ? null : toWallTime(state, oldest.madeAt);
   const afterMs = state.policy.optimisticAfterMs;
   return {
     frameworkId,
@@ -356,6 +356,6 @@ export function whyJson(report: WhyReport): string {
   return JSON.stringify(report, (field, value: unknown) => {
     if (typeof value === "bigint") return Number(value);
     // Quota figures use some of the same field names but are not arrays.
-    return RESOURCE_FIELDS.has(field) && Array.isArray(value) ? format(value as Resources) : value;
+    return RESOURCE_FIELDS.has(field) && Array.isArray(value) ? formatResources(value as Resources) : value;
   });
 }

@@ -2,9 +2,9 @@
 import { readFile } from "node:fs/promises";
 import { afterAll, expect, test } from "vitest";
 import { Framework, runTasks, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
-import { present } from "../../src/kernel/assert.ts";
+import { assertDefined } from "../../src/kernel/assert.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { HandScheduler } from "../support/hand-scheduler.ts";
+import { ManualScheduler } from "../support/hand-scheduler.ts";
 import { commonIndex, type MemberLog, readMember, rebuild } from "../support/rebuild.ts";
 
 const MASTERS = ["m1", "m2", "m3"];
@@ -17,7 +17,7 @@ test("recovers frameworks, agents, tasks and history after a restart of all proc
   cluster = await startTestCluster({ masters: 3, agents: 2 });
   await cluster.ready();
   await completedFramework();
-  const first = new HandScheduler(cluster, {
+  const first = new ManualScheduler(cluster, {
     name: "stays",
     info: { labels: { labels: [{ key: "a", value: "b" }] } },
   });
@@ -30,7 +30,8 @@ test("recovers frameworks, agents, tasks and history after a restart of all proc
   const logs = await readLogs();
   const index = commonIndex(logs);
   const digests = logs.map((log) => rebuild(log, index));
-  for (const bytes of digests) expect(Buffer.compare(bytes, present(digests[0], "a master's state"))).toBe(0);
+  for (const bytes of digests)
+    expect(Buffer.compare(bytes, assertDefined(digests[0], "a master's state"))).toBe(0);
   for (const task of running) expect(await isAlive(task)).toBe(true);
 
   const { dataDirectory, port } = cluster;
@@ -38,16 +39,16 @@ test("recovers frameworks, agents, tasks and history after a restart of all proc
   await cluster.ready();
   expect(await viewOf(cluster)).toEqual(before);
 
-  const again = new HandScheduler(cluster, {
+  const again = new ManualScheduler(cluster, {
     name: "stays",
-    frameworkId: present(first.framework.id(), "the framework id"),
+    frameworkId: assertDefined(first.framework.id(), "the framework id"),
   });
   await again.start();
   expect(again.framework.id()).toBe(first.framework.id());
   await again.framework.reconcile();
   for (const status of running) {
-    const told = await again.until(status.task_id.value, "TASK_RUNNING");
-    expect(told.agent_id).toEqual(status.agent_id);
+    const update = await again.until(status.task_id.value, "TASK_RUNNING");
+    expect(update.agent_id).toEqual(status.agent_id);
     expect(await isAlive(status)).toBe(true);
   }
   await again.framework.kill("long-1");
@@ -59,7 +60,7 @@ test("recovers frameworks, agents, tasks and history after a restart of all proc
   await cluster.stop({ keepTasks: false });
   const later = await readLogs();
   for (const log of later) {
-    const same = Buffer.compare(rebuild(log, index), present(digests[0], "a master's state"));
+    const same = Buffer.compare(rebuild(log, index), assertDefined(digests[0], "a master's state"));
     expect(same, `the state of ${log.name} at shutdown`).toBe(0);
   }
 });
@@ -73,7 +74,7 @@ async function completedFramework(): Promise<void> {
   await framework.stop({ teardown: true });
 }
 
-async function startTasks(scheduler: HandScheduler): Promise<TaskStatus[]> {
+async function startTasks(scheduler: ManualScheduler): Promise<TaskStatus[]> {
   const running: TaskStatus[] = [];
   for (const id of LONG_TASKS) {
     await scheduler.launch({ id, cpus: 0.5, mem: 64, command: "sleep 1000" });
@@ -87,7 +88,7 @@ async function startTasks(scheduler: HandScheduler): Promise<TaskStatus[]> {
 }
 
 /** Returns the view once all status updates are acknowledged. */
-async function settledView(scheduler: HandScheduler): Promise<unknown> {
+async function settledView(scheduler: ManualScheduler): Promise<unknown> {
   await eventually("all updates to be acknowledged", async () => {
     const [framework] = (await state(cluster)).frameworks;
     return framework?.completed_tasks.length === 2 && framework.tasks.length === LONG_TASKS.length;
@@ -158,7 +159,7 @@ async function readLogs(): Promise<MemberLog[]> {
 }
 
 async function isAlive(status: TaskStatus): Promise<boolean> {
-  const pid = present(status.container_status?.executor_pid, "the executor pid in the status");
+  const pid = assertDefined(status.container_status?.executor_pid, "the executor pid in the status");
   const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => undefined);
   return stat !== undefined && !stat.slice(stat.lastIndexOf(")") + 2).startsWith("Z");
 }

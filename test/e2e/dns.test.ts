@@ -1,25 +1,25 @@
 // Every master resolves a task's DNS name, across a failover, until the task terminates.
 import { Resolver } from "node:dns/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { freeNamesPorts, type NamesPorts } from "../../src/host/local-cluster.ts";
+import { type DnsPorts, findDnsPorts } from "../../src/host/local-cluster.ts";
 import { eventually, freePorts, startTestCluster, type TestCluster } from "../support/cluster.ts";
 import { startTepui, tepui } from "../support/tepui.ts";
 
 let cluster: TestCluster;
-let ports: readonly NamesPorts[];
+let ports: readonly DnsPorts[];
 
 beforeEach(async () => {
   const port = await freePorts();
-  ports = await freeNamesPorts(3, port);
+  ports = await findDnsPorts(3, port);
   // No external DNS server is queried.
-  cluster = await startTestCluster({ port, namesPorts: ports, masterFlags: ["--dns-forwarders", "none"] });
+  cluster = await startTestCluster({ port, dnsPorts: ports, masterFlags: ["--dns-forwarders", "none"] });
   await cluster.ready();
 });
 
 afterEach(() => cluster?.destroy());
 
 /** Resolves the name at one master. Returns the addresses or the error code. */
-function ask(master: number, name: string): Promise<string> {
+function resolve(master: number, name: string): Promise<string> {
   const resolver = new Resolver({ timeout: 1_000, tries: 1 });
   resolver.setServers([`127.0.0.1:${ports[master]?.dns}`]);
   return resolver.resolve4(name).then(String, (error: NodeJS.ErrnoException) => error.code ?? "");
@@ -28,20 +28,20 @@ function ask(master: number, name: string): Promise<string> {
 test("every master resolves a task's name until the task terminates, including after a failover", async () => {
   const task = startTepui(["run", "--master", cluster.apis.join(), "--name", "web", "--", "sleep 600"]);
   const name = "web.runweb.mesos";
-  const all = (masters: readonly number[], answer: string) =>
-    eventually(`${answer} at ${masters}`, async () => {
-      const answers = await Promise.all(masters.map((master) => ask(master, name)));
-      return answers.every((each) => each === answer);
+  const all = (masters: readonly number[], expected: string) =>
+    eventually(`${expected} at ${masters}`, async () => {
+      const results = await Promise.all(masters.map((master) => resolve(master, name)));
+      return results.every((each) => each === expected);
     });
   await all([0, 1, 2], "127.0.0.1");
-  const looked = await tepui(["names", "lookup", "web.runweb", "--master", cluster.apis.join()]);
-  expect(looked).toMatchObject({ code: 0, stdout: "127.0.0.1\n" });
+  const lookup = await tepui(["names", "lookup", "web.runweb", "--master", cluster.apis.join()]);
+  expect(lookup).toMatchObject({ code: 0, stdout: "127.0.0.1\n" });
 
   const dead = cluster.masters.indexOf(await cluster.leader());
-  await cluster.masters[dead]?.end("SIGKILL");
+  await cluster.masters[dead]?.stop("SIGKILL");
   const left = [0, 1, 2].filter((master) => master !== dead);
   await cluster.leader();
-  expect(await Promise.all(left.map((master) => ask(master, name)))).toEqual(["127.0.0.1", "127.0.0.1"]);
+  expect(await Promise.all(left.map((master) => resolve(master, name)))).toEqual(["127.0.0.1", "127.0.0.1"]);
 
   task.child.kill("SIGINT");
   await task.ended;

@@ -5,7 +5,13 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Framework, runTasks, type TaskOutcome, type TaskRequest } from "../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { collectStatuses, goesBack, readLedger, recordRun, terminalStates } from "../support/task-ledger.ts";
+import {
+  collectStatuses,
+  leavesTerminalState,
+  readLedger,
+  recordRun,
+  terminalStates,
+} from "../support/task-ledger.ts";
 
 /** The number of failovers that must meet OFFERS_MS_MAX. Some may miss it on a busy machine. */
 const ROUNDS = 5;
@@ -90,7 +96,7 @@ async function killLeader(framework: Framework, kills: number[]): Promise<number
   });
   const killed = performance.now();
   kills.push(Date.now());
-  await victim.end("SIGKILL");
+  await victim.stop("SIGKILL");
   const ms = Math.round((await offered) - killed);
   victim.start();
   await eventually(
@@ -108,7 +114,7 @@ async function electionTimes(sinceMs: readonly number[]): Promise<readonly numbe
     .filter((line) => line.includes('"role":"leader"') && line.includes('"ready":false'))
     .map((line) => Number(/"time":(\d+)/.exec(line)?.[1]))
     .sort((a, b) => a - b);
-  return sinceMs.map((moment) => (won.find((time) => time >= moment) ?? Number.NaN) - moment);
+  return sinceMs.map((killedAt) => (won.find((time) => time >= killedAt) ?? Number.NaN) - killedAt);
 }
 
 function median(numbers: readonly number[]): number | undefined {
@@ -134,14 +140,14 @@ async function checkLedger(
   const runs = await readLedger(ledger);
   expect(new Set(launched).size).toBeGreaterThanOrEqual(TASKS);
   for (const taskId of new Set(launched)) {
-    const told = statuses.get(taskId) ?? [];
+    const updates = statuses.get(taskId) ?? [];
     const lines = runs.get(taskId) ?? [];
-    const ends = terminalStates(told);
-    const story = { taskId, told: told.map(({ state }) => state), lines };
+    const ends = terminalStates(updates);
+    const details = { taskId, told: updates.map(({ state }) => state), lines };
     const ran = ends[0] === "TASK_FINISHED" || ends[0] === "TASK_FAILED";
-    expect(ends, JSON.stringify(story)).toHaveLength(1);
-    expect(goesBack(told), JSON.stringify(story)).toBe(false);
-    expect(lines, JSON.stringify(story)).toHaveLength(ran ? 1 : 0);
+    expect(ends, JSON.stringify(details)).toHaveLength(1);
+    expect(leavesTerminalState(updates), JSON.stringify(details)).toBe(false);
+    expect(lines, JSON.stringify(details)).toHaveLength(ran ? 1 : 0);
     expect(lines.every((line) => line.taskId === taskId)).toBe(true);
   }
   for (const taskId of runs.keys()) expect(launched).toContain(taskId);

@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { type Ended, tepui } from "../support/tepui.ts";
+import { type CommandResult, tepui } from "../support/tepui.ts";
 
 let cluster: TestCluster;
 
@@ -14,15 +14,15 @@ beforeEach(async () => {
 
 afterEach(() => cluster?.destroy());
 
-function job(...words: readonly string[]): Promise<Ended> {
+function job(...args: readonly string[]): Promise<CommandResult> {
   const services = ["--services", cluster.services?.api ?? "", "--master", cluster.apis[0] ?? ""];
-  return tepui(["job", ...words.slice(0, 1), ...services, ...words.slice(1)]);
+  return tepui(["job", ...args.slice(0, 1), ...services, ...args.slice(1)]);
 }
 
 test("runs each task once, starts the dependent job and keeps the output", async () => {
-  const inFolder = (name: string) => join(cluster.dataDirectory, name);
-  const [file, begun, go] = [inFolder("jobs.yaml"), inFolder("begun"), inFolder("go")];
-  const many = `echo $TEPUI_INDEX >> ${begun}; until [ -e ${go} ]; do sleep 0.1; done; echo done $TEPUI_INDEX`;
+  const inDir = (name: string) => join(cluster.dataDirectory, name);
+  const [file, started, go] = [inDir("jobs.yaml"), inDir("begun"), inDir("go")];
+  const many = `echo $TEPUI_INDEX >> ${started}; until [ -e ${go} ]; do sleep 0.1; done; echo done $TEPUI_INDEX`;
   await writeFile(
     file,
     `- { id: next, run: { cmd: echo after, cpus: 0.1, mem: 32 }, dependencies: [{ id: many }] } # comes after
@@ -30,7 +30,7 @@ test("runs each task once, starts the dependent job and keeps the output", async
   );
   await eventually("the jobs to be created", async () => (await job("apply", file)).code === 0);
   expect((await job("run", "--name", "many", "-d")).code).toBe(0);
-  const marks = async () => (await readFile(begun, "utf8")).trim().split("\n").sort();
+  const marks = async () => (await readFile(started, "utf8")).trim().split("\n").sort();
   await eventually("all tasks to run", async () => (await marks()).length === 3);
   process.kill(cluster.services?.pid() ?? 0, "SIGKILL");
   await writeFile(go, "");

@@ -31,7 +31,7 @@ test("the README's framework keeps its tasks running across its own restart and 
   expect(second.filter((id) => first.includes(id))).toHaveLength(COPIES - 1);
 
   const leader = await cluster.leader();
-  await leader.end("SIGKILL");
+  await leader.stop("SIGKILL");
   const [two = ""] = second;
   await eventually("the framework to follow the leader", () => framework.leader() !== leader.api);
   await eventually("the kill to be accepted", () => framework.kill(two).then(() => true));

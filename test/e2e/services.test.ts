@@ -33,11 +33,11 @@ function running(count: number): Promise<readonly string[]> {
   });
 }
 
-async function change(app: object, id = "web"): Promise<void> {
+async function updateApp(app: object, id = "web"): Promise<void> {
   const body = JSON.stringify(app);
   const headers = { "Content-Type": "application/json" };
-  const answer = await fetch(`${api}/v2/apps/${id}`, { method: "PUT", headers, body });
-  expect(answer.status).toBe(200);
+  const response = await fetch(`${api}/v2/apps/${id}`, { method: "PUT", headers, body });
+  expect(response.status).toBe(200);
 }
 
 /**
@@ -64,19 +64,19 @@ test("instances survive a restart of the services process, which can then scale 
     () => ![undefined, pid].includes(cluster.services?.pid()),
   );
   expect(await running(3)).toEqual(before);
-  await change({ instances: 4 });
+  await updateApp({ instances: 4 });
   expect(await running(4)).toEqual(expect.arrayContaining([...before]));
 });
 
 test("a rolling update stays within its capacity limits when the services process and the leader are killed", async () => {
   const own = `TEST_OF=${process.pid}`;
   const env = { TEST_OF: `${process.pid}` };
-  await change({ env: { ...env, OLD_OF: `${process.pid}` }, instances: 3 });
+  await updateApp({ env: { ...env, OLD_OF: `${process.pid}` }, instances: 3 });
   await running(3);
-  await change({ env });
+  await updateApp({ env });
   process.kill(cluster.services?.pid() ?? 0, "SIGKILL");
   const leader = await cluster.leader();
-  await leader.end("SIGKILL");
+  await leader.stop("SIGKILL");
   const seen = new Set<number>();
   await eventually("the old version to stop", async () => {
     seen.add((await tasksWith(own)).size);
@@ -112,11 +112,11 @@ interface Slave {
 }
 
 test("keeps a persistent volume across an update and destroys it with the app", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-data-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-data-"));
   const db = {
     id: "/data/db",
     role: "data",
-    cmd: `echo $V >> disk/log; cp disk/log ${folder}/$V; exec sleep 600`,
+    cmd: `echo $V >> disk/log; cp disk/log ${dir}/$V; exec sleep 600`,
     env: { V: "1" },
     cpus: 0.1,
     mem: 32,
@@ -127,11 +127,11 @@ test("keeps a persistent volume across an update and destroys it with the app", 
   };
   const seenBy = (version: string) =>
     eventually(`version ${version}`, () =>
-      readFile(join(folder, version), "utf8").then((text) => text !== "" && text),
+      readFile(join(dir, version), "utf8").then((text) => text !== "" && text),
     );
   await postJson(`${api}/v2/apps`, db);
   expect(await seenBy("1")).toBe("1\n");
-  await change({ env: { V: "2" } }, "data/db?force=true");
+  await updateApp({ env: { V: "2" } }, "data/db?force=true");
   expect(await seenBy("2")).toBe("1\n2\n");
   await fetch(`${api}/v2/apps/data/db?force=true`, { method: "DELETE" });
   await eventually("all reservations to be released", async () => {
@@ -140,5 +140,5 @@ test("keeps a persistent volume across an update and destroys it with the app", 
     };
     return slaves.every(({ reserved_resources = {} }) => Object.keys(reserved_resources).length === 0);
   });
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });

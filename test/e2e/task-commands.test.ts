@@ -3,10 +3,10 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { type Running, startTepui, tepui } from "../support/tepui.ts";
+import { type RunningCommand, startTepui, tepui } from "../support/tepui.ts";
 
 let cluster: TestCluster;
-let web: Running;
+let web: RunningCommand;
 let master: readonly string[];
 let resumeFile: string;
 
@@ -47,7 +47,7 @@ test("logs -f misses no line across an agent restart and exits with the task", a
   const [agent] = cluster.agents;
   const logs = startTepui(["logs", ...master, "-f", "web"]);
   await eventually("the first lines", () => logs.stdout().includes("line 3\n"));
-  await agent?.end("SIGKILL");
+  await agent?.stop("SIGKILL");
   await eventually("the disconnect message", () =>
     logs.stderr().includes("lost the connection to the agent"),
   );

@@ -2,14 +2,14 @@
 import { readFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { startTestCluster } from "../support/cluster.ts";
-import { HandScheduler } from "../support/hand-scheduler.ts";
+import { ManualScheduler } from "../support/hand-scheduler.ts";
 import { sandboxFile } from "../support/sandboxes.ts";
 
 test("with --no-switch-user, a task runs as the agent's user instead of the requested one", async () => {
   const cluster = await startTestCluster({ masters: 1, agentFlags: ["--no-switch-user"] });
   onTestFinished(() => cluster.destroy());
   await cluster.ready();
-  const scheduler = new HandScheduler(cluster, { name: "task-user", user: "daemon" });
+  const scheduler = new ManualScheduler(cluster, { name: "task-user", user: "daemon" });
   await scheduler.start();
   onTestFinished(() => scheduler.stop());
   await scheduler.launch({ id: "whoami", cpus: 0.1, mem: 32, command: "id -u > uid" });

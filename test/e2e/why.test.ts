@@ -24,7 +24,7 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
   waiting.on("offers", (offers) => waiting.decline(offers, 3_600));
   await waiting.start();
 
-  const hoarding = await ask("waiting", "--needs", "cpus:2;mem:2048");
+  const hoarding = await why("waiting", "--needs", "cpus:2;mem:2048");
   expect(hoarding).toMatch(/Framework "waiting" \(.*\) is connected\./);
   expect(hoarding).toContain("Role *: it competes for offers; it has no resources in this role.");
   expect(hoarding).toContain("The next cycle would offer it 0 of 1 agents; cpus:2; mem:2048 fits 0 of these");
@@ -41,17 +41,17 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
     3_600,
   );
   await eventually("both frameworks to decline the remaining resources", async () => {
-    const text = await ask("waiting");
+    const text = await why("waiting");
     return /the framework declined cpus:3; .* for role \*; the filter expires in (59|60) min/.test(text);
   });
-  expect(await ask("sleeper")).toMatch(/Task sleeper is TASK_\w+ on .*, launched .* ago: cpus:1; mem:64\./);
+  expect(await why("sleeper")).toMatch(/Task sleeper is TASK_\w+ on .*, launched .* ago: cpus:1; mem:64\./);
 
-  expect(await ask("waiting", "--at", String(index))).toMatch(
+  expect(await why("waiting", "--at", String(index))).toMatch(
     /has nothing free.* \("hoarder" has held offers of/,
   );
   const leader = await cluster.leader();
   await cluster.stop({ keepTasks: false });
-  const words = [
+  const args = [
     "why",
     "waiting",
     "--data-dir",
@@ -59,10 +59,10 @@ test("explains hoarded offers, decline filters and insufficient resources, live 
     "--at",
     String(index),
   ];
-  const past = await tepui(words);
+  const past = await tepui(args);
   expect(past.stderr).toBe("");
   expect(past.stdout).toMatch(/has nothing free.* \("hoarder" has held offers of cpus:4; /);
-  const report = JSON.parse((await tepui([...words, "--json"])).stdout) as {
+  const report = JSON.parse((await tepui([...args, "--json"])).stdout) as {
     agents: { verdict: unknown }[];
   }[];
   expect(report[0]?.agents[0]?.verdict).toMatchObject({
@@ -76,8 +76,8 @@ test("suggests --master when the master is unreachable", async () => {
   expect(unknown.stderr).toContain("set its address with --master host:port");
 });
 
-async function ask(...words: string[]): Promise<string> {
-  const { stdout, stderr, code } = await tepui(["why", ...words, "--master", cluster.apis.join(",")]);
+async function why(...args: string[]): Promise<string> {
+  const { stdout, stderr, code } = await tepui(["why", ...args, "--master", cluster.apis.join(",")]);
   expect(stderr).toBe("");
   expect(code).toBe(0);
   return stdout;

@@ -9,7 +9,7 @@ const { masters, count } = JSON.parse(process.argv[2] ?? "") as {
 const open = new Dashboards(masters, count);
 process.once("message", () => {
   void open.close().then(() => {
-    process.send?.(open.answers);
+    process.send?.(open.responseCount);
     process.disconnect();
   });
 });

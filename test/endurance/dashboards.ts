@@ -3,8 +3,8 @@ const PATHS = ["/state", "/tasks?limit=100", "/metrics/snapshot", "/frameworks"]
 const SUBSCRIBED_MS = 500;
 
 export class Dashboards {
-  answers = 0;
-  #isOver = false;
+  responseCount = 0;
+  #isClosed = false;
   readonly #running: readonly Promise<void>[];
 
   /** @param masters `host:port` addresses, queried round-robin */
@@ -13,19 +13,19 @@ export class Dashboards {
   }
 
   async close(): Promise<void> {
-    this.#isOver = true;
+    this.#isClosed = true;
     await Promise.all(this.#running);
   }
 
   async #watch(masters: readonly string[], first: number): Promise<void> {
-    for (let turn = first; !this.#isOver; turn++) {
-      const master = masters[turn % masters.length] ?? "";
+    for (let round = first; !this.#isClosed; round++) {
+      const master = masters[round % masters.length] ?? "";
       try {
         await this.#subscribe(master);
-        const path = PATHS[turn % PATHS.length] ?? "";
+        const path = PATHS[round % PATHS.length] ?? "";
         const response = await fetch(`http://${master}${path}`, { signal: AbortSignal.timeout(60_000) });
         await response.arrayBuffer();
-        this.answers += response.ok ? 1 : 0;
+        this.responseCount += response.ok ? 1 : 0;
       } catch {
         // The master is down, so try the next one.
         await new Promise((resolve) => setTimeout(resolve, 100));
@@ -35,16 +35,16 @@ export class Dashboards {
 
   /** Subscribes briefly, like a page that is being reloaded. */
   async #subscribe(master: string): Promise<void> {
-    const given = new AbortController();
+    const controller = new AbortController();
     const response = await fetch(`http://${master}/api/v1`, {
       method: "POST",
       headers: { "Content-Type": "application/json", Accept: "application/json" },
       body: '{"type":"SUBSCRIBE"}',
-      signal: given.signal,
+      signal: controller.signal,
     });
     const reading = response.arrayBuffer().catch(() => undefined);
     await new Promise((resolve) => setTimeout(resolve, SUBSCRIBED_MS));
-    given.abort();
+    controller.abort();
     await reading;
   }
 }

@@ -15,12 +15,12 @@ import {
   TEPUI_COMMAND,
   type TestCluster,
 } from "../support/cluster.ts";
-import { HeldTasks } from "./held-tasks.ts";
+import { LongRunningTasks } from "./held-tasks.ts";
 import type { EndurancePlan, EnduranceReport, IdleAgentsPlan } from "./plan.ts";
 
 const TASKS_PER_IDLE_AGENT = 500;
 const REAL_AGENTS = 2;
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 const HOUR_MS = 3_600_000;
 const JUMPS_MS = [2 * HOUR_MS, -HOUR_MS, 24 * HOUR_MS, 0];
 const REST_MS = 1_000;
@@ -30,23 +30,23 @@ const IDLE: OfferConstraint = { agent: "hostname", matches: "idle-.*" };
 const REAL: OfferConstraint = { agent: "hostname", notMatches: "idle-.*" };
 
 export async function endure(plan: EndurancePlan): Promise<EnduranceReport> {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-endurance-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-endurance-"));
   const loops = Array.from({ length: plan.busyLoops }, () => spawn(process.execPath, ["-e", "for (;;);"]));
-  const cluster = await startCluster(folder);
+  const cluster = await startCluster(dir);
   try {
     await cluster.ready();
-    return await new Endurance(plan, cluster, folder).run();
+    return await new Endurance(plan, cluster, dir).run();
   } finally {
     for (const loop of loops) loop.kill("SIGKILL");
     await cluster.destroy();
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   }
 }
 
-async function startCluster(folder: string): Promise<TestCluster> {
-  await writeFile(join(folder, "ahead"), "0");
+async function startCluster(dir: string): Promise<TestCluster> {
+  await writeFile(join(dir, "ahead"), "0");
   const clock = pathToFileURL(join(import.meta.dirname, "../support/jumping-clock.mjs"));
-  clock.searchParams.set("ahead", join(folder, "ahead"));
+  clock.searchParams.set("ahead", join(dir, "ahead"));
   return startTestCluster({
     masters: 3,
     agents: REAL_AGENTS,
@@ -60,17 +60,17 @@ async function startCluster(folder: string): Promise<TestCluster> {
 class Endurance {
   readonly #plan: EndurancePlan;
   readonly #cluster: TestCluster;
-  readonly #folder: string;
-  readonly #complaints: string[] = [];
+  readonly #dir: string;
+  readonly #violations: string[] = [];
   #jobs = 0;
   #kills = 0;
   #jumps = 0;
-  #refusals = 0;
+  #rejections = 0;
 
-  constructor(plan: EndurancePlan, cluster: TestCluster, folder: string) {
+  constructor(plan: EndurancePlan, cluster: TestCluster, dir: string) {
     this.#plan = plan;
     this.#cluster = cluster;
-    this.#folder = folder;
+    this.#dir = dir;
   }
 
   async run(): Promise<EnduranceReport> {
@@ -78,8 +78,8 @@ class Endurance {
     const idle = await this.#startIdleAgents(Math.ceil(idleTasks / TASKS_PER_IDLE_AGENT) + 1);
     const masters = this.#cluster.apis;
     const held = [
-      new HeldTasks({ masters, name: "idle", count: idleTasks, where: IDLE }),
-      new HeldTasks({
+      new LongRunningTasks({ masters, name: "idle", count: idleTasks, where: IDLE }),
+      new LongRunningTasks({
         masters,
         name: "real",
         count: realTasks,
@@ -91,17 +91,17 @@ class Endurance {
     ]);
     try {
       for (const each of held) await each.start();
-      await this.#whole(held);
-      this.#plan.say(`${idleTasks} idle and ${realTasks} real tasks are running`);
+      await this.#waitForTasks(held);
+      this.#plan.log(`${idleTasks} idle and ${realTasks} real tasks are running`);
       const before = await this.#leadersElected();
-      await this.#keepAtIt();
+      await this.#injectFaults();
       const elected = (await this.#leadersElected()) - before;
       for (const each of held) {
-        this.#complaints.push(...each.complaints, ...(await each.missing()).map((id) => `${id} is lost`));
+        this.#violations.push(...each.violations, ...(await each.missing()).map((id) => `${id} is lost`));
       }
       open.send("close");
-      const [answersRead] = (await once(open, "message")) as [number];
-      return this.#report(answersRead, elected);
+      const [responsesRead] = (await once(open, "message")) as [number];
+      return this.#report(responsesRead, elected);
     } finally {
       open.kill();
       for (const { framework } of held) await framework.stop().catch(() => undefined);
@@ -109,26 +109,26 @@ class Endurance {
     }
   }
 
-  async #whole(held: readonly HeldTasks[]): Promise<void> {
-    const telling = setInterval(() => {
-      this.#plan.say(held.map(({ name, running }) => `${name}: ${running} running`).join(", "));
+  async #waitForTasks(held: readonly LongRunningTasks[]): Promise<void> {
+    const progressTimer = setInterval(() => {
+      this.#plan.log(held.map(({ name, running }) => `${name}: ${running} running`).join(", "));
     }, PROGRESS_MS);
     try {
-      await eventually("all tasks to run", () => held.every((each) => each.isWhole()), PATIENCE_MS);
+      await eventually("all tasks to run", () => held.every((each) => each.areAllRunning()), TIMEOUT_MS);
     } finally {
-      clearInterval(telling);
+      clearInterval(progressTimer);
     }
   }
 
-  #report(answersRead: number, elected: number): EnduranceReport {
+  #report(responsesRead: number, elected: number): EnduranceReport {
     return {
       jobs: this.#jobs,
       leadersKilled: this.#kills,
       leadersGivenUp: elected - this.#kills,
       clockJumps: this.#jumps,
-      wrongFlagsRefused: this.#refusals,
-      answersRead,
-      complaints: this.#complaints,
+      wrongFlagsRefused: this.#rejections,
+      answersRead: responsesRead,
+      complaints: this.#violations,
     };
   }
 
@@ -136,27 +136,27 @@ class Endurance {
     const plan: IdleAgentsPlan = { masters: this.#cluster.apis, agents, cpus: 1_000 };
     const child = fork(join(import.meta.dirname, "idle-agents.ts"), [JSON.stringify(plan)]);
     child.once("exit", (code) => {
-      if (code !== 0) this.#complaints.push(`the idle agents exited with code ${code}`);
+      if (code !== 0) this.#violations.push(`the idle agents exited with code ${code}`);
     });
     await once(child, "message");
     return child;
   }
 
   /** Injects the faults in rotation, each at least once, while jobs run. */
-  async #keepAtIt(): Promise<void> {
+  async #injectFaults(): Promise<void> {
     const until = performance.now() + this.#plan.seconds * 1_000;
-    const isOver = (): boolean => performance.now() >= until;
-    const jobs = this.#runJobs(isOver);
-    const troubles = [() => this.#jumpClock(), () => this.#restartWithWrongFlags(), () => this.#killLeader()];
-    for (let turn = 0; turn < troubles.length || !isOver(); turn++) {
-      await troubles[turn % troubles.length]?.();
+    const isDone = (): boolean => performance.now() >= until;
+    const jobs = this.#runJobs(isDone);
+    const faults = [() => this.#jumpClock(), () => this.#restartWithWrongFlags(), () => this.#killLeader()];
+    for (let round = 0; round < faults.length || !isDone(); round++) {
+      await faults[round % faults.length]?.();
       await new Promise((resolve) => setTimeout(resolve, REST_MS));
     }
     await jobs;
-    await this.#setAhead(0);
+    await this.#setClockOffset(0);
   }
 
-  async #runJobs(isOver: () => boolean): Promise<void> {
+  async #runJobs(isDone: () => boolean): Promise<void> {
     do {
       const framework = new Framework({
         masters: this.#cluster.apis,
@@ -173,56 +173,56 @@ class Endurance {
       const outcomes = await runTasks(framework, requests, { attemptsMax: 1 });
       const wrong = outcomes.filter(({ status }) => status.state !== "TASK_FINISHED");
       for (const { taskId, status } of wrong.slice(0, 3)) {
-        this.#complaints.push(`job ${this.#jobs + 1}: ${taskId} is ${status.state} ${status.message ?? ""}`);
+        this.#violations.push(`job ${this.#jobs + 1}: ${taskId} is ${status.state} ${status.message ?? ""}`);
       }
       await framework.stop({ teardown: true });
       this.#jobs += 1;
-      this.#plan.say(`job ${this.#jobs}: ${outcomes.length} tasks terminated`);
-    } while (!isOver());
+      this.#plan.log(`job ${this.#jobs}: ${outcomes.length} tasks terminated`);
+    } while (!isDone());
   }
 
   async #jumpClock(): Promise<void> {
-    await this.#setAhead(JUMPS_MS[this.#jumps % JUMPS_MS.length] ?? 0);
+    await this.#setClockOffset(JUMPS_MS[this.#jumps % JUMPS_MS.length] ?? 0);
     this.#jumps += 1;
   }
 
   /** Sets the clock offset of all masters and real agents. */
-  async #setAhead(ms: number): Promise<void> {
-    this.#plan.say(`clocks are ${ms / HOUR_MS} h ahead`);
-    await writeFile(join(this.#folder, "next"), String(ms));
-    await rename(join(this.#folder, "next"), join(this.#folder, "ahead"));
+  async #setClockOffset(ms: number): Promise<void> {
+    this.#plan.log(`clocks are ${ms / HOUR_MS} h ahead`);
+    await writeFile(join(this.#dir, "next"), String(ms));
+    await rename(join(this.#dir, "next"), join(this.#dir, "ahead"));
   }
 
   /** An agent with fewer resources than its tasks use must refuse to start and leave the tasks running. */
   async #restartWithWrongFlags(): Promise<void> {
     const [agent] = this.#cluster.agents;
     if (agent === undefined) throw new Error("there is no real agent");
-    await agent.end("SIGTERM");
+    await agent.stop("SIGTERM");
     const [program = "", ...rest] = TEPUI_COMMAND;
-    const words = ["agent", "--master", this.#cluster.apis.join(), "--port", agent.api.split(":")[1] ?? ""];
-    words.push(
+    const args = ["agent", "--master", this.#cluster.apis.join(), "--port", agent.api.split(":")[1] ?? ""];
+    args.push(
       "--work-dir",
       join(this.#cluster.dataDirectory, agent.name),
       "--resources",
       "cpus:0.02;mem:8192",
     );
-    words.push("--runtime", "process");
-    const wrong = spawn(program, [...rest, ...words], { stdio: "ignore" });
+    args.push("--runtime", "process");
+    const wrong = spawn(program, [...rest, ...args], { stdio: "ignore" });
     const [code] = await once(wrong, "exit");
-    if (code === 0 || code === null) this.#complaints.push(`the misconfigured agent exited with ${code}`);
-    else this.#refusals += 1;
-    this.#plan.say(`the misconfigured agent exited with ${code}`);
+    if (code === 0 || code === null) this.#violations.push(`the misconfigured agent exited with ${code}`);
+    else this.#rejections += 1;
+    this.#plan.log(`the misconfigured agent exited with ${code}`);
     agent.start();
   }
 
   async #killLeader(): Promise<void> {
     const leader = await this.#cluster.leader();
     const term = await this.#term();
-    await leader.end("SIGKILL");
+    await leader.stop("SIGKILL");
     this.#kills += 1;
     const killed = performance.now();
-    await eventually("the next leader", async () => (await this.#term()) > term, PATIENCE_MS);
-    this.#plan.say(`leader killed; new leader after ${Math.round(performance.now() - killed)} ms`);
+    await eventually("the next leader", async () => (await this.#term()) > term, TIMEOUT_MS);
+    this.#plan.log(`leader killed; new leader after ${Math.round(performance.now() - killed)} ms`);
     leader.start();
   }
 

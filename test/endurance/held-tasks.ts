@@ -4,7 +4,7 @@ import { Framework, hasEnded, type OfferConstraint, runTasks } from "../../src/f
 const RECONCILE_MS = 1_000;
 const RECONCILIATIONS_MAX = 60;
 
-export interface HeldTasksOptions {
+export interface LongRunningTasksOptions {
   readonly masters: readonly string[];
   readonly name: string;
   readonly count: number;
@@ -12,13 +12,13 @@ export interface HeldTasksOptions {
   readonly where: OfferConstraint;
 }
 
-export class HeldTasks {
+export class LongRunningTasks {
   readonly framework: Framework;
-  readonly complaints: string[] = [];
-  readonly #options: HeldTasksOptions;
+  readonly violations: string[] = [];
+  readonly #options: LongRunningTasksOptions;
   readonly #running = new Set<string>();
 
-  constructor(options: HeldTasksOptions) {
+  constructor(options: LongRunningTasksOptions) {
     this.#options = options;
     const { masters, name, where } = options;
     this.framework = new Framework({ masters, name, offerConstraints: { "*": [[where]] } });
@@ -36,10 +36,10 @@ export class HeldTasks {
     const onUpdate = (taskId: string, status: Parameters<typeof hasEnded>[0]): void => {
       if (status.state === "TASK_RUNNING") this.#running.add(taskId);
       if (this.#running.has(taskId) && hasEnded(status))
-        this.complaints.push(`${taskId} is ${status.state} ${status.message ?? ""}`);
+        this.violations.push(`${taskId} is ${status.state} ${status.message ?? ""}`);
     };
     runTasks(this.framework, requests, { onUpdate }).catch(({ code, message }) => {
-      if (code !== "stopped") this.complaints.push(`${name}: ${message}`);
+      if (code !== "stopped") this.violations.push(`${name}: ${message}`);
     });
   }
 
@@ -51,7 +51,7 @@ export class HeldTasks {
     return this.#running.size;
   }
 
-  isWhole(): boolean {
+  areAllRunning(): boolean {
     return this.#running.size === this.#options.count;
   }
 

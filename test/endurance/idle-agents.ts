@@ -7,13 +7,13 @@ import { nodeClock } from "../../src/host/node-clock.ts";
 import { nodeRandom } from "../../src/host/node-random.ts";
 import { createUpgradeDialer } from "../../src/host/upgrade-network.ts";
 import type { ContainerId } from "../../src/kernel/ids.ts";
-import { silentTracer } from "../../src/kernel/ports.ts";
-import { absentEdges } from "../../src/simulation/virtual/absent-edges.ts";
+import { silentLogger } from "../../src/kernel/ports.ts";
+import { agentStubs } from "../../src/simulation/virtual/absent-edges.ts";
 import { SimDisk } from "../../src/simulation/virtual/sim-disk.ts";
 import type { IdleAgentsPlan } from "./plan.ts";
 
 const SHORT_MS = 20;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 const SIGNALS = { SIGTERM: 15, SIGKILL: 9 } as const;
 
 const plan = JSON.parse(process.argv[2] ?? "") as IdleAgentsPlan;
@@ -39,7 +39,7 @@ function idleRuntime(): Runtime {
       return { id, pid: process.pid };
     },
     recover: async (id) => (running.has(id) ? { id, pid: process.pid } : "gone"),
-    look: async (id) => (running.has(id) ? "running" : "ended"),
+    inspect: async (id) => (running.has(id) ? "running" : "ended"),
     signal: async (id, signal) => end(id, SIGNALS[signal]),
     remove: async () => undefined,
     list: async () => [...running.keys()],
@@ -61,9 +61,9 @@ const agents = Array.from({ length: plan.agents }, (_, i) =>
       absolute: (path) => `/nowhere/${path}`,
       remove: async () => undefined,
     },
-    ...absentEdges,
+    ...agentStubs,
     volumes: { absolute: (path) => path, make: async () => undefined, remove: async () => undefined },
-    tracer: silentTracer,
+    logger: silentLogger,
     masters: plan.masters,
     version: "idle",
     settings: {
@@ -76,7 +76,7 @@ const agents = Array.from({ length: plan.agents }, (_, i) =>
       port: 5051,
       sandboxMount: "/mnt/mesos/sandbox",
     },
-    onEnd: ({ reason }) => {
+    onExit: ({ reason }) => {
       process.stderr.write(`idle-${i} stopped: ${reason}\n`);
       process.exit(1);
     },
@@ -87,4 +87,4 @@ const look = setInterval(() => {
   if (!agents.every((agent) => agent.status().link.registered)) return;
   clearInterval(look);
   process.send?.("registered");
-}, LOOK_MS);
+}, POLL_MS);

@@ -21,7 +21,7 @@ const report = await endure({
   jobTasks: Number(values["job-tasks"]),
   dashboards: Number(values.dashboards),
   busyLoops: Number(values["busy-loops"]),
-  say: (line) =>
+  log: (line) =>
     process.stdout.write(`${((performance.now() - started) / 1_000).toFixed(1).padStart(7)} s  ${line}\n`),
 });
 process.stdout.write(`${JSON.stringify(report, null, 2)}\n`);

@@ -17,7 +17,7 @@ export interface EndurancePlan {
   readonly dashboards: number;
   /** The number of CPU-bound background processes. */
   readonly busyLoops: number;
-  say(line: string): void;
+  log(line: string): void;
 }
 
 export interface EnduranceReport {

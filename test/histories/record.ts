@@ -5,7 +5,7 @@
 import { mkdir, readdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import zlib from "node:zlib";
-import { contentOf, effectiveEntries, stateBefore } from "../../src/host/log-folder.ts";
+import { decodeLogEntry, effectiveEntries, stateBefore } from "../../src/host/log-folder.ts";
 import { createNodeDisk } from "../../src/host/node-disk.ts";
 import { asId, asIndex, asTerm, type GroupId, type MemberId, type TaskId } from "../../src/kernel/ids.ts";
 import { seededRandom } from "../../src/kernel/random.ts";
@@ -20,7 +20,7 @@ import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../src/state/migration
 import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster } from "../unit/state/cluster.ts";
-import { begin, take } from "../unit/state/random-commands.ts";
+import { populate, runStep } from "../unit/state/random-commands.ts";
 
 const [, , target = ""] = process.argv;
 const STEPS = 1_500;
@@ -33,7 +33,7 @@ const TERM_CHANGE_AT = 180;
 const ENTRIES_BEFORE_SNAPSHOT = 1;
 
 /** The membership after a second member is added. */
-const GROWN = {
+const TWO_MEMBERS = {
   voters: [asId<MemberId>("m1"), asId<MemberId>("m2")],
   outgoing: [],
   learners: [],
@@ -44,7 +44,7 @@ const GROWN = {
   groupId: asId<GroupId>("00112233445566778899aabbccddeeff"),
 };
 
-interface Life {
+interface History {
   readonly entries: readonly Entry[];
   /** The state after `snapshotAfter` entries. */
   readonly snapshot: Uint8Array;
@@ -54,13 +54,13 @@ interface Life {
 const SEEDS_MAX = 100;
 
 /** @throws Error if no seed covers every kind; add a scripted step to `rare` then */
-function lifeWithAllKinds(): Life {
+function findCompleteHistory(): History {
   let missing: readonly string[] = [];
   for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-    const life = live(`life ${seed}`);
-    const kinds = new Set(life.entries.flatMap(({ events }) => events.map(({ kind }) => kind as string)));
+    const history = simulate(`life ${seed}`);
+    const kinds = new Set(history.entries.flatMap(({ events }) => events.map(({ kind }) => kind as string)));
     const lacking = Object.keys(EVENT_KINDS).filter((kind) => !kinds.has(kind));
-    if (lacking.length === 0) return life;
+    if (lacking.length === 0) return history;
     if (missing.length === 0 || lacking.length < missing.length) missing = lacking;
   }
   throw new Error(
@@ -68,20 +68,20 @@ function lifeWithAllKinds(): Life {
   );
 }
 
-function live(seed: string): Life {
+function simulate(seed: string): History {
   const cluster = new Cluster();
   const random = seededRandom(seed);
-  begin(cluster);
+  populate(cluster);
   let snapshot: Uint8Array | undefined;
   let snapshotAfter = 0;
   const rare = [
     refuseOperation,
-    happenInParts,
+    addMultiEntryEvents,
     planMaintenance,
     answerInverseOffer,
     endMaintenance,
-    dutyOfAgents,
-    tellOperations,
+    toggleAgentActivation,
+    retryOperations,
     adoptStore,
   ];
   for (let step = 0; step < STEPS; step++) {
@@ -89,7 +89,7 @@ function live(seed: string): Life {
     // Masters' wall clocks differ and are corrected.
     if (step > FORMAT_RAISED_AT && step % 100 === 0) cluster.wallAhead = (step % 700) * 20_000 - 5_000_000;
     const number = (): number => random.uint32() % 1_000_001;
-    take(cluster, { what: random.uint32() % 100, a: number(), b: number(), c: number() });
+    runStep(cluster, { what: random.uint32() % 100, a: number(), b: number(), c: number() });
     if (step > STEPS / 3 && rare[0]?.(cluster) === true) rare.shift();
     if (snapshot === undefined && cluster.log.length >= SNAPSHOT_AT) {
       snapshotAfter = cluster.log.length;
@@ -145,7 +145,7 @@ function endMaintenance(cluster: Cluster): boolean {
   return true;
 }
 
-function dutyOfAgents(cluster: Cluster): boolean {
+function toggleAgentActivation(cluster: Cluster): boolean {
   const [agent] = cluster.state.agents.values();
   if (agent === undefined || agent.deactivation !== undefined) return false;
   cluster.do({ kind: "deactivate-agent", agentId: agent.id });
@@ -164,7 +164,7 @@ function adoptStore(cluster: Cluster): boolean {
 }
 
 /** Triggers a retry of unacknowledged operation statuses. */
-function tellOperations(cluster: Cluster): boolean {
+function retryOperations(cluster: Cluster): boolean {
   if (cluster.state.operations.size === 0) return false;
   cluster.wait(20_000);
   return (
@@ -173,7 +173,7 @@ function tellOperations(cluster: Cluster): boolean {
 }
 
 /** Adds the events that normally require an agent with thousands of tasks. */
-function happenInParts({ state, log }: Cluster): boolean {
+function addMultiEntryEvents({ state, log }: Cluster): boolean {
   const agent = [...state.agents.values()].find(({ tasks }) => tasks.size > 0);
   const [frameworkId] = state.frameworks.keys();
   if (agent === undefined || frameworkId === undefined) return false;
@@ -189,10 +189,10 @@ function happenInParts({ state, log }: Cluster): boolean {
   return true;
 }
 
-async function write(folder: string): Promise<void> {
-  await mkdir(folder, { recursive: true });
-  const disk = createNodeDisk(folder);
-  const { entries, snapshot, snapshotAfter } = lifeWithAllKinds();
+async function write(dir: string): Promise<void> {
+  await mkdir(dir, { recursive: true });
+  const disk = createNodeDisk(dir);
+  const { entries, snapshot, snapshotAfter } = findCompleteHistory();
   const compressor = {
     suffix: ".gz",
     compress: async (piece: Uint8Array) => new Uint8Array(zlib.gzipSync(piece)),
@@ -225,12 +225,12 @@ async function write(folder: string): Promise<void> {
     await append(encodeEntry(entry, format), term);
     if (at + 1 === snapshotAfter) {
       const point = { index: asIndex(index), term: asTerm(term) };
-      await log.writeSnapshot(point, [encodeMembership(GROWN as never), snapshot]);
+      await log.writeSnapshot(point, [encodeMembership(TWO_MEMBERS as never), snapshot]);
     }
     if (at === MEMBERSHIP_AT) await addMember();
   }
   await log.compact(asIndex(snapshotAfter));
-  await log.archived();
+  await log.waitForArchive();
   await log.close();
 
   /** Overwrites the uncommitted entries of a deposed leader. The new leader starts with a no-op. */
@@ -243,24 +243,24 @@ async function write(folder: string): Promise<void> {
 
   async function addMember(): Promise<void> {
     const { encodeMembershipEntry } = await import("../../src/raft/index.ts");
-    await append(encodeMembershipEntry(GROWN), 1);
+    await append(encodeMembershipEntry(TWO_MEMBERS), 1);
   }
 }
 
 /** Computes the expectations for test/unit/log/histories.test.ts. */
-async function expectedOf(folder: string): Promise<object> {
+async function expectedOf(dir: string): Promise<object> {
   const kinds = new Set<string>();
   let last = { index: 0, term: 0 };
-  for await (const record of effectiveEntries(folder)) {
+  for await (const record of effectiveEntries(dir)) {
     if (record.kind === "damage") throw new Error(`${record.file}: ${record.why}`);
     last = record.entry;
-    for (const event of contentOf(record.entry)?.events ?? []) kinds.add(event.kind);
+    for (const event of decodeLogEntry(record.entry)?.events ?? []) kinds.add(event.kind);
   }
-  const files = await readdir(join(folder, "log"));
+  const files = await readdir(join(dir, "log"));
   const snapshot = Number.parseInt(files.find((name) => name.endsWith(".snap")) ?? "0", 16);
   const digests: Record<string, string> = {};
   for (const index of [1, 60, snapshot, snapshot + 40, last.index]) {
-    digests[index] = digest(await stateBefore(folder, index + 1));
+    digests[index] = digest(await stateBefore(dir, index + 1));
   }
   return {
     logFormat: SEGMENT_FORMAT_VERSION,

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import type { Ended } from "../support/tepui.ts";
+import type { CommandResult } from "../support/tepui.ts";
 
 export type Environment = Readonly<Record<string, string>>;
 
@@ -105,7 +105,7 @@ export class Machine {
   }
 
   /** Runs a bash script and waits for it to exit. */
-  async shell(script: string, options: ProgramOptions = {}): Promise<Ended> {
+  async shell(script: string, options: ProgramOptions = {}): Promise<CommandResult> {
     const [program = "", ...args] = [...this.inside(options), "bash", "--norc", "-c", script];
     const child = spawn(program, args, { stdio: ["ignore", "pipe", "pipe"] });
     const [stdout, stderr, [code, signal]] = await Promise.all([

@@ -2,9 +2,9 @@
 // three servers. Each runs a master, the services and an agent, using the commands of the generated systemd units.
 import { cp, readdir, rmdir } from "node:fs/promises";
 import { basename, join } from "node:path";
-import { present } from "../../src/kernel/assert.ts";
+import { assertDefined } from "../../src/kernel/assert.ts";
 import { eventually } from "../support/cluster.ts";
-import { cgroupFolders } from "../support/leftovers.ts";
+import { cgroupDirs } from "../support/leftovers.ts";
 import type { Daemon, Environment, Machine } from "./machine.ts";
 import { createSite, type Site } from "./site.ts";
 
@@ -80,7 +80,7 @@ function workDirectory(site: Site, server: Machine): string {
 export async function followSteps(site: Site, steps: string): Promise<ReadonlyMap<string, Daemon>> {
   const units = new Map<string, Daemon>();
   for (const [, from = "", host, to = "", files = ""] of steps.matchAll(INSTALL_STEP)) {
-    const machine = present(
+    const machine = assertDefined(
       [...site.servers, site.workstation].find(({ address }) => address === host),
       `the machine ${host}`,
     );
@@ -103,7 +103,7 @@ export async function startUnit(machine: Machine, file: string): Promise<Daemon>
 /** Removes the empty cgroups that an agent leaves when its machine is powered off. */
 export async function removeCgroups(workDir: string): Promise<void> {
   for (const runtime of ["process", "containerd"])
-    for (const root of await cgroupFolders(join(workDir, "runtime", runtime))) await removeCgroup(root);
+    for (const root of await cgroupDirs(join(workDir, "runtime", runtime))) await removeCgroup(root);
 }
 
 async function removeCgroup(path: string): Promise<void> {

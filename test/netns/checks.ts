@@ -6,18 +6,18 @@ import {
   type Operation,
   type Verdict,
 } from "../../simulations/checkers/linearizability.ts";
-import { flagByFlag, flagsModel, registerModel } from "../../simulations/checkers/linearizability-models.ts";
-import { showWitness } from "../../simulations/checkers/linearizability-witness.ts";
+import { flagsModel, registerModel, splitByFlag } from "../../simulations/checkers/linearizability-models.ts";
+import { formatWitness } from "../../simulations/checkers/linearizability-witness.ts";
 import { hasEnded, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
 import { EXIT } from "../../src/host/exit-codes.ts";
 import { commonIndex, type MemberLog, readMember, rebuild, stateAt } from "../support/rebuild.ts";
-import { goesBack, readLedger, terminalStates } from "../support/task-ledger.ts";
+import { leavesTerminalState, readLedger, terminalStates } from "../support/task-ledger.ts";
 import { tepui } from "../support/tepui.ts";
 import type { ClientReport } from "./client-report.ts";
 import type { JobReport } from "./job-report.ts";
-import { dataFolder, MASTERS } from "./lab.ts";
+import { dataDir, MASTERS } from "./lab.ts";
 
-type EndOfClient = Extract<ClientReport, { readonly kind: "end" }>;
+type FinalClientReport = Extract<ClientReport, { readonly kind: "end" }>;
 
 export interface Findings {
   readonly operations: number;
@@ -31,8 +31,8 @@ export interface Findings {
 
 /** @param dir contains the data directories of the masters, which must be stopped */
 export async function checkAll(
-  folder: string,
-  clients: readonly EndOfClient[],
+  dir: string,
+  clients: readonly FinalClientReport[],
   job: JobReport,
 ): Promise<Findings> {
   assert.deepEqual(
@@ -41,35 +41,35 @@ export async function checkAll(
   );
   const registers = clients.flatMap((client) => client.registers);
   const flags = clients.flatMap((client) => client.flags);
-  expectOrder(registerModel(), registers, checkLinearizable(registerModel(), registers));
+  expectLinearizable(registerModel(), registers, checkLinearizable(registerModel(), registers));
   const whole = checkLinearizable(flagsModel, flags);
   if (whole.ok !== true) {
     // Per-flag histories are faster to search and give more readable counterexamples.
-    const single = flagByFlag(flags);
-    expectOrder(registerModel(), single, checkLinearizable(registerModel(), single));
+    const single = splitByFlag(flags);
+    expectLinearizable(registerModel(), single, checkLinearizable(registerModel(), single));
   }
-  if (whole.ok === false) throw new Error(showWitness(flagsModel, whole.witness));
-  await Promise.all(MASTERS.map((host) => verifyLog(dataFolder(folder, host))));
-  const logs = await Promise.all(MASTERS.map((host) => readMember(`${folder}/${host}`, "data")));
+  if (whole.ok === false) throw new Error(formatWitness(flagsModel, whole.witness));
+  await Promise.all(MASTERS.map((host) => verifyLog(dataDir(dir, host))));
+  const logs = await Promise.all(MASTERS.map((host) => readMember(`${dir}/${host}`, "data")));
   const index = checkLogs(logs);
-  checkPromises(logs, index, flags);
-  await checkTasks(`${folder}/ledger`, job);
+  checkDurability(logs, index, flags);
+  await checkTasks(`${dir}/ledger`, job);
   const all = [...registers, ...flags];
   return {
     operations: all.length,
-    unanswered: all.filter(({ answer }) => answer === null).length,
+    unanswered: all.filter(({ response: answer }) => answer === null).length,
     tasks: job.outcomes.length,
     index,
     wholeChecked: whole.ok === true,
   };
 }
 
-function expectOrder<State, In, Out>(
-  model: Parameters<typeof showWitness<State, In, Out>>[0],
+function expectLinearizable<State, In, Out>(
+  model: Parameters<typeof formatWitness<State, In, Out>>[0],
   history: readonly Operation<In, Out>[],
   verdict: Verdict<In, Out>,
 ): void {
-  if (verdict.ok === false) throw new Error(showWitness(model, verdict.witness));
+  if (verdict.ok === false) throw new Error(formatWitness(model, verdict.witness));
   assert.equal(
     verdict.ok,
     true,
@@ -106,16 +106,16 @@ function checkLogs(logs: readonly MemberLog[]): number {
  * A flag whose set was acknowledged must exist unless a client tried to clear it. A flag whose clear was acknowledged
  * must not exist.
  */
-function checkPromises(logs: readonly MemberLog[], index: number, flags: EndOfClient["flags"]): void {
+function checkDurability(logs: readonly MemberLog[], index: number, flags: FinalClientReport["flags"]): void {
   const [log] = logs;
   if (log === undefined) return;
   const present = new Set([...stateAt(log, index).frameworks.values()].map(({ spec }) => spec.name));
   const clears = flags.filter(({ input }) => input.kind === "clear");
-  const named = (operations: EndOfClient["flags"]) =>
+  const named = (operations: FinalClientReport["flags"]) =>
     new Set(operations.flatMap(({ input }) => (input.kind === "list" ? [] : [input.flag])));
   const maybeCleared = named(clears);
-  const cleared = named(clears.filter(({ answer }) => answer !== null));
-  const set = named(flags.filter(({ input, answer }) => input.kind === "set" && answer !== null));
+  const cleared = named(clears.filter(({ response: answer }) => answer !== null));
+  const set = named(flags.filter(({ input, response: answer }) => input.kind === "set" && answer !== null));
   for (const flag of set)
     if (!maybeCleared.has(flag)) assert(present.has(flag), `${flag} was acknowledged but is missing`);
   for (const flag of cleared) assert(!present.has(flag), `${flag} was cleared but still exists`);
@@ -127,29 +127,29 @@ const NEVER_RAN: ReadonlySet<string> = new Set(["TASK_UNKNOWN", "TASK_DROPPED"])
 /**
  * Checks that every launched task has one terminal state and ran at most once, and that each had the expected outcome.
  */
-async function checkTasks(folder: string, job: JobReport): Promise<void> {
+async function checkTasks(dir: string, job: JobReport): Promise<void> {
   assert.deepEqual(job.errors, []);
   for (const { id, state } of job.outcomes) {
     const expected = id.startsWith("bad") ? "TASK_FAILED" : "TASK_FINISHED";
     assert(state === expected || NEVER_RAN.has(state), `${id} ended as ${state}`);
   }
-  const runs = await readLedger(folder);
-  const told = new Map(job.statuses);
+  const runs = await readLedger(dir);
+  const reported = new Map(job.statuses);
   for (const taskId of job.launched) {
-    const statuses = withoutForgetting(told.get(taskId) ?? []);
+    const statuses = withoutUnknownAfterTerminal(reported.get(taskId) ?? []);
     const lines = runs.get(taskId) ?? [];
     const ends = terminalStates(statuses);
-    const story = JSON.stringify({ taskId, told: statuses.map(({ state }) => state), lines });
+    const details = JSON.stringify({ taskId, told: statuses.map(({ state }) => state), lines });
     const ran = ends[0] === "TASK_FINISHED" || ends[0] === "TASK_FAILED";
-    assert.equal(ends.length, 1, story);
-    assert(!goesBack(statuses), story);
-    assert.equal(lines.length, ran ? 1 : 0, story);
+    assert.equal(ends.length, 1, details);
+    assert(!leavesTerminalState(statuses), details);
+    assert.equal(lines.length, ran ? 1 : 0, details);
   }
   for (const taskId of runs.keys()) assert(job.launched.includes(taskId), taskId);
 }
 
 /** Drops the TASK_UNKNOWN that reconciliation returns after a task's terminal update was acknowledged. */
-function withoutForgetting(statuses: readonly TaskStatus[]): readonly TaskStatus[] {
+function withoutUnknownAfterTerminal(statuses: readonly TaskStatus[]): readonly TaskStatus[] {
   const first = statuses.findIndex(hasEnded);
   return statuses.filter(
     ({ state, reason }, i) => i <= first || state !== "TASK_UNKNOWN" || reason !== "REASON_RECONCILIATION",

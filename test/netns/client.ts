@@ -12,7 +12,7 @@ import {
   type FlagHistory,
   type RegisterHistory,
 } from "./client-report.ts";
-import { callOnce, subscribeOnce, type Told } from "./operations.ts";
+import { type CallResult, callOnce, subscribeOnce } from "./operations.ts";
 
 /** Each worker has its own name and runs its operations sequentially. */
 const WORKERS = 3;
@@ -43,7 +43,7 @@ const flags: FlagHistory = new History(machineMicros);
 const problems: string[] = [];
 /** Ids of the flags that were last seen, by name. */
 let seen = new Map<string, string>();
-let made = 0;
+let counter = 0;
 let answered = 0;
 let stopped = false;
 
@@ -65,14 +65,14 @@ const report: ClientReport = {
 process.send?.(report, () => process.exit(0));
 
 async function work(worker: string): Promise<void> {
-  for (let told = 0; !stopped; await sleep(PAUSE_MS)) {
+  for (let reported = 0; !stopped; await sleep(PAUSE_MS)) {
     const kind = between(random, 1, 10);
     if (kind <= 4) await read(worker);
     else if (kind <= 8) await writeRegister(worker);
     else if (kind === 9 && seen.size < FLAGS_MAX) await setFlag(worker);
     else await clearFlag(worker);
-    if (answered < told + PROGRESS_EVERY) continue;
-    told = answered;
+    if (answered < reported + PROGRESS_EVERY) continue;
+    reported = answered;
     send({ kind: "progress", answered });
   }
 }
@@ -88,44 +88,44 @@ function machineMicros(): number {
 
 /** Returns whether the read succeeded. */
 async function read(worker: string): Promise<boolean> {
-  const asked = plan.registers.map((id) => ({ id, call: registers.call(worker, id, { kind: "read" }) }));
+  const reads = plan.registers.map((id) => ({ id, call: registers.call(worker, id, { kind: "read" }) }));
   const list = flags.call(worker, FLAGS_KEY, { kind: "list" });
-  const told = await tryMasters((master) => callOnce(master, "/api/v1", { type: "GET_FRAMEWORKS" }));
-  if (told.kind !== "answered") {
+  const result = await tryMasters((master) => callOnce(master, "/api/v1", { type: "GET_FRAMEWORKS" }));
+  if (result.kind !== "answered") {
     // A failed read has no effect and observes nothing.
-    for (const { call } of asked) call.refused();
-    list.refused();
+    for (const { call } of reads) call.rejected();
+    list.rejected();
     return false;
   }
-  const listed = frameworksOf(told.body);
-  for (const { id, call } of asked) {
-    call.answered(registerValue(listed.find(({ framework_info }) => framework_info.id.value === id)));
+  const listed = frameworksOf(result.body);
+  for (const { id, call } of reads) {
+    call.completed(registerValue(listed.find(({ framework_info }) => framework_info.id.value === id)));
   }
   const names = listed.map(({ framework_info: { id, name } }) => [name, id.value] as const);
   seen = new Map(names.filter(([name]) => name.startsWith(FLAG_PREFIX)));
-  list.answered([...seen.keys()]);
+  list.completed([...seen.keys()]);
   return true;
 }
 
 async function writeRegister(worker: string): Promise<void> {
   const id = pick(random, plan.registers);
-  const value = `${worker}-${++made}`;
+  const value = `${worker}-${++counter}`;
   const call = registers.call(worker, id, { kind: "write", value });
-  const told = await tryMasters((master) => subscribeOnce(master, subscription(id, `register`, value)));
-  if (told.kind === "answered") call.answered(null);
-  if (told.kind === "refused") call.refused();
-  if (told.kind === "wrong") problems.push(`subscribing ${id}: ${told.text}`);
+  const result = await tryMasters((master) => subscribeOnce(master, subscription(id, `register`, value)));
+  if (result.kind === "answered") call.completed(null);
+  if (result.kind === "refused") call.rejected();
+  if (result.kind === "wrong") problems.push(`subscribing ${id}: ${result.text}`);
 }
 
 async function setFlag(worker: string): Promise<void> {
-  const flag = `${FLAG_PREFIX}${worker}-${++made}`;
+  const flag = `${FLAG_PREFIX}${worker}-${++counter}`;
   const call = flags.call(worker, FLAGS_KEY, { kind: "set", flag });
-  const told = await tryMasters((master) => subscribeOnce(master, subscription(undefined, flag, flag)));
-  if (told.kind === "refused") call.refused();
-  if (told.kind === "wrong") problems.push(`subscribing ${flag}: ${told.text}`);
-  if (told.kind !== "answered") return;
-  call.answered(null);
-  const event = told.body as { readonly subscribed: { readonly framework_id: { readonly value: string } } };
+  const result = await tryMasters((master) => subscribeOnce(master, subscription(undefined, flag, flag)));
+  if (result.kind === "refused") call.rejected();
+  if (result.kind === "wrong") problems.push(`subscribing ${flag}: ${result.text}`);
+  if (result.kind !== "answered") return;
+  call.completed(null);
+  const event = result.body as { readonly subscribed: { readonly framework_id: { readonly value: string } } };
   seen.set(flag, event.subscribed.framework_id.value);
 }
 
@@ -134,24 +134,24 @@ async function clearFlag(worker: string): Promise<void> {
   const [flag, id] = seen.size === 0 ? [] : pick(random, [...seen]);
   if (flag === undefined) return;
   const call = flags.call(worker, FLAGS_KEY, { kind: "clear", flag });
-  const asked = flags.call(worker, FLAGS_KEY, { kind: "has", flag });
+  const lookup = flags.call(worker, FLAGS_KEY, { kind: "has", flag });
   const teardown = { type: "TEARDOWN", teardown: { framework_id: { value: id } } };
-  const told = await tryMasters((master) => callOnce(master, "/api/v1", teardown));
-  if (told.kind === "answered") call.answered(null);
-  if (told.kind === "answered" || told.kind === "wrong") seen.delete(flag);
-  if (told.kind === "wrong") asked.answered([]);
-  else asked.refused();
-  if (told.kind === "wrong" || told.kind === "refused") call.refused();
+  const result = await tryMasters((master) => callOnce(master, "/api/v1", teardown));
+  if (result.kind === "answered") call.completed(null);
+  if (result.kind === "answered" || result.kind === "wrong") seen.delete(flag);
+  if (result.kind === "wrong") lookup.completed([]);
+  else lookup.rejected();
+  if (result.kind === "wrong" || result.kind === "refused") call.rejected();
 }
 
 /** Starts at a random master, which may be a deposed leader, then follows its redirect or picks another. */
-async function tryMasters(ask: (master: string) => Promise<Told>): Promise<Told> {
+async function tryMasters(sendTo: (master: string) => Promise<CallResult>): Promise<CallResult> {
   let master = pick(random, plan.masters);
   for (let attempt = 1; ; attempt++) {
-    const told = await ask(master);
-    if (told.kind === "answered") answered++;
-    if (told.kind !== "refused" || attempt === ATTEMPTS_MAX) return told;
-    master = told.redirect !== null && chance(random, 0.8) ? told.redirect : pick(random, plan.masters);
+    const result = await sendTo(master);
+    if (result.kind === "answered") answered++;
+    if (result.kind !== "refused" || attempt === ATTEMPTS_MAX) return result;
+    master = result.redirect !== null && chance(random, 0.8) ? result.redirect : pick(random, plan.masters);
   }
 }
 

@@ -8,11 +8,11 @@ const COMMAND_TIMEOUT_MS = 20_000;
  * @param input written to its stdin
  * @throws Error with its stderr
  */
-export function run(program: string, words: readonly string[], input?: string): Promise<string> {
+export function run(program: string, args: readonly string[], input?: string): Promise<string> {
   return new Promise((resolve, reject) => {
-    const child = execFile(program, words, { timeout: COMMAND_TIMEOUT_MS }, (error, stdout, stderr) => {
+    const child = execFile(program, args, { timeout: COMMAND_TIMEOUT_MS }, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
-      else reject(new Error(`${[program, ...words].join(" ")}: ${stderr.trim() || error.message}`));
+      else reject(new Error(`${[program, ...args].join(" ")}: ${stderr.trim() || error.message}`));
     });
     // Writing to a missing program fails too. The callback above reports the error.
     child.stdin?.on("error", () => undefined);
@@ -21,13 +21,13 @@ export function run(program: string, words: readonly string[], input?: string): 
 }
 
 /** Returns the error message, or null on success. */
-export async function problemOf(
+export async function tryRun(
   program: string,
-  words: readonly string[],
+  args: readonly string[],
   input?: string,
 ): Promise<string | null> {
   try {
-    await run(program, words, input);
+    await run(program, args, input);
     return null;
   } catch (error) {
     return error instanceof Error ? error.message : String(error);

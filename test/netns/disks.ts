@@ -13,7 +13,7 @@ export interface LabDisk {
   readonly path: string;
   /** Uses up all free space. */
   fill(): Promise<void>;
-  makeRoom(): Promise<void>;
+  freeSpace(): Promise<void>;
   unmount(): Promise<void>;
 }
 
@@ -63,7 +63,7 @@ function diskAt<Kind extends LabDisk["kind"]>(kind: Kind, path: string): LabDisk
     kind,
     path,
     fill: () => fill(path, filler),
-    makeRoom: () => rm(filler, { force: true }),
+    freeSpace: () => rm(filler, { force: true }),
     unmount: async () => {
       await run("umount", [path]);
     },

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { EXIT } from "../../src/host/exit-codes.ts";
 import { eventually } from "../support/cluster.ts";
 import type { FreezableDisk } from "./disks.ts";
-import { type Lab, MASTERS, MEMBER_WITH_SMALL_DISK, PATIENCE_MS } from "./lab.ts";
+import { type Lab, MASTERS, MEMBER_WITH_SMALL_DISK, TIMEOUT_MS } from "./lab.ts";
 import type { Member } from "./member.ts";
 import type { Cut } from "./network.ts";
-import type { Permits } from "./permits.ts";
+import type { Capabilities } from "./permits.ts";
 
 export interface Fault {
   readonly name: string;
@@ -19,7 +19,7 @@ export interface Fault {
 }
 
 /** The number of responses that clients must receive during a fault. */
-const ANSWERS = 20;
+const RESPONSES = 20;
 const LOSS_PERCENT = 10;
 /** How long a fault is held so that clients encounter it. */
 const LINGER_MS = 1_000;
@@ -43,22 +43,22 @@ export const FAULTS: readonly Fault[] = [
     run: brokenTriangle,
   },
   { name: "all masters are partitioned from each other", run: noMajority },
-  { name: "a follower's link goes down", run: pulledCable },
-  { name: "the leader's link goes down", run: pulledLeader },
+  { name: "a follower's link goes down", run: followerLinkDown },
+  { name: "the leader's link goes down", run: leaderLinkDown },
   { name: "the leader's link stays down until its agents find the new leader", long: true, run: lostLeader },
-  { name: "an agent's link goes down", run: pulledAgent },
+  { name: "an agent's link goes down", run: agentLinkDown },
   { name: "kill -9 of the leader", run: killLeader },
   { name: "kill -9 of all masters at once", run: killAll },
   { name: "the leader is paused and resumed", run: pauseLeader },
   { name: "a master's disk is full", needs: "fullDisk", run: fullDisk },
   { name: "the leader's disk hangs", needs: "hangingDisk", run: hangingDisk },
   { name: "kill -9 of an agent", run: killAgent },
-  { name: "leadership is transferred and transferred back", run: handOver },
+  { name: "leadership is transferred and transferred back", run: transferLeadership },
 ];
 
 /** Returns the faults that this machine supports. */
-export function possibleFaults(permits: Permits): readonly Fault[] {
-  return FAULTS.filter(({ needs }) => needs === undefined || permits[needs] === null);
+export function possibleFaults(capabilities: Capabilities): readonly Fault[] {
+  return FAULTS.filter(({ needs }) => needs === undefined || capabilities[needs] === null);
 }
 
 async function partition(
@@ -67,65 +67,65 @@ async function partition(
 ): Promise<void> {
   const { host } = await lab.leaderOtherThan([]);
   const before = await lab.network.dropped();
-  await lab.network.impose({ cuts: cuts(host, othersThan(host)) });
+  await lab.network.setFaults({ cuts: cuts(host, othersThan(host)) });
   await lab.leaderOtherThan([host]);
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
   assert((await lab.network.dropped()) > before, "no packet was dropped");
-  await lab.network.impose({});
+  await lab.network.setFaults({});
   await lab.allCaughtUp();
 }
 
 async function lossEverywhere(lab: Lab): Promise<void> {
   const before = await lab.network.dropped();
-  await lab.network.impose({ losses: MASTERS.map((at) => ({ at, percent: LOSS_PERCENT })) });
-  await lab.goesOn(ANSWERS);
+  await lab.network.setFaults({ losses: MASTERS.map((at) => ({ at, percent: LOSS_PERCENT })) });
+  await lab.waitForProgress(RESPONSES);
   assert((await lab.network.dropped()) > before, "no packet was dropped");
-  await lab.network.impose({});
+  await lab.network.setFaults({});
   await lab.allCaughtUp();
 }
 
 async function brokenTriangle(lab: Lab): Promise<void> {
   const { host } = await lab.leaderOtherThan([]);
-  await lab.network.impose({ cuts: bothWays(host, othersThan(host).slice(0, 1)) });
+  await lab.network.setFaults({ cuts: bothWays(host, othersThan(host).slice(0, 1)) });
   await sleep(LINGER_MS);
-  await lab.goesOn(ANSWERS);
-  await lab.network.impose({});
+  await lab.waitForProgress(RESPONSES);
+  await lab.network.setFaults({});
   await lab.allCaughtUp();
 }
 
 /** Once no master considers itself leader, no request may succeed. */
 async function noMajority(lab: Lab): Promise<void> {
-  await lab.network.impose({ cuts: MASTERS.flatMap((host) => bothWays(host, othersThan(host))) });
+  await lab.network.setFaults({ cuts: MASTERS.flatMap((host) => bothWays(host, othersThan(host))) });
   await eventually(
     "no master to lead",
     async () => (await Promise.all(MASTERS.map(lab.status))).every((each) => each !== null && !each.ready),
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
   // Lets the clients report earlier responses.
   await sleep(LINGER_MS);
   const before = lab.answered();
   await sleep(LINGER_MS);
   assert.equal(lab.answered(), before, "clients received responses without a quorum");
-  await lab.network.impose({});
+  await lab.network.setFaults({});
   await lab.allCaughtUp();
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
 }
 
-async function pulledCable(lab: Lab): Promise<void> {
+async function followerLinkDown(lab: Lab): Promise<void> {
   const { host } = await lab.leaderOtherThan([]);
   const follower = othersThan(host)[0] ?? "";
-  await lab.network.setCable(follower, false);
-  await lab.goesOn(2 * ANSWERS);
-  await lab.network.setCable(follower, true);
+  await lab.network.setLink(follower, false);
+  await lab.waitForProgress(2 * RESPONSES);
+  await lab.network.setLink(follower, true);
   await lab.allCaughtUp();
 }
 
-async function pulledLeader(lab: Lab): Promise<void> {
+async function leaderLinkDown(lab: Lab): Promise<void> {
   const { host } = await lab.leaderOtherThan([]);
-  await lab.network.setCable(host, false);
+  await lab.network.setLink(host, false);
   await lab.leaderOtherThan([host]);
-  await lab.goesOn(ANSWERS);
-  await lab.network.setCable(host, true);
+  await lab.waitForProgress(RESPONSES);
+  await lab.network.setLink(host, true);
   await lab.allCaughtUp();
 }
 
@@ -133,26 +133,26 @@ async function pulledLeader(lab: Lab): Promise<void> {
 async function lostLeader(lab: Lab): Promise<void> {
   await lab.agentsRegistered();
   const { host } = await lab.leaderOtherThan([]);
-  await lab.network.setCable(host, false);
+  await lab.network.setLink(host, false);
   await lab.leaderOtherThan([host]);
   await lab.agentsRegistered();
-  await lab.network.setCable(host, true);
+  await lab.network.setLink(host, true);
   await lab.allCaughtUp();
 }
 
-async function pulledAgent(lab: Lab): Promise<void> {
+async function agentLinkDown(lab: Lab): Promise<void> {
   const host = lab.agents[1]?.host ?? "";
-  await lab.network.setCable(host, false);
+  await lab.network.setLink(host, false);
   await sleep(LINGER_MS);
-  await lab.goesOn(ANSWERS);
-  await lab.network.setCable(host, true);
+  await lab.waitForProgress(RESPONSES);
+  await lab.network.setLink(host, true);
 }
 
 async function killLeader(lab: Lab): Promise<void> {
   const leader = await lab.leaderOtherThan([]);
   await leader.end("SIGKILL");
   await lab.leaderOtherThan([leader.host]);
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
   leader.start();
   await lab.allCaughtUp();
 }
@@ -161,25 +161,25 @@ async function killAll(lab: Lab): Promise<void> {
   await Promise.all(lab.masters.map((master) => master.end("SIGKILL")));
   for (const master of lab.masters) master.start();
   await lab.allCaughtUp();
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
 }
 
 async function pauseLeader(lab: Lab): Promise<void> {
   const leader = await lab.leaderOtherThan([]);
   leader.signal("SIGSTOP");
   await lab.leaderOtherThan([leader.host]);
-  await lab.goesOn(2 * ANSWERS);
+  await lab.waitForProgress(2 * RESPONSES);
   leader.signal("SIGCONT");
   await lab.allCaughtUp();
 }
 
-async function handOver(lab: Lab): Promise<void> {
+async function transferLeadership(lab: Lab): Promise<void> {
   const { host } = await lab.leaderOtherThan([]);
   await lab.tepui(["members", "transfer"]);
   await lab.leaderOtherThan([host]);
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
   await lab.tepui(["members", "transfer", host]);
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
   await lab.allCaughtUp();
 }
 
@@ -188,16 +188,16 @@ async function fullDisk(lab: Lab): Promise<void> {
   const member = memberOf(lab, MEMBER_WITH_SMALL_DISK);
   const disk = lab.disk(member.host);
   await disk?.fill();
-  const exit = await member.untilEnd(PATIENCE_MS);
+  const exit = await member.waitForExit(TIMEOUT_MS);
   assert.deepEqual(exit, { code: EXIT.diskFailed, signal: null });
   await eventually("the fatal error in its log", async () =>
     /this master must stop: .*ENOSPC/.test(await member.output()),
   );
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
   // A restart on the still-full disk must fail the same way and corrupt nothing.
   member.start();
-  assert.deepEqual(await member.untilEnd(PATIENCE_MS), { code: EXIT.diskFailed, signal: null });
-  await disk?.makeRoom();
+  assert.deepEqual(await member.waitForExit(TIMEOUT_MS), { code: EXIT.diskFailed, signal: null });
+  await disk?.freeSpace();
   member.start();
   await lab.allCaughtUp();
 }
@@ -216,7 +216,7 @@ async function hangingDisk(lab: Lab): Promise<void> {
   await disk.freeze();
   try {
     await lab.leaderOtherThan([leader.host]);
-    await lab.goesOn(ANSWERS);
+    await lab.waitForProgress(RESPONSES);
   } finally {
     await disk.thaw();
   }
@@ -227,9 +227,9 @@ async function killAgent(lab: Lab): Promise<void> {
   const agent = lab.agents[0];
   if (agent === undefined) return;
   await agent.end("SIGKILL");
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
   agent.start();
-  await lab.goesOn(ANSWERS);
+  await lab.waitForProgress(RESPONSES);
 }
 
 function memberOf(lab: Lab, host: string): Member {

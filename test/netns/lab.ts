@@ -12,8 +12,8 @@ import type { JobPlan, JobReport } from "./job-report.ts";
 import { labName } from "./leftovers.ts";
 import { Member } from "./member.ts";
 import { createNetwork, type LabNetwork } from "./network.ts";
-import type { AnswerToQuestion, Question } from "./observer.ts";
-import type { Permits } from "./permits.ts";
+import type { ObserverRequest, ObserverResponse } from "./observer.ts";
+import type { Capabilities } from "./permits.ts";
 
 export const MASTERS = ["m1", "m2", "m3"];
 const AGENTS = ["a1", "a2"];
@@ -29,7 +29,7 @@ const API_PORT = 5050;
 const AGENT_PORT = 5051;
 const RAFT_PORT = 5052;
 /** The timeout for every wait. Generous, because the machine may be busy. */
-export const PATIENCE_MS = 60_000;
+export const TIMEOUT_MS = 60_000;
 
 export interface MasterStatus {
   readonly self: string;
@@ -39,7 +39,7 @@ export interface MasterStatus {
 }
 
 export interface Lab {
-  readonly folder: string;
+  readonly dir: string;
   readonly network: LabNetwork;
   readonly masters: readonly Member[];
   readonly agents: readonly Member[];
@@ -50,7 +50,7 @@ export interface Lab {
    * Runs a `tepui` command against the masters from inside the network and returns its output.
    * @throws Error if it fails
    */
-  tepui(words: readonly string[]): Promise<string>;
+  tepui(args: readonly string[]): Promise<string>;
   /** Waits until all agents are registered with the leader. */
   agentsRegistered(): Promise<void>;
   /** Waits for a leader that is not on one of these hosts. */
@@ -60,29 +60,29 @@ export interface Lab {
   /** Returns the number of client operations that have succeeded. */
   answered(): number;
   /** Waits until this many more client operations have succeeded. */
-  goesOn(answers: number): Promise<void>;
+  waitForProgress(count: number): Promise<void>;
   /** Stops the clients and the job and returns their reports. */
-  finish(): Promise<{ readonly clients: readonly EndOfClient[]; readonly job: JobReport }>;
+  finish(): Promise<{ readonly clients: readonly FinalClientReport[]; readonly job: JobReport }>;
   /** Shuts down the agents and masters gracefully and keeps their logs. */
   stop(): Promise<void>;
 }
 
-type EndOfClient = Extract<ClientReport, { readonly kind: "end" }>;
+type FinalClientReport = Extract<ClientReport, { readonly kind: "end" }>;
 
 /** Resolves when the cluster, the clients and the job are running. leftovers.ts cleans up. */
-export async function startLab(seed: number, permits: Permits): Promise<Lab> {
-  const folder = await mkdtemp(join(tmpdir(), `${labName()}-`));
+export async function startLab(seed: number, capabilities: Capabilities): Promise<Lab> {
+  const dir = await mkdtemp(join(tmpdir(), `${labName()}-`));
   const hosts = [...MASTERS, ...AGENTS, ...CLIENTS, "job", "eye"];
   const network = await createNetwork(labName(), hosts);
-  const disks = await createDisks(folder, permits);
-  const member = (host: string, words: readonly string[]) =>
-    new Member({ host, words: [...network.inside(host), ...words], log: join(folder, `${host}.log`) });
+  const disks = await createDisks(dir, capabilities);
+  const member = (host: string, args: readonly string[]) =>
+    new Member({ host, command: [...network.inside(host), ...args], log: join(dir, `${host}.log`) });
   const apis = MASTERS.map((host) => `${network.address(host)}:${API_PORT}`);
   const flags = await masterFlags();
-  const masters = MASTERS.map((host) => member(host, masterWords(network, folder, host, flags)));
-  const agents = AGENTS.map((host) => member(host, agentWords(network, folder, host, apis)));
-  const observer = observing(member("eye", script("observer.ts", null)));
-  const ledger = join(folder, "ledger");
+  const masters = MASTERS.map((host) => member(host, masterArgs(network, dir, host, flags)));
+  const agents = AGENTS.map((host) => member(host, agentArgs(network, dir, host, apis)));
+  const observer = startObserver(member("eye", script("observer.ts", null)));
+  const ledger = join(dir, "ledger");
   await mkdir(ledger);
   const job = member("job", script("job.ts", { masters: apis, ledger } satisfies JobPlan));
   const clients = CLIENTS.map((host, i) => {
@@ -106,14 +106,14 @@ export async function startLab(seed: number, permits: Permits): Promise<Lab> {
     (await observer(`http://${network.address(host)}:${API_PORT}/tepui/v1/status`)) as MasterStatus | null;
 
   const lab: Lab = {
-    folder,
+    dir,
     network,
     masters,
     agents,
     disk: (host) => disks.get(host) ?? null,
     status,
-    tepui: (words) => {
-      const [program = "", ...rest] = [...network.inside("eye"), ...TEPUI_COMMAND, ...words];
+    tepui: (args) => {
+      const [program = "", ...rest] = [...network.inside("eye"), ...TEPUI_COMMAND, ...args];
       return run(program, [...rest, "--master", apis.join(",")]);
     },
     async agentsRegistered() {
@@ -122,11 +122,11 @@ export async function startLab(seed: number, permits: Permits): Promise<Lab> {
         async () => {
           const [leader] = await leaders(status);
           if (leader === undefined) return false;
-          const shown = await observer(`http://${network.address(leader.self)}:${API_PORT}/state`);
-          const { slaves } = (shown ?? { slaves: [] }) as { readonly slaves: { readonly active: boolean }[] };
+          const state = await observer(`http://${network.address(leader.self)}:${API_PORT}/state`);
+          const { slaves } = (state ?? { slaves: [] }) as { readonly slaves: { readonly active: boolean }[] };
           return slaves.filter(({ active }) => active).length === AGENTS.length;
         },
-        PATIENCE_MS,
+        TIMEOUT_MS,
       );
     },
     leaderOtherThan: (others) =>
@@ -136,22 +136,22 @@ export async function startLab(seed: number, permits: Permits): Promise<Lab> {
           const leader = (await leaders(status)).find(({ self }) => !others.includes(self));
           return masters.find(({ host }) => host === leader?.self);
         },
-        PATIENCE_MS,
+        TIMEOUT_MS,
       ),
     allCaughtUp: () => allCaughtUp(status),
     answered,
-    async goesOn(answers) {
-      const wanted = answered() + answers;
+    async waitForProgress(count) {
+      const target = answered() + count;
       await eventually(
-        `${answers} more responses`,
-        () => answered() >= wanted,
-        PATIENCE_MS,
+        `${count} more responses`,
+        () => answered() >= target,
+        TIMEOUT_MS,
         () => `: ${answered()}`,
       );
     },
     async finish() {
-      const ends = clients.map((client) => endOf<EndOfClient>(client, isEnd));
-      const end = endOf<JobReport>(job, () => true);
+      const ends = clients.map((client) => stopAndReport<FinalClientReport>(client, isEnd));
+      const end = stopAndReport<JobReport>(job, () => true);
       return { clients: await Promise.all(ends), job: await end };
     },
     async stop() {
@@ -162,7 +162,7 @@ export async function startLab(seed: number, permits: Permits): Promise<Lab> {
   for (const each of [...masters, ...agents]) each.start();
   await lab.leaderOtherThan([]);
   for (const each of [job, ...clients]) each.start();
-  await lab.goesOn(10);
+  await lab.waitForProgress(10);
   return lab;
 }
 
@@ -170,13 +170,17 @@ function isEnd(message: unknown): boolean {
   return (message as ClientReport).kind === "end";
 }
 
-async function createDisks(folder: string, permits: Permits): Promise<Map<string, LabDisk | FreezableDisk>> {
+async function createDisks(
+  dir: string,
+  capabilities: Capabilities,
+): Promise<Map<string, LabDisk | FreezableDisk>> {
   const disks = new Map<string, LabDisk | FreezableDisk>();
   for (const host of MASTERS) {
-    const path = join(folder, host);
+    const path = join(dir, host);
     const small = host === MEMBER_WITH_SMALL_DISK;
-    if (small && permits.fullDisk === null) disks.set(host, await memoryDisk(path, SMALL_DISK_MEGABYTES));
-    if (!small && permits.hangingDisk === null) disks.set(host, await ext4Disk(path, DISK_MEGABYTES));
+    if (small && capabilities.fullDisk === null)
+      disks.set(host, await memoryDisk(path, SMALL_DISK_MEGABYTES));
+    if (!small && capabilities.hangingDisk === null) disks.set(host, await ext4Disk(path, DISK_MEGABYTES));
   }
   return disks;
 }
@@ -188,9 +192,9 @@ async function masterFlags(): Promise<readonly string[]> {
   return ["--snapshot-interval", String(SNAPSHOT_INTERVAL_ENTRIES), "--log-level", "debug", ...insecure];
 }
 
-function masterWords(
+function masterArgs(
   network: LabNetwork,
-  folder: string,
+  dir: string,
   self: string,
   flags: readonly string[],
 ): readonly string[] {
@@ -200,53 +204,53 @@ function masterWords(
   });
   return [
     ...[...TEPUI_COMMAND, "master", "--id", self, "--member", members.join(";")],
-    ...["--data-dir", dataFolder(folder, self), "--listen", network.address(self), ...flags],
+    ...["--data-dir", dataDir(dir, self), "--listen", network.address(self), ...flags],
   ];
 }
 
 /** Returns a master's data directory. */
-export function dataFolder(folder: string, host: string): string {
-  return join(folder, host, "data");
+export function dataDir(dir: string, host: string): string {
+  return join(dir, host, "data");
 }
 
-function agentWords(
+function agentArgs(
   network: LabNetwork,
-  folder: string,
+  dir: string,
   host: string,
   masters: readonly string[],
 ): readonly string[] {
   return [
     ...[...TEPUI_COMMAND, "agent", "--master", masters.join(","), "--listen", network.address(host)],
-    ...["--port", String(AGENT_PORT), "--work-dir", join(folder, host), "--runtime", "process"],
+    ...["--port", String(AGENT_PORT), "--work-dir", join(dir, host), "--runtime", "process"],
     ...["--resources", "cpus:4;mem:1024;disk:1024;ports:[31000-32000]", "--log-level", "debug"],
   ];
 }
 
 function script(name: string, plan: object | null): readonly string[] {
-  const words = plan === null ? [] : [JSON.stringify(plan)];
+  const args = plan === null ? [] : [JSON.stringify(plan)];
   return [
     process.execPath,
     "--disable-warning=ExperimentalWarning",
     join(import.meta.dirname, name),
-    ...words,
+    ...args,
   ];
 }
 
 /** Returns a function that sends a GET request from inside the network. It resolves to null if the request fails. */
-function observing(eye: Member): (url: string) => Promise<unknown> {
+function startObserver(observerProcess: Member): (url: string) => Promise<unknown> {
   const waiting = new Map<number, (body: unknown) => void>();
-  let asked = 0;
-  eye.onMessage((message) => {
-    const { number, body } = message as AnswerToQuestion;
+  let nextId = 0;
+  observerProcess.onMessage((message) => {
+    const { number, body } = message as ObserverResponse;
     waiting.get(number)?.(body);
     waiting.delete(number);
   });
-  eye.start();
+  observerProcess.start();
   return (url) =>
     new Promise((resolve) => {
-      const question: Question = { number: asked++, url };
-      waiting.set(question.number, resolve);
-      eye.send(question);
+      const request: ObserverRequest = { number: nextId++, url };
+      waiting.set(request.number, resolve);
+      observerProcess.send(request);
     });
 }
 
@@ -265,7 +269,7 @@ async function allCaughtUp(status: (host: string) => Promise<MasterStatus | null
       const [leader] = await leaders(status);
       return leader?.appliedIndex;
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
   );
   let last: readonly (MasterStatus | null)[] = [];
   await eventually(
@@ -274,19 +278,22 @@ async function allCaughtUp(status: (host: string) => Promise<MasterStatus | null
       last = await Promise.all(MASTERS.map(status));
       return last.every((each) => each !== null && each.appliedIndex >= goal);
     },
-    PATIENCE_MS,
+    TIMEOUT_MS,
     () => JSON.stringify(last),
   );
 }
 
 /** Stops a process and waits for its final report. */
-async function endOf<Report>(member: Member, isReport: (message: unknown) => boolean): Promise<Report> {
+async function stopAndReport<Report>(
+  member: Member,
+  isReport: (message: unknown) => boolean,
+): Promise<Report> {
   let report: unknown;
   member.onMessage((message) => {
     if (isReport(message)) report = message;
   });
   member.send({ kind: "stop" });
-  await member.untilEnd(2 * PATIENCE_MS);
+  await member.waitForExit(2 * TIMEOUT_MS);
   if (report === undefined) throw new Error(`${member.host} sent no report:\n${await member.output()}`);
   return report as Report;
 }

@@ -3,12 +3,12 @@
 import { readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { problemOf, run } from "./commands.ts";
+import { run, tryRun } from "./commands.ts";
 
 const NAME = /^tepui-(?:lab|try)-(\d+)/;
 /** The polling interval while killed processes exit. */
-const END_PAUSE_MS = 100;
-const ENDS_AWAITED_MAX = 50;
+const POLL_MS = 100;
+const POLLS_MAX = 50;
 
 /** Returns the name prefix for this process's lab. */
 export function labName(): string {
@@ -17,36 +17,36 @@ export function labName(): string {
 
 /** Removes the labs of dead processes and returns the removed names. */
 export async function removeLeftovers(): Promise<readonly string[]> {
-  return removeThose((pid) => !isAlive(pid));
+  return removeLabs((pid) => !isAlive(pid));
 }
 
 /** Removes this process's lab, in any state. */
 export async function removeOwn(): Promise<readonly string[]> {
-  return removeThose((pid) => pid === process.pid);
+  return removeLabs((pid) => pid === process.pid);
 }
 
-async function removeThose(chosen: (pid: number) => boolean): Promise<readonly string[]> {
+async function removeLabs(chosen: (pid: number) => boolean): Promise<readonly string[]> {
   const isChosen = (name: string) => {
     const pid = NAME.exec(name)?.[1];
     return pid !== undefined && chosen(Number(pid));
   };
   const namespaces = (await entriesOf("/run/netns")).filter(isChosen);
   const mounts = await mountsWhere(isChosen);
-  for (const path of mounts) await problemOf("fsfreeze", ["--unfreeze", path]);
-  for (const name of namespaces) await endProcessesIn(name);
-  for (const path of mounts) await problemOf("umount", ["--lazy", path]);
-  for (const name of namespaces) await problemOf("ip", ["netns", "del", name]);
-  const folders = (await entriesOf(tmpdir())).filter(isChosen);
-  for (const name of folders) await rm(join(tmpdir(), name), { recursive: true, force: true });
-  return [...namespaces, ...mounts, ...folders];
+  for (const path of mounts) await tryRun("fsfreeze", ["--unfreeze", path]);
+  for (const name of namespaces) await killProcessesIn(name);
+  for (const path of mounts) await tryRun("umount", ["--lazy", path]);
+  for (const name of namespaces) await tryRun("ip", ["netns", "del", name]);
+  const dirs = (await entriesOf(tmpdir())).filter(isChosen);
+  for (const name of dirs) await rm(join(tmpdir(), name), { recursive: true, force: true });
+  return [...namespaces, ...mounts, ...dirs];
 }
 
-async function endProcessesIn(namespace: string): Promise<void> {
-  for (let i = 0; i < ENDS_AWAITED_MAX; i++) {
+async function killProcessesIn(namespace: string): Promise<void> {
+  for (let i = 0; i < POLLS_MAX; i++) {
     const pids = (await run("ip", ["netns", "pids", namespace]).catch(() => "")).split("\n").filter(Boolean);
     if (pids.length === 0) return;
     for (const pid of pids) kill(Number(pid));
-    await new Promise((resolve) => setTimeout(resolve, END_PAUSE_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
   }
 }
 
@@ -65,8 +65,8 @@ async function mountsWhere(isChosen: (name: string) => boolean): Promise<readonl
   return paths.filter((path) => path.split("/").some(isChosen)).reverse();
 }
 
-async function entriesOf(folder: string): Promise<readonly string[]> {
-  return readdir(folder).catch(() => []);
+async function entriesOf(dir: string): Promise<readonly string[]> {
+  return readdir(dir).catch(() => []);
 }
 
 function isAlive(pid: number): boolean {

@@ -5,14 +5,14 @@ import { pick, seededRandom } from "../../src/kernel/random.ts";
 import { ensurePrograms } from "../support/programs.ts";
 import { type Fault, possibleFaults } from "./faults.ts";
 import { removeOwn } from "./leftovers.ts";
-import { detectPermits, LAB_PROGRAMS } from "./permits.ts";
+import { detectCapabilities, LAB_PROGRAMS } from "./permits.ts";
 import { runChaos } from "./run.ts";
 
 /** A lab is stopped and checked after this many faults, because long histories are slow to check. */
 const FAULTS_PER_LAB = 15;
 const MINUTES_DEFAULT = 5;
 
-interface Wanted {
+interface Options {
   readonly minutes: number;
   readonly seed: number;
   /** Selects the faults whose name contains this text. */
@@ -20,21 +20,22 @@ interface Wanted {
 }
 
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => void cleanUpAfter(signal));
-await main(wanted(process.argv.slice(2)));
+await main(parseOptions(process.argv.slice(2)));
 
-async function main({ minutes, seed, fault }: Wanted): Promise<void> {
+async function main({ minutes, seed, fault }: Options): Promise<void> {
   await ensurePrograms(LAB_PROGRAMS);
-  const permits = await detectPermits();
-  say(`Unsupported on this machine: ${JSON.stringify(permits, null, 2)}`);
-  if (permits.network !== null) throw new Error(`cannot run a lab on this machine: ${permits.network}`);
-  const faults = possibleFaults(permits).filter(({ name }) => name.includes(fault));
+  const capabilities = await detectCapabilities();
+  print(`Unsupported on this machine: ${JSON.stringify(capabilities, null, 2)}`);
+  if (capabilities.network !== null)
+    throw new Error(`cannot run a lab on this machine: ${capabilities.network}`);
+  const faults = possibleFaults(capabilities).filter(({ name }) => name.includes(fault));
   if (faults.length === 0) throw new Error(`no supported fault matches "${fault}"`);
   const end = performance.now() + minutes * 60_000;
   for (let lab = 0; performance.now() < end; lab++) {
-    say(`Lab with seed ${seed + lab}`);
+    print(`Lab with seed ${seed + lab}`);
     const drawn = drawFaults(seed + lab, faults, end);
-    const findings = await runChaos({ seed: seed + lab, permits, faults: drawn, onStep: say });
-    say(JSON.stringify(findings));
+    const findings = await runChaos({ seed: seed + lab, capabilities, faults: drawn, onStep: print });
+    print(JSON.stringify(findings));
   }
 }
 
@@ -50,10 +51,10 @@ function* drawFaults(seed: number, faults: readonly Fault[], end: number): Gener
   }
 }
 
-function wanted(words: readonly string[]): Wanted {
+function parseOptions(args: readonly string[]): Options {
   const value = (name: string) => {
-    const at = words.indexOf(`--${name}`);
-    return at < 0 ? undefined : words[at + 1];
+    const at = args.indexOf(`--${name}`);
+    return at < 0 ? undefined : args[at + 1];
   };
   const [minutes, seed] = [
     Number(value("minutes") ?? MINUTES_DEFAULT),
@@ -64,11 +65,11 @@ function wanted(words: readonly string[]): Wanted {
 }
 
 async function cleanUpAfter(signal: string): Promise<void> {
-  say(`${signal}: cleaning up`);
+  print(`${signal}: cleaning up`);
   await removeOwn();
   process.exit(130);
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`);
 }

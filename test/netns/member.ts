@@ -5,12 +5,12 @@ import { readFile } from "node:fs/promises";
 import { eventually } from "../support/cluster.ts";
 
 /** The grace period before SIGKILL. */
-const END_PATIENCE_MS = 15_000;
+const END_TIMEOUT_MS = 15_000;
 
 export interface MemberPlan {
   readonly host: string;
   /** The command line, including the prefix that enters the namespace. */
-  readonly words: readonly string[];
+  readonly command: readonly string[];
   /** File that its output is appended to. */
   readonly log: string;
 }
@@ -38,9 +38,9 @@ export class Member {
 
   /** The IPC channel lets the child detect the parent's exit. */
   start(): void {
-    const [program = "", ...words] = this.#plan.words;
+    const [program = "", ...args] = this.#plan.command;
     const environment = Object.entries(process.env).filter(([name]) => !name.startsWith("TEPUI_"));
-    const child = spawn(program, words, {
+    const child = spawn(program, args, {
       stdio: ["ignore", "pipe", "pipe", "ipc"],
       detached: true,
       env: Object.fromEntries(environment),
@@ -75,13 +75,13 @@ export class Member {
   }
 
   /** Waits for the process to exit. */
-  async untilEnd(patienceMs: number = END_PATIENCE_MS): Promise<Exit> {
+  async waitForExit(timeoutMs: number = END_TIMEOUT_MS): Promise<Exit> {
     const child = this.#child;
     if (child !== undefined) {
       await eventually(
         `${this.host} to exit`,
         () => this.#child !== child,
-        patienceMs,
+        timeoutMs,
         () => "",
       );
     }
@@ -93,8 +93,8 @@ export class Member {
     const child = this.#child;
     if (child === undefined) return;
     child.kill(signal);
-    const timer = setTimeout(() => child.kill("SIGKILL"), END_PATIENCE_MS);
-    await this.untilEnd(2 * END_PATIENCE_MS);
+    const timer = setTimeout(() => child.kill("SIGKILL"), END_TIMEOUT_MS);
+    await this.waitForExit(2 * END_TIMEOUT_MS);
     clearTimeout(timer);
   }
 

@@ -24,9 +24,9 @@ export interface LabNetwork {
   /** Returns the command prefix that runs a program in a host's namespace without an intermediate process. */
   inside(host: string): readonly string[];
   /** Replaces all faults. Resolves when they are in effect. */
-  impose(faults: { readonly cuts?: readonly Cut[]; readonly losses?: readonly Loss[] }): Promise<void>;
+  setFaults(faults: { readonly cuts?: readonly Cut[]; readonly losses?: readonly Loss[] }): Promise<void>;
   /** Sets a host's link up or down at the bridge. */
-  setCable(host: string, plugged: boolean): Promise<void>;
+  setLink(host: string, isUp: boolean): Promise<void>;
   /** Packets that the faults have dropped so far. */
   dropped(): Promise<number>;
   destroy(): Promise<void>;
@@ -58,15 +58,15 @@ export async function createNetwork(
   return {
     address,
     inside: (host) => ["nsenter", `--net=/run/netns/${namespaceOf(lab, host)}`],
-    async impose({ cuts = [], losses = [] }) {
+    async setFaults({ cuts = [], losses = [] }) {
       droppedBefore += await counted();
       const rules = rulesByHost(cuts, losses, address);
       const touched = new Set([...faulty.keys(), ...rules.keys()]);
       await Promise.all([...touched].map((host) => setRules(namespaceOf(lab, host), rules.get(host) ?? "")));
       faulty = rules;
     },
-    setCable: async (host, plugged) => {
-      await run("ip", ["-netns", bridge, "link", "set", host, plugged ? "up" : "down"]);
+    setLink: async (host, isUp) => {
+      await run("ip", ["-netns", bridge, "link", "set", host, isUp ? "up" : "down"]);
     },
     dropped: async () => droppedBefore + (await counted()),
     destroy: async () => {

@@ -4,9 +4,9 @@ import { type ClientRequest, type IncomingMessage, request } from "node:http";
 
 const CALL_TIMEOUT_MS = 1_000;
 /** Matches the master's message for an indeterminate outcome. */
-const MAYBE = /may or may not take effect/;
+const INDETERMINATE = /may or may not take effect/;
 
-export type Told =
+export type CallResult =
   | { readonly kind: "answered"; readonly body: unknown }
   /** The leader rejected the call with 400. */
   | { readonly kind: "wrong"; readonly text: string }
@@ -18,21 +18,21 @@ export type Told =
  * Sends a call and reads the whole response.
  * @param master `host:port`
  */
-export function callOnce(master: string, path: string, call: object): Promise<Told> {
+export function callOnce(master: string, path: string, call: object): Promise<CallResult> {
   return exchange(master, path, call, (response, settle) => {
     void bodyOf(response).then(
-      (text) => settle(toldBy(response, text)),
+      (text) => settle(resultOfResponse(response, text)),
       () => settle({ kind: "unknown" }),
     );
   });
 }
 
 /** Subscribes, waits for SUBSCRIBED and disconnects. */
-export function subscribeOnce(master: string, call: object): Promise<Told> {
-  return exchange(master, "/api/v1/scheduler", call, (response, settle, asked) => {
+export function subscribeOnce(master: string, call: object): Promise<CallResult> {
+  return exchange(master, "/api/v1/scheduler", call, (response, settle, outgoing) => {
     if (response.statusCode !== 200) {
       void bodyOf(response).then(
-        (text) => settle(toldBy(response, text)),
+        (text) => settle(resultOfResponse(response, text)),
         () => settle({ kind: "unknown" }),
       );
       return;
@@ -43,50 +43,56 @@ export function subscribeOnce(master: string, call: object): Promise<Told> {
       text += part;
       const event = firstRecord(text);
       if (event === undefined) return;
-      asked.destroy();
-      settle(toldByEvent(event));
+      outgoing.destroy();
+      settle(resultOfEvent(event));
     });
     response.on("close", () => settle({ kind: "unknown" }));
     response.on("error", () => settle({ kind: "unknown" }));
   });
 }
 
-type OnResponse = (response: IncomingMessage, settle: (told: Told) => void, asked: ClientRequest) => void;
+type OnResponse = (
+  response: IncomingMessage,
+  settle: (result: CallResult) => void,
+  outgoing: ClientRequest,
+) => void;
 
 /** An error before the connection is established means that the call had no effect. */
-function exchange(master: string, path: string, call: object, onResponse: OnResponse): Promise<Told> {
+function exchange(master: string, path: string, call: object, onResponse: OnResponse): Promise<CallResult> {
   return new Promise((resolve) => {
     const [host, port] = master.split(":");
     const headers = { "Content-Type": "application/json", Accept: "application/json", Connection: "close" };
-    const asked = request({ host, port, path, method: "POST", headers, agent: false });
+    const outgoing = request({ host, port, path, method: "POST", headers, agent: false });
     let connected = false;
-    const timer = setTimeout(() => asked.destroy(new Error("request timed out")), CALL_TIMEOUT_MS);
-    const settle = (told: Told) => {
+    const timer = setTimeout(() => outgoing.destroy(new Error("request timed out")), CALL_TIMEOUT_MS);
+    const settle = (result: CallResult) => {
       clearTimeout(timer);
-      resolve(told);
+      resolve(result);
     };
-    asked.on("socket", (socket) => socket.once("connect", () => (connected = true)));
-    asked.on("error", () => settle(connected ? { kind: "unknown" } : { kind: "refused", redirect: null }));
-    asked.on("close", () => settle(connected ? { kind: "unknown" } : { kind: "refused", redirect: null }));
-    asked.on("response", (response) => onResponse(response, settle, asked));
-    asked.end(JSON.stringify(call));
+    outgoing.on("socket", (socket) => socket.once("connect", () => (connected = true)));
+    outgoing.on("error", () => settle(connected ? { kind: "unknown" } : { kind: "refused", redirect: null }));
+    outgoing.on("close", () => settle(connected ? { kind: "unknown" } : { kind: "refused", redirect: null }));
+    outgoing.on("response", (response) => onResponse(response, settle, outgoing));
+    outgoing.end(JSON.stringify(call));
   });
 }
 
-function toldBy({ statusCode = 0, headers }: IncomingMessage, text: string): Told {
+function resultOfResponse({ statusCode = 0, headers }: IncomingMessage, text: string): CallResult {
   if (statusCode >= 200 && statusCode < 300) {
     return { kind: "answered", body: text === "" ? null : JSON.parse(text) };
   }
   if (statusCode === 400) return { kind: "wrong", text };
   const location = headers.location?.match(/^\/\/([^/]+)/)?.[1] ?? null;
   if (statusCode === 307) return { kind: "refused", redirect: location };
-  return statusCode === 503 && !MAYBE.test(text) ? { kind: "refused", redirect: null } : { kind: "unknown" };
+  return statusCode === 503 && !INDETERMINATE.test(text)
+    ? { kind: "refused", redirect: null }
+    : { kind: "unknown" };
 }
 
-function toldByEvent(event: {
+function resultOfEvent(event: {
   readonly type?: string;
   readonly error?: { readonly message?: string };
-}): Told {
+}): CallResult {
   if (event.type === "SUBSCRIBED") return { kind: "answered", body: event };
   return { kind: "wrong", text: event.error?.message ?? String(event.type) };
 }

@@ -2,13 +2,13 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { problemOf } from "./commands.ts";
+import { tryRun } from "./commands.ts";
 import { ext4Disk, memoryDisk } from "./disks.ts";
 import { createNetwork, rulesText } from "./network.ts";
 
 export const LAB_PROGRAMS = ["ip", "nft", "fsfreeze", "mkfs.ext4", "mount"] as const;
 
-export interface Permits {
+export interface Capabilities {
   /** Why network namespaces are unavailable, or null if they work. */
   readonly network: string | null;
   /** Why a disk cannot be filled. */
@@ -19,25 +19,25 @@ export interface Permits {
   readonly delay: string | null;
 }
 
-export async function detectPermits(): Promise<Permits> {
+export async function detectCapabilities(): Promise<Capabilities> {
   if (process.platform !== "linux")
     return none(`network namespaces need Linux, but this is ${process.platform}`);
   if (process.getuid?.() !== 0) return none("network namespaces and mounts need root");
   const lab = `tepui-try-${process.pid}`;
-  const folder = await mkdtemp(join(tmpdir(), "tepui-try-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-try-"));
   try {
     return {
       network: await networkProblem(lab),
-      fullDisk: await thrown(async () => (await memoryDisk(join(folder, "memory"), 1)).unmount()),
-      hangingDisk: await thrown(() => tryFreezing(join(folder, "ext4"))),
+      fullDisk: await thrown(async () => (await memoryDisk(join(dir, "memory"), 1)).unmount()),
+      hangingDisk: await thrown(() => tryFreezing(join(dir, "ext4"))),
       delay: await delayProblem(lab),
     };
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(dir, { recursive: true, force: true });
   }
 }
 
-function none(reason: string): Permits {
+function none(reason: string): Capabilities {
   return { network: reason, fullDisk: reason, hangingDisk: reason, delay: reason };
 }
 
@@ -46,11 +46,11 @@ async function networkProblem(lab: string): Promise<string | null> {
   const failed = await thrown(async () => {
     const network = await createNetwork(lab, ["one"]);
     const rules = rulesText("numgen random mod 100 < 50 counter drop");
-    problem = await problemOf("ip", ["netns", "exec", `${lab}-one`, "nft", "--check", "-f", "-"], rules);
+    problem = await tryRun("ip", ["netns", "exec", `${lab}-one`, "nft", "--check", "-f", "-"], rules);
     await network.destroy();
   });
   for (const host of failed === null ? [] : ["one", "bridge"])
-    await problemOf("ip", ["netns", "del", `${lab}-${host}`]);
+    await tryRun("ip", ["netns", "del", `${lab}-${host}`]);
   return failed ?? problem;
 }
 
@@ -65,11 +65,11 @@ async function tryFreezing(path: string): Promise<void> {
 
 async function delayProblem(lab: string): Promise<string | null> {
   const namespace = `${lab}-delay`;
-  const made = await problemOf("ip", ["netns", "add", namespace]);
+  const made = await tryRun("ip", ["netns", "add", namespace]);
   if (made !== null) return made;
-  const words = ["qdisc", "add", "dev", "lo", "root", "netem", "delay", "10ms"];
-  const problem = await problemOf("tc", ["-netns", namespace, ...words]);
-  await problemOf("ip", ["netns", "del", namespace]);
+  const args = ["qdisc", "add", "dev", "lo", "root", "netem", "delay", "10ms"];
+  const problem = await tryRun("tc", ["-netns", namespace, ...args]);
+  await tryRun("ip", ["netns", "del", namespace]);
   return problem;
 }
 

@@ -3,15 +3,15 @@
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { checkAll, type Findings } from "./checks.ts";
-import { problemOf } from "./commands.ts";
+import { tryRun } from "./commands.ts";
 import type { Fault } from "./faults.ts";
 import { startLab } from "./lab.ts";
 import { removeLeftovers, removeOwn } from "./leftovers.ts";
-import type { Permits } from "./permits.ts";
+import type { Capabilities } from "./permits.ts";
 
 export interface ChaosOptions {
   readonly seed: number;
-  readonly permits: Permits;
+  readonly capabilities: Capabilities;
   /** Injected one at a time, in order. */
   readonly faults: Iterable<Fault>;
   /** Called with the name and duration of each step. */
@@ -22,27 +22,27 @@ export interface ChaosOptions {
  * With TEPUI_TEST_KEEP=1, a failed run keeps a copy of the lab's directory.
  * @throws Error if a fault or check fails
  */
-export async function runChaos({ seed, permits, faults, onStep }: ChaosOptions): Promise<Findings> {
+export async function runChaos({ seed, capabilities, faults, onStep }: ChaosOptions): Promise<Findings> {
   const step = async <Value>(name: string, action: () => Promise<Value>): Promise<Value> => {
     const started = performance.now();
     const value = await action();
     onStep(`${((performance.now() - started) / 1000).toFixed(1).padStart(6)} s  ${name}`);
     return value;
   };
-  let folder: string | null = null;
+  let dir: string | null = null;
   await removeLeftovers();
   try {
-    const lab = await step("start", () => startLab(seed, permits));
-    folder = lab.folder;
+    const lab = await step("start", () => startLab(seed, capabilities));
+    dir = lab.dir;
     for (const fault of faults) await step(fault.name, () => fault.run(lab));
-    const told = await step("finish", () => lab.finish());
+    const reports = await step("finish", () => lab.finish());
     await step("stop", async () => {
       await lab.allCaughtUp();
       await lab.stop();
     });
-    return await step("checks", () => checkAll(lab.folder, told.clients, told.job));
+    return await step("checks", () => checkAll(lab.dir, reports.clients, reports.job));
   } catch (error) {
-    if (folder !== null && process.env.TEPUI_TEST_KEEP === "1") await keep(folder);
+    if (dir !== null && process.env.TEPUI_TEST_KEEP === "1") await keep(dir);
     throw error;
   } finally {
     await removeOwn();
@@ -50,10 +50,10 @@ export async function runChaos({ seed, permits, faults, onStep }: ChaosOptions):
 }
 
 /** Copies the logs and data directories before the lab is removed. Skips files that disappear during the copy. */
-async function keep(folder: string): Promise<void> {
-  const kept = folder.replace("tepui-lab-", "tepui-kept-");
-  await mkdir(kept);
-  for (const name of (await readdir(folder)).filter((each) => !each.endsWith(".ext4")))
-    await problemOf("cp", ["--archive", join(folder, name), kept]);
-  process.stderr.write(`A copy of the lab's directory is in ${kept}\n`);
+async function keep(dir: string): Promise<void> {
+  const copy = dir.replace("tepui-lab-", "tepui-kept-");
+  await mkdir(copy);
+  for (const name of (await readdir(dir)).filter((each) => !each.endsWith(".ext4")))
+    await tryRun("cp", ["--archive", join(dir, name), copy]);
+  process.stderr.write(`A copy of the lab's directory is in ${copy}\n`);
 }

@@ -13,7 +13,7 @@ const root = join(import.meta.dirname, "..", "..");
 /** The virtual environment, cached between runs. */
 const PYTHON = join(root, "node_modules", ".cache", "tepui-spark");
 /** In seconds. Long, because in cluster mode the driver and the executor start sequentially. */
-const PATIENCE_S = 900;
+const TIMEOUT_S = 900;
 /** An unused port in the test cluster's range. */
 const DISPATCHER_PORT_OFFSET = 90;
 /** The programs are too short-lived to benefit from full JIT compilation. */
@@ -41,7 +41,7 @@ async function commandsFor(cluster: TestCluster, image: string): Promise<readonl
 }
 
 /** Runs the blocks in order, echoes their output, and returns the output of each. */
-async function type(
+async function runBlocks(
   blocks: readonly string[],
   cwd: string,
   onText: (all: string) => void,
@@ -68,11 +68,11 @@ async function type(
 const preparation = `
 tepui() { '${join(root, "bin/tepui.mjs")}' "$@"; }
 trap 'kill $(jobs -p)' EXIT
-eventually() { for i in $(seq ${PATIENCE_S}); do if "$@" 2> /dev/null; then return 0; fi; sleep 1; done; return 1; }
+eventually() { for i in $(seq ${TIMEOUT_S}); do if "$@" 2> /dev/null; then return 0; fi; sleep 1; done; return 1; }
 [ -d '${PYTHON}' ] || python3 -m venv '${PYTHON}'
 hash -r # the shell remembers the python3 that made it`;
 
-async function followPage(cluster: TestCluster, directory: string): Promise<void> {
+async function runGuide(cluster: TestCluster, directory: string): Promise<void> {
   const leader = await cluster.ready();
   const image = join(directory, "spark.tar");
   const [
@@ -91,7 +91,7 @@ spark-submit --master $MASTER --conf spark.mesos.executor.home=/nowhere $SPARK_H
 eventually grep '^tepui:.*/nowhere/./bin/spark-class.*not found' ${directory}/why`;
 
   let killing: Promise<unknown> | undefined;
-  const shown = await type(
+  const outputs = await runBlocks(
     [
       `${preparation}\n${setup}`,
       client,
@@ -104,15 +104,15 @@ eventually grep '^tepui:.*/nowhere/./bin/spark-class.*not found' ${directory}/wh
     ],
     directory,
     (all) => {
-      if (all.includes("Finished task 1.0")) killing ??= leader.end("SIGKILL").then(() => leader.start());
+      if (all.includes("Finished task 1.0")) killing ??= leader.stop("SIGKILL").then(() => leader.start());
     },
   );
   assert.ok(killing, "the leader was not killed during the first program");
   await killing;
-  assert.match(shown[1] ?? "", PI);
-  assert.match(shown[2] ?? "", /^import: \d+$/m, "the word count is missing");
-  assert.match(shown[3] ?? "", PI);
-  assert.match(shown[4] ?? "", PI);
+  assert.match(outputs[1] ?? "", PI);
+  assert.match(outputs[2] ?? "", /^import: \d+$/m, "the word count is missing");
+  assert.match(outputs[3] ?? "", PI);
+  assert.match(outputs[4] ?? "", PI);
 }
 
 const directory = await mkdtemp(join(tmpdir(), "tepui-spark-"));
@@ -125,7 +125,7 @@ const cluster = await startTestCluster({
   agentFlags: runtime.agentFlags,
 });
 try {
-  await followPage(cluster, directory);
+  await runGuide(cluster, directory);
   process.stdout.write("All commands in docs/guides/spark.md passed.\n");
 } finally {
   await cluster.destroy();

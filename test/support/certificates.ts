@@ -9,20 +9,20 @@ import type { LiveTlsFiles } from "../../src/host/tls/live-files.ts";
 const run = promisify(execFile);
 const DAYS = "30";
 
-export interface Authority {
+export interface CertificateAuthority {
   /** Issues a certificate with this common name and optional DNS names. */
   issue(name: string, dnsNames?: readonly string[]): Promise<TlsPaths>;
 }
 
-export async function makeAuthority(folder: string, name: string): Promise<Authority> {
-  const ca = join(folder, `${name}.crt`);
-  const caKey = join(folder, `${name}.key`);
+export async function createCertificateAuthority(dir: string, name: string): Promise<CertificateAuthority> {
+  const ca = join(dir, `${name}.crt`);
+  const caKey = join(dir, `${name}.key`);
   await makeKey(caKey);
   await openssl("req", "-x509", "-new", "-key", caKey, "-subj", `/CN=${name}`, "-days", DAYS, "-out", ca);
   let issued = 0;
   return {
     async issue(commonName, dnsNames = []) {
-      const base = join(folder, `${name}-${++issued}`);
+      const base = join(dir, `${name}-${++issued}`);
       const paths = { cert: `${base}.crt`, key: `${base}.key`, ca };
       await makeKey(paths.key);
       await openssl("req", "-new", "-key", paths.key, "-subj", `/CN=${commonName}`, "-out", `${base}.csr`);
@@ -39,11 +39,11 @@ function makeKey(path: string): Promise<void> {
   return openssl("genpkey", "-algorithm", "EC", "-pkeyopt", "ec_paramgen_curve:P-256", "-out", path);
 }
 
-async function openssl(...words: string[]): Promise<void> {
-  await run("openssl", words);
+async function openssl(...args: string[]): Promise<void> {
+  await run("openssl", args);
 }
 
 /** Wraps TLS files that are never reloaded. */
-export function lasting(files: TlsFiles): LiveTlsFiles {
+export function staticTlsFiles(files: TlsFiles): LiveTlsFiles {
   return { current: () => files, onChange: () => undefined, stop: () => undefined };
 }

@@ -7,19 +7,19 @@ import { join } from "node:path";
 import { authorizationHeaders } from "../../src/contract/authorization.ts";
 import { launcherCommand } from "../../src/host/launcher.ts";
 import {
+  type DnsPorts,
   type LocalCluster,
   type LocalProcess,
-  type NamesPorts,
   startLocalCluster,
 } from "../../src/host/local-cluster.ts";
 
 const FIRST_PORT = 20_000;
 const LAST_PORT = 30_000;
 const PORTS_PER_CLUSTER = 100;
-const FILES_AT_ONCE = 2;
-const PATIENCE_MS = 30_000;
+const CONCURRENT_FILES = 2;
+const TIMEOUT_MS = 30_000;
 /** Number of log lines quoted in the error when a cluster fails to start. */
-const LOG_LINES_SHOWN = 8;
+const LOG_TAIL_LINES = 8;
 /** Frameworks request the user root by default, which only an agent that runs as root can switch to. */
 const RUNTIME_FLAGS = ["--runtime", "process", ...(process.getuid?.() === 0 ? [] : ["--no-switch-user"])];
 
@@ -45,7 +45,7 @@ export interface TestClusterOptions {
   /** The address that all processes listen on. Defaults to 127.0.0.1. */
   readonly host?: string;
   /** The masters' DNS ports. DNS is off if this is omitted. */
-  readonly namesPorts?: readonly NamesPorts[];
+  readonly dnsPorts?: readonly DnsPorts[];
 }
 
 export interface TestCluster extends LocalCluster {
@@ -75,7 +75,7 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
     agents: options.agents ?? 1,
     port,
     ...(options.host === undefined ? {} : { host: options.host }),
-    ...(options.namesPorts === undefined ? {} : { namesPorts: options.namesPorts }),
+    ...(options.dnsPorts === undefined ? {} : { dnsPorts: options.dnsPorts }),
     dataDirectory,
     masterFlags: ["--log-level", "debug", ...(options.masterFlags ?? [])],
     agentFlags: ["--log-level", "debug", ...RUNTIME_FLAGS, ...(options.agentFlags ?? [])],
@@ -87,14 +87,14 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
     logsToTerminal: false,
   });
   cluster.services?.start();
-  const fallen: LocalProcess[] = [];
-  cluster.onUnexpectedExit((member) => member.kind !== "services" && fallen.push(member));
+  const exited: LocalProcess[] = [];
+  cluster.onUnexpectedExit((member) => member.kind !== "services" && exited.push(member));
   return Object.assign(cluster, {
     port,
     dataDirectory,
     apis: cluster.masters.map(({ api }) => api),
-    leader: () => leaderOf(cluster),
-    ready: () => readyLeader(cluster, dataDirectory, fallen),
+    leader: () => waitForLeader(cluster),
+    ready: () => waitUntilReady(cluster, dataDirectory, exited),
     async destroy() {
       await cluster.stop({ keepTasks: false });
       if (process.env.TEPUI_TEST_KEEP !== "1") await rm(dataDirectory, { recursive: true, force: true });
@@ -112,7 +112,7 @@ export async function statusOf(master: LocalProcess): Promise<MasterStatus> {
 }
 
 /** Waits until all masters have applied the same entries. */
-export async function caughtUp(cluster: LocalCluster): Promise<void> {
+export async function waitUntilCaughtUp(cluster: LocalCluster): Promise<void> {
   await eventually("all masters to be at the same entry", async () => {
     const all = await Promise.all(cluster.masters.map(statusOf));
     return new Set(all.map(({ appliedIndex }) => appliedIndex)).size === 1;
@@ -144,31 +144,31 @@ export async function postJson(url: string, body: unknown): Promise<unknown> {
  * appended to the timeout error.
  */
 export async function eventually<Value>(
-  what: string,
+  description: string,
   probe: () => Promise<Value | undefined | false> | Value | undefined | false,
-  patienceMs = PATIENCE_MS,
-  story: () => string = () => "",
+  timeoutMs = TIMEOUT_MS,
+  details: () => string = () => "",
 ): Promise<Value> {
-  const deadline = Date.now() + patienceMs;
-  let last: unknown;
+  const deadline = Date.now() + timeoutMs;
+  let lastError: unknown;
   for (;;) {
     try {
       const value = await probe();
       if (value !== undefined && value !== false) return value;
     } catch (error) {
-      last = error;
+      lastError = error;
     }
     if (Date.now() > deadline)
-      throw new Error(`waited ${patienceMs} ms for ${what} ${story()}`, { cause: last });
+      throw new Error(`waited ${timeoutMs} ms for ${description} ${details()}`, { cause: lastError });
     await new Promise((resolve) => setTimeout(resolve, 25));
   }
 }
 
-function leaderOf(cluster: LocalCluster): Promise<LocalProcess> {
-  return eventually("a leader", () => leaderNow(cluster));
+function waitForLeader(cluster: LocalCluster): Promise<LocalProcess> {
+  return eventually("a leader", () => findLeader(cluster));
 }
 
-async function leaderNow(cluster: LocalCluster): Promise<LocalProcess | undefined> {
+async function findLeader(cluster: LocalCluster): Promise<LocalProcess | undefined> {
   for (const master of cluster.masters) {
     if (master.pid() === undefined) continue;
     const status = await getJson(`http://${master.api}/tepui/v1/status`).catch(() => undefined);
@@ -177,34 +177,34 @@ async function leaderNow(cluster: LocalCluster): Promise<LocalProcess | undefine
   return undefined;
 }
 
-async function readyLeader(
+async function waitUntilReady(
   cluster: LocalCluster,
   dataDirectory: string,
-  fallen: readonly LocalProcess[],
+  exited: readonly LocalProcess[],
 ): Promise<LocalProcess> {
   const found = await eventually("all agents to be registered", async () => {
-    if (fallen[0] !== undefined) return fallen[0];
-    const leader = await leaderNow(cluster);
+    if (exited[0] !== undefined) return exited[0];
+    const leader = await findLeader(cluster);
     if (leader === undefined) return undefined;
     const state = (await getJson(`http://${leader.api}/state`)) as { slaves: { active: boolean }[] };
     return state.slaves.filter(({ active }) => active).length >= cluster.agents.length ? leader : undefined;
   });
-  if (!fallen.includes(found)) return found;
+  if (!exited.includes(found)) return found;
   throw new Error(`${found.name} exited unexpectedly:\n${await logTail(dataDirectory, found)}`);
 }
 
 async function logTail(dataDirectory: string, member: LocalProcess): Promise<string> {
   const text = await readFile(join(dataDirectory, "logs", `${member.name}.log`), "utf8");
-  return text.split("\n").slice(-LOG_LINES_SHOWN).join("\n");
+  return text.split("\n").slice(-LOG_TAIL_LINES).join("\n");
 }
 
 /** Returns the first port of a free range. Test files that run concurrently search different ranges. */
 export async function freePorts(): Promise<number> {
-  const slots = Math.floor((LAST_PORT - FIRST_PORT) / PORTS_PER_CLUSTER / FILES_AT_ONCE);
-  const share = Number(process.env.VITEST_POOL_ID ?? 0) % FILES_AT_ONCE;
+  const slots = Math.floor((LAST_PORT - FIRST_PORT) / PORTS_PER_CLUSTER / CONCURRENT_FILES);
+  const share = Number(process.env.VITEST_POOL_ID ?? 0) % CONCURRENT_FILES;
   const start = process.pid % slots;
   for (let i = 0; i < slots; i++) {
-    const port = FIRST_PORT + (((start + i) % slots) * FILES_AT_ONCE + share) * PORTS_PER_CLUSTER;
+    const port = FIRST_PORT + (((start + i) % slots) * CONCURRENT_FILES + share) * PORTS_PER_CLUSTER;
     if (await isFree(port)) return port;
   }
   throw new Error("no free ports");

@@ -12,7 +12,7 @@ import { eventually, type TestCluster } from "./cluster.ts";
 import { collectStatuses } from "./task-ledger.ts";
 
 /** Refuse time for partial offers: long enough for a finished task's resources to be recovered. */
-const PART_REFUSED_SECONDS = 0.5;
+const PARTIAL_OFFER_REFUSE_SECONDS = 0.5;
 
 export interface LaunchOptions {
   /** Additional TaskInfo fields. */
@@ -21,7 +21,7 @@ export interface LaunchOptions {
   readonly agentId?: string;
 }
 
-export class HandScheduler {
+export class ManualScheduler {
   readonly framework: Framework;
   readonly statuses: ReadonlyMap<string, readonly TaskStatus[]>;
   readonly errors: Error[] = [];
@@ -60,8 +60,8 @@ export class HandScheduler {
   }
 
   /** Removes and returns a held offer that matches. */
-  take(isFit: (offer: Offer) => boolean): Offer | undefined {
-    const found = [...this.offers.values()].find(isFit);
+  take(matches: (offer: Offer) => boolean): Offer | undefined {
+    const found = [...this.offers.values()].find(matches);
     if (found !== undefined) this.offers.delete(found.id.value);
     return found;
   }
@@ -69,13 +69,13 @@ export class HandScheduler {
   /**
    * Waits for an offer of all free resources of an agent. Declines partial offers so that the allocator merges them.
    */
-  takeWhole(what: string, isWhole: (offer: Offer) => boolean): Promise<Offer> {
-    return eventually(what, async () => {
+  takeWhole(description: string, isWhole: (offer: Offer) => boolean): Promise<Offer> {
+    return eventually(description, async () => {
       const found = this.take(isWhole);
       if (found === undefined && this.offers.size > 0) {
         const parts = [...this.offers.values()];
         this.offers.clear();
-        await this.framework.decline(parts, PART_REFUSED_SECONDS);
+        await this.framework.decline(parts, PARTIAL_OFFER_REFUSE_SECONDS);
       }
       return found;
     });
@@ -99,7 +99,7 @@ export class HandScheduler {
   private takeOffer(request: TaskRequest, agentId: string | undefined): Offer | undefined {
     for (const offer of this.offers.values()) {
       if (agentId !== undefined && offer.agent_id.value !== agentId) continue;
-      if (amount(offer, "cpus") < request.cpus || amount(offer, "mem") < request.mem) continue;
+      if (offeredAmount(offer, "cpus") < request.cpus || offeredAmount(offer, "mem") < request.mem) continue;
       this.offers.delete(offer.id.value);
       return offer;
     }
@@ -108,7 +108,7 @@ export class HandScheduler {
 }
 
 /** The total of a scalar resource in an offer, in CPUs or megabytes. */
-export function amount(offer: Offer, name: string): number {
+export function offeredAmount(offer: Offer, name: string): number {
   const parts = (offer.resources ?? []).filter((resource) => resource.name === name);
   return parts.reduce((sum, { scalar }) => sum + (scalar?.value ?? 0), 0);
 }

@@ -12,26 +12,26 @@ const run = promisify(execFile);
  * Returns a description of each leaked resource.
  * @param containerd address of the agent's containerd, or null
  */
-export async function leftovers(workFolder: string, containerd: string | null): Promise<readonly string[]> {
-  const folders = ["process", "containerd"].map((name) => join(workFolder, "runtime", name));
-  const found = await Promise.all([...folders.map(booksIn), ...folders.map(cgroupsOf)]);
-  return [...found.flat(), ...(containerd === null ? [] : await leftIn(containerd))];
+export async function leftovers(workDir: string, containerd: string | null): Promise<readonly string[]> {
+  const dirs = ["process", "containerd"].map((name) => join(workDir, "runtime", name));
+  const found = await Promise.all([...dirs.map(runtimeFilesIn), ...dirs.map(cgroupsOf)]);
+  return [...found.flat(), ...(containerd === null ? [] : await containerdLeftovers(containerd))];
 }
 
 /** Files that the containerd runtime keeps even when no container runs. */
-const STAYING: ReadonlySet<string> = new Set(["output.sh", "agent", "inside"]);
+const PERMANENT_FILES: ReadonlySet<string> = new Set(["output.sh", "agent", "inside"]);
 
-async function booksIn(folder: string): Promise<readonly string[]> {
+async function runtimeFilesIn(dir: string): Promise<readonly string[]> {
   const [names, inside] = await Promise.all(
-    [folder, join(folder, "inside")].map((path) => readdir(path).catch(() => [])),
+    [dir, join(dir, "inside")].map((path) => readdir(path).catch(() => [])),
   );
-  return [...(names ?? []).filter((name) => !STAYING.has(name)), ...(inside ?? [])].map(
+  return [...(names ?? []).filter((name) => !PERMANENT_FILES.has(name)), ...(inside ?? [])].map(
     (name) => `runtime file ${name}`,
   );
 }
 
-async function cgroupsOf(folder: string): Promise<readonly string[]> {
-  const found = (await cgroupFolders(folder)).map(async (path) => {
+async function cgroupsOf(dir: string): Promise<readonly string[]> {
+  const found = (await cgroupDirs(dir)).map(async (path) => {
     const entries = await readdir(path, { withFileTypes: true }).catch(() => []);
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => `cgroup ${path}/${name}`);
   });
@@ -39,8 +39,8 @@ async function cgroupsOf(folder: string): Promise<readonly string[]> {
 }
 
 /** Returns the parent cgroups of the runtime with this directory, at most one per hierarchy. */
-export async function cgroupFolders(folder: string): Promise<readonly string[]> {
-  const key = createHash("sha256").update(folder).digest("hex").slice(0, 12);
+export async function cgroupDirs(dir: string): Promise<readonly string[]> {
+  const key = createHash("sha256").update(dir).digest("hex").slice(0, 12);
   const mounts = (await readFile("/proc/self/mountinfo", "utf8"))
     .split("\n")
     .filter((line) => / - cgroup2? /.test(line))
@@ -48,9 +48,9 @@ export async function cgroupFolders(folder: string): Promise<readonly string[]> 
   return mounts.map((mount) => join(mount, "tepui", key)).filter((path) => existsSync(path));
 }
 
-async function leftIn(address: string): Promise<readonly string[]> {
-  const lines = async (...words: readonly string[]) => {
-    const { stdout } = await run("ctr", ["--address", address, "--namespace", "tepui", ...words]);
+async function containerdLeftovers(address: string): Promise<readonly string[]> {
+  const lines = async (...args: readonly string[]) => {
+    const { stdout } = await run("ctr", ["--address", address, "--namespace", "tepui", ...args]);
     return stdout.split("\n").filter((line) => line !== "");
   };
   // Snapshots of images that are being unpacked have leases, which expire.
@@ -60,13 +60,13 @@ async function leftIn(address: string): Promise<readonly string[]> {
   const tasks = await lines("tasks", "ls", "--quiet");
   const containers = await lines("containers", "ls", "--quiet");
   const mounts = await readFile("/proc/self/mountinfo", "utf8");
-  const folder = join(address, "..");
+  const dir = join(address, "..");
   return [
     ...snapshots.map((line) => `snapshot ${line}`),
     ...tasks.map((id) => `task ${id}`),
     ...containers.map((id) => `container ${id}`),
     ...(await shimsOf(address)),
-    ...mounts.split("\n").filter((line) => line.includes(`${folder}/`)),
+    ...mounts.split("\n").filter((line) => line.includes(`${dir}/`)),
   ];
 }
 

@@ -6,14 +6,14 @@ import type {
   StoreChanged,
   StoreEntry,
   StoreListing,
-  StoreNews,
-  StoreRefusal,
+  StoreRejection,
   StoreValue,
+  StoreWatchEvent,
 } from "../../src/frameworks/sdk/index.ts";
 import { compareText } from "../../src/kernel/ids.ts";
 import { err, ok, type Result } from "../../src/kernel/result.ts";
 
-type Change = Extract<StoreNews, { readonly kind: "changed" }>;
+type Change = Extract<StoreWatchEvent, { readonly kind: "changed" }>;
 
 export class MemoryStore implements KeyStore {
   private readonly entries = new Map<string, StoreEntry>();
@@ -29,7 +29,7 @@ export class MemoryStore implements KeyStore {
     return this.listing(prefix);
   }
 
-  async change(change: StoreChange): Promise<Result<StoreChanged, StoreRefusal>> {
+  async change(change: StoreChange): Promise<Result<StoreChanged, StoreRejection>> {
     const expected = Object.entries(change.expect ?? {});
     const keys = expected.filter(([key, version]) => (this.entries.get(key)?.version ?? 0) !== version);
     if (keys.length > 0) return err({ kind: "conflict", keys: keys.map(([key]) => key) });
@@ -42,7 +42,11 @@ export class MemoryStore implements KeyStore {
     return ok({ revision });
   }
 
-  async *watch(prefix = "", afterRevision?: number, signal?: AbortSignal): AsyncGenerator<StoreNews, void> {
+  async *watch(
+    prefix = "",
+    afterRevision?: number,
+    signal?: AbortSignal,
+  ): AsyncGenerator<StoreWatchEvent, void> {
     const listing = this.listing(prefix);
     if (afterRevision === undefined) yield { kind: "listing", ...listing };
     const after = afterRevision ?? listing.revision;

@@ -2,17 +2,17 @@
 import { readdir, readFile, readlink } from "node:fs/promises";
 
 /** Returns the pid and command line of each process, except this process and zombies. */
-export async function processesOf(folder: string): Promise<readonly string[]> {
+export async function processesOf(dir: string): Promise<readonly string[]> {
   const ids = (await readdir("/proc")).filter((name) => /^\d+$/.test(name) && Number(name) !== process.pid);
-  const found = await Promise.all(ids.map((id) => wordsIfOf(id, folder)));
-  return found.filter((words) => words !== undefined);
+  const found = await Promise.all(ids.map((id) => describeIfUsing(id, dir)));
+  return found.filter((commandLine) => commandLine !== undefined);
 }
 
-async function wordsIfOf(id: string, folder: string): Promise<string | undefined> {
+async function describeIfUsing(id: string, dir: string): Promise<string | undefined> {
   try {
-    const words = (await readFile(`/proc/${id}/cmdline`, "utf8")).replaceAll("\0", " ").trim();
+    const commandLine = (await readFile(`/proc/${id}/cmdline`, "utf8")).replaceAll("\0", " ").trim();
     const cwd = await readlink(`/proc/${id}/cwd`);
-    return words.includes(folder) || cwd.startsWith(folder) ? `${id} ${words}` : undefined;
+    return commandLine.includes(dir) || cwd.startsWith(dir) ? `${id} ${commandLine}` : undefined;
   } catch {
     // The process has exited, or is a kernel thread.
     return undefined;

@@ -5,7 +5,7 @@ import { replay } from "../../src/debugger/index.ts";
 import { createNodeDisk } from "../../src/host/node-disk.ts";
 import { type LogEntry, openLog, type SnapshotMeta } from "../../src/log/index.ts";
 import { decodeMembership } from "../../src/master/membership-header.ts";
-import { isOwn } from "../../src/raft/index.ts";
+import { isInternalEntry } from "../../src/raft/index.ts";
 import { decodeEntry, type Entry } from "../../src/state/codec.ts";
 import type { ClusterState } from "../../src/state/model.ts";
 import { encodeSnapshot } from "../../src/state/snapshot.ts";
@@ -23,11 +23,15 @@ export async function readMember(dataDirectory: string, name: string): Promise<M
   const disk = createNodeDisk(join(dataDirectory, name));
   const { log, snapshot, entries } = await openLog({ disk, directory: "log" });
   const reader = await log.readSnapshot();
-  const whole = await reader?.read(0, snapshot?.bytes ?? 0);
+  const snapshotBytes = await reader?.read(0, snapshot?.bytes ?? 0);
   await reader?.close();
   await log.close();
-  if (snapshot === undefined || whole === undefined) return { name, snapshot: undefined, entries };
-  return { name, snapshot: { ...snapshot, content: whole.subarray(decodeMembership(whole).end) }, entries };
+  if (snapshot === undefined || snapshotBytes === undefined) return { name, snapshot: undefined, entries };
+  return {
+    name,
+    snapshot: { ...snapshot, content: snapshotBytes.subarray(decodeMembership(snapshotBytes).end) },
+    entries,
+  };
 }
 
 /**
@@ -50,18 +54,18 @@ export function rebuild(log: MemberLog, index: number): Uint8Array {
 export function stateAt({ name, snapshot, entries }: MemberLog, index: number): ClusterState {
   const from = snapshot !== undefined && snapshot.index <= index ? snapshot : undefined;
   const first = (from?.index ?? 0) + 1;
-  const wanted = entries.filter((entry) => entry.index >= first && entry.index <= index);
-  if (wanted.length !== index - first + 1)
+  const range = entries.filter((entry) => entry.index >= first && entry.index <= index);
+  if (range.length !== index - first + 1)
     throw new Error(`${name} lacks some of the entries ${first} to ${index}`);
-  const state = replay(from?.content, decoded(wanted));
+  const state = replay(from?.content, decodeEntries(range));
   if (!state.ok) throw new Error(`${name}: ${state.error.message}`);
   return state.value;
 }
 
 /** Decodes the entries, skipping Raft's internal ones. */
-export function* decoded(entries: readonly LogEntry[]): Generator<Entry> {
+export function* decodeEntries(entries: readonly LogEntry[]): Generator<Entry> {
   for (const { index, payload } of entries) {
-    if (isOwn({ payload })) continue;
+    if (isInternalEntry({ payload })) continue;
     const entry = decodeEntry(payload);
     if (!entry.ok) throw new Error(`entry ${index}: ${entry.error.message}`);
     yield entry.value;

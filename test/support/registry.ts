@@ -39,23 +39,32 @@ export class TestRegistry {
     environment: readonly string[] = [],
   ): Promise<string> {
     const { content, read, close } = await openArchive(archive, { os: "linux", architecture: GO_ARCH });
-    const whole = async (blob: {
+    const readBlob = async (blob: {
       readonly digest: string;
       readonly size: number;
       readonly mediaType: string;
     }) => Buffer.from(await read(blob, 0, blob.size));
     const [inArchive] = content.layers;
     if (inArchive === undefined) throw new Error("the archive has no layer");
-    const packed = gzipSync(await whole(inArchive));
+    const packed = gzipSync(await readBlob(inArchive));
     const digest = await this.#putBlob(name, packed);
     const layer = { mediaType: `${inArchive.mediaType}+gzip`, digest, size: packed.length };
-    const { config, ...others } = JSON.parse((await whole(content.config)).toString());
+    const { config, ...others } = JSON.parse((await readBlob(content.config)).toString());
     const manifests = [];
     for (const architecture of ["other", GO_ARCH]) {
       const Env = [...config.Env, ...environment, `ARCHITECTURE=${architecture}`];
       const bytes = json({ ...others, architecture, config: { ...config, Env } });
-      const described = { ...content.config, digest: await this.#putBlob(name, bytes), size: bytes.length };
-      const manifest = json({ schemaVersion: 2, mediaType: MANIFEST, config: described, layers: [layer] });
+      const configDescriptor = {
+        ...content.config,
+        digest: await this.#putBlob(name, bytes),
+        size: bytes.length,
+      };
+      const manifest = json({
+        schemaVersion: 2,
+        mediaType: MANIFEST,
+        config: configDescriptor,
+        layers: [layer],
+      });
       const digest = digestOf(manifest);
       await this.#send("PUT", `${name}/manifests/${digest}`, manifest, MANIFEST);
       const platform = { os: "linux", architecture };
@@ -69,10 +78,10 @@ export class TestRegistry {
 
   async #putBlob(name: string, bytes: Buffer): Promise<string> {
     const digest = digestOf(bytes);
-    const begun = await this.#send("POST", `${name}/blobs/uploads/`, null);
-    const place = new URL(begun.headers.get("location") ?? "");
-    place.searchParams.set("digest", digest);
-    await this.#send("PUT", place.href, bytes, "application/octet-stream");
+    const upload = await this.#send("POST", `${name}/blobs/uploads/`, null);
+    const uploadUrl = new URL(upload.headers.get("location") ?? "");
+    uploadUrl.searchParams.set("digest", digest);
+    await this.#send("PUT", uploadUrl.href, bytes, "application/octet-stream");
     return digest;
   }
 
@@ -98,19 +107,19 @@ export class TestRegistry {
 
 const GO_ARCH = arch() === "x64" ? "amd64" : arch();
 
-export async function startRegistry(folder: string): Promise<TestRegistry> {
-  await mkdir(folder, { recursive: true });
-  await writeFile(join(folder, "htpasswd"), HTPASSWD);
+export async function startRegistry(dir: string): Promise<TestRegistry> {
+  await mkdir(dir, { recursive: true });
+  await writeFile(join(dir, "htpasswd"), HTPASSWD);
   const config = {
     version: 0.1,
-    storage: { filesystem: { rootdirectory: join(folder, "data") } },
+    storage: { filesystem: { rootdirectory: join(dir, "data") } },
     http: { addr: "127.0.0.1:0" },
-    auth: { htpasswd: { realm: "test", path: join(folder, "htpasswd") } },
+    auth: { htpasswd: { realm: "test", path: join(dir, "htpasswd") } },
   };
   // JSON is valid YAML.
-  await writeFile(join(folder, "config.yml"), JSON.stringify(config));
-  const words = ["serve", join(folder, "config.yml")];
-  const child = spawn("docker-registry", words, { stdio: ["ignore", "ignore", "pipe"] });
+  await writeFile(join(dir, "config.yml"), JSON.stringify(config));
+  const args = ["serve", join(dir, "config.yml")];
+  const child = spawn("docker-registry", args, { stdio: ["ignore", "ignore", "pipe"] });
   const lines: string[] = [];
   for await (const line of createInterface({ input: child.stderr })) {
     lines.push(line);

@@ -2,10 +2,11 @@
 // inputs.
 import fc from "fast-check";
 
-const given = process.env.TEPUI_SEED?.trim() || "1";
-if (!/^(any|-?\d+)$/.test(given)) throw new Error(`TEPUI_SEED must be an integer or "any", not "${given}"`);
+const setting = process.env.TEPUI_SEED?.trim() || "1";
+if (!/^(any|-?\d+)$/.test(setting))
+  throw new Error(`TEPUI_SEED must be an integer or "any", not "${setting}"`);
 
-export const SEED = given === "any" ? Math.floor(Math.random() * 2 ** 31) : Number(given);
+export const SEED = setting === "any" ? Math.floor(Math.random() * 2 ** 31) : Number(setting);
 
 fc.configureGlobal({ seed: SEED });
 

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { type Framework, hasEnded, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
 
 /** Returns a shell command that records the task's run in the ledger. */
-export function recordRun(folder: string): string {
-  return `echo "$MESOS_TASK_ID $$" >> '${folder}'/"$MESOS_TASK_ID"`;
+export function recordRun(dir: string): string {
+  return `echo "$MESOS_TASK_ID $$" >> '${dir}'/"$MESOS_TASK_ID"`;
 }
 
 export interface LedgerLine {
@@ -15,12 +15,10 @@ export interface LedgerLine {
 }
 
 /** Lines by task id. */
-export async function readLedger(folder: string): Promise<ReadonlyMap<string, readonly LedgerLine[]>> {
-  await mkdir(folder, { recursive: true });
-  const names = await readdir(folder);
-  const files = names.map(
-    async (name) => [name, linesOf(await readFile(join(folder, name), "utf8"))] as const,
-  );
+export async function readLedger(dir: string): Promise<ReadonlyMap<string, readonly LedgerLine[]>> {
+  await mkdir(dir, { recursive: true });
+  const names = await readdir(dir);
+  const files = names.map(async (name) => [name, linesOf(await readFile(join(dir, name), "utf8"))] as const);
   return new Map(await Promise.all(files));
 }
 
@@ -48,7 +46,7 @@ export function terminalStates(statuses: readonly TaskStatus[]): readonly string
 }
 
 /** Whether a non-terminal status follows a terminal one. */
-export function goesBack(statuses: readonly TaskStatus[]): boolean {
+export function leavesTerminalState(statuses: readonly TaskStatus[]): boolean {
   const first = statuses.findIndex(hasEnded);
   return first >= 0 && statuses.slice(first).some((status) => !hasEnded(status));
 }

@@ -2,19 +2,19 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { TEPUI_COMMAND } from "./cluster.ts";
 
-export interface Ended {
+export interface CommandResult {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly stdout: string;
   readonly stderr: string;
 }
 
-export interface Running {
+export interface RunningCommand {
   readonly child: ChildProcess;
   /** The output so far. */
   stdout(): string;
   stderr(): string;
-  readonly ended: Promise<Ended>;
+  readonly ended: Promise<CommandResult>;
 }
 
 export interface TepuiOptions {
@@ -25,10 +25,10 @@ export interface TepuiOptions {
   readonly inside?: readonly string[];
 }
 
-export function startTepui(words: readonly string[], options: TepuiOptions = {}): Running {
-  const [program = "", ...before] = [...(options.inside ?? []), ...TEPUI_COMMAND];
+export function startTepui(args: readonly string[], options: TepuiOptions = {}): RunningCommand {
+  const [program = "", ...prefixArgs] = [...(options.inside ?? []), ...TEPUI_COMMAND];
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith("TEPUI_"));
-  const child = spawn(program, [...before, ...words], {
+  const child = spawn(program, [...prefixArgs, ...args], {
     env: { ...Object.fromEntries(inherited), ...options.env },
     stdio: ["ignore", "pipe", "pipe"],
     ...(options.cwd === undefined ? {} : { cwd: options.cwd }),
@@ -41,12 +41,12 @@ export function startTepui(words: readonly string[], options: TepuiOptions = {})
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     stderr += text;
   });
-  const ended = new Promise<Ended>((resolve) => {
+  const ended = new Promise<CommandResult>((resolve) => {
     child.once("close", (code, signal) => resolve({ code, signal, stdout, stderr }));
   });
   return { child, stdout: () => stdout, stderr: () => stderr, ended };
 }
 
-export function tepui(words: readonly string[], options: TepuiOptions = {}): Promise<Ended> {
-  return startTepui(words, options).ended;
+export function tepui(args: readonly string[], options: TepuiOptions = {}): Promise<CommandResult> {
+  return startTepui(args, options).ended;
 }

@@ -1,43 +1,43 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 import type { ApiContext } from "../../../src/api/context.ts";
-import type { showJob, showRun, showSchedule } from "../../../src/frameworks/jobs/api/show.ts";
-import type { showChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
+import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/show.ts";
+import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
 import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-shape.ts";
 import type {
   DayMatch,
   JobDefinition,
+  RunSpec,
   Schedule,
-  Work,
 } from "../../../src/frameworks/jobs/definitions/types.ts";
 import type { StoreChange, StoreChanged, StoreListing } from "../../../src/frameworks/sdk/store-types.ts";
 import type { VolumeView } from "../../../src/frameworks/services/api/handlers/volumes.ts";
-import type { AppViewer } from "../../../src/frameworks/services/api/shown/apps.ts";
-import type { shownDeployment } from "../../../src/frameworks/services/api/shown/deployments.ts";
-import type { shownInstance } from "../../../src/frameworks/services/api/shown/instances.ts";
-import type { shownPodStatus } from "../../../src/frameworks/services/api/shown/pods.ts";
-import type { shownQueue } from "../../../src/frameworks/services/api/shown/queue.ts";
-import type { shownTasks } from "../../../src/frameworks/services/api/shown/tasks.ts";
-import type { RefusalBody } from "../../../src/frameworks/services/definitions/refusal.ts";
+import type { AppRenderer } from "../../../src/frameworks/services/api/shown/apps.ts";
+import type { renderDeployment } from "../../../src/frameworks/services/api/shown/deployments.ts";
+import type { renderInstance } from "../../../src/frameworks/services/api/shown/instances.ts";
+import type { renderPodStatus } from "../../../src/frameworks/services/api/shown/pods.ts";
+import type { renderQueue } from "../../../src/frameworks/services/api/shown/queue.ts";
+import type { renderTasks } from "../../../src/frameworks/services/api/shown/tasks.ts";
+import type { RejectionBody } from "../../../src/frameworks/services/definitions/refusal.ts";
 import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/definitions/types.ts";
 import type { agentDetail, agentRow } from "../../../src/history/views/agents.ts";
-import type { diagnosesOf } from "../../../src/history/views/diagnoses.ts";
-import type { find } from "../../../src/history/views/find.ts";
+import type { diagnoseByName } from "../../../src/history/views/diagnoses.ts";
+import type { searchObjects } from "../../../src/history/views/find.ts";
 import type { frameworkDetail, frameworkRow } from "../../../src/history/views/frameworks.ts";
 import type { jobDetail, jobRows } from "../../../src/history/views/jobs.ts";
 import type { maintenanceView } from "../../../src/history/views/maintenance.ts";
 import type { offerRows } from "../../../src/history/views/offers.ts";
 import type { overview } from "../../../src/history/views/overview.ts";
 import type { roleRows } from "../../../src/history/views/roles.ts";
-import type { Listed } from "../../../src/history/views/rows.ts";
+import type { Page } from "../../../src/history/views/rows.ts";
 import type { serviceDetail, serviceRows } from "../../../src/history/views/services.ts";
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
-import type { keptWaiter, waitingView } from "../../../src/history/views/waiting.ts";
+import type { findPendingWorkload, pendingView } from "../../../src/history/views/waiting.ts";
 import type {
   AccessToken,
-  CertificateFacts,
+  CertificateInfo,
   KnownCertificate,
-  Order,
+  OperatorAction,
   RevokedCertificate,
 } from "../../../src/state/model.ts";
 import type { Readable, WhyReport } from "../../../src/state/why.ts";
@@ -68,11 +68,11 @@ export interface Bodies {
   MembershipResult: Bodies["Members"] | { leader: string };
   CommitIndex: { index: number };
   WhyReports: Readable<WhyReport>[];
-  AuditLog: { orders: Order[] };
+  AuditLog: { orders: OperatorAction[] };
   Identity: { name: string | null; role: string | null; serviceRules?: object };
   PermissionQuery: { words: string[] };
   PermissionResult: { name: string | null; permission: string; subject: object } & Returned<
-    ApiContext["gate"]["verdict"]
+    ApiContext["gate"]["decide"]
   >;
   SingleSignOn: { issuer: string; client_id: string };
   TokenRequest: { principal: string; role?: AccessToken["role"]; seconds?: number };
@@ -82,7 +82,7 @@ export interface Bodies {
   CertificateRequest: { request: string; name: string; hosts: string[] };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
   RevocationRequest: { certificate: string };
-  RevocationResult: { revoked: CertificateFacts[] };
+  RevocationResult: { revoked: CertificateInfo[] };
   Version: { version: string };
   Flags: { flags: Record<string, string> };
   Numbers: Record<string, number>;
@@ -101,43 +101,43 @@ export interface Bodies {
 
   HistorySpan: { first: Position; last: Position };
   HistoryOverview: AtPosition<Returned<typeof overview>>;
-  HistoryAgents: AtPosition<Listed<Returned<typeof agentRow>>>;
+  HistoryAgents: AtPosition<Page<Returned<typeof agentRow>>>;
   HistoryAgent: AtPosition<Returned<typeof agentDetail>>;
-  HistoryFrameworks: AtPosition<Listed<Returned<typeof frameworkRow>>>;
+  HistoryFrameworks: AtPosition<Page<Returned<typeof frameworkRow>>>;
   HistoryFramework: AtPosition<Returned<typeof frameworkDetail>>;
   HistoryTasks: AtPosition<Returned<typeof taskList>>;
   HistoryTask: AtPosition<Returned<typeof taskDetail>>;
-  HistoryRoles: AtPosition<Listed<Item<typeof roleRows>>>;
-  HistoryOffers: AtPosition<Listed<Item<typeof offerRows>>>;
-  HistoryServices: AtPosition<Listed<Item<typeof serviceRows>>>;
+  HistoryRoles: AtPosition<Page<Item<typeof roleRows>>>;
+  HistoryOffers: AtPosition<Page<Item<typeof offerRows>>>;
+  HistoryServices: AtPosition<Page<Item<typeof serviceRows>>>;
   HistoryService: AtPosition<Returned<typeof serviceDetail>>;
-  HistoryJobs: AtPosition<Listed<Item<typeof jobRows>>>;
+  HistoryJobs: AtPosition<Page<Item<typeof jobRows>>>;
   HistoryJob: AtPosition<Returned<typeof jobDetail>>;
-  HistoryDiagnoses: AtPosition<{ diagnoses: Returned<typeof diagnosesOf> }>;
+  HistoryDiagnoses: AtPosition<{ diagnoses: Returned<typeof diagnoseByName> }>;
   HistoryMaintenance: AtPosition<Returned<typeof maintenanceView>>;
-  HistoryPendingList: AtPosition<Returned<typeof waitingView>>;
-  HistoryPending: AtPosition<Returned<typeof keptWaiter>>;
-  HistorySearch: AtPosition<{ found: Returned<typeof find> }>;
+  HistoryPendingList: AtPosition<Returned<typeof pendingView>>;
+  HistoryPending: AtPosition<Returned<typeof findPendingWorkload>>;
+  HistorySearch: AtPosition<{ found: Returned<typeof searchObjects> }>;
 
-  Message: RefusalBody;
+  Message: RejectionBody;
   App: App;
   AppUpdate: Partial<App>;
-  AppStatus: App & Returned<AppViewer["show"]>;
+  AppStatus: App & Returned<AppRenderer["render"]>;
   AppResponse: { app: Bodies["AppStatus"] } | { "*": Bodies["AppStatus"][] };
   AppList: { apps: Bodies["AppStatus"][] };
-  AppTask: Item<typeof shownTasks>;
+  AppTask: Item<typeof renderTasks>;
   AppTaskList: { tasks: Bodies["AppTask"][] };
   KillRequest: { ids: string[] };
   KillResult: Bodies["AppTaskList"] | { task: Bodies["AppTask"] } | Bodies["DeploymentResult"];
   VersionList: { versions: string[] };
   Pod: Pod;
-  PodStatus: Returned<typeof shownPodStatus>;
-  PodInstance: Returned<typeof shownInstance>;
+  PodStatus: Returned<typeof renderPodStatus>;
+  PodInstance: Returned<typeof renderInstance>;
   GroupUpdate: Partial<GroupUpdate>;
-  Deployment: Returned<typeof shownDeployment>;
+  Deployment: Returned<typeof renderDeployment>;
   DeploymentResult: { version: string; deploymentId: string };
   GroupUpdateResult: Bodies["DeploymentResult"] | { steps: object[] };
-  LaunchQueue: { queue: Returned<typeof shownQueue> };
+  LaunchQueue: { queue: Returned<typeof renderQueue> };
   VolumeList: { volumes: VolumeView[] };
   SecretValue: { value: string };
   SecretVersion: { name: string; version: number };
@@ -151,15 +151,15 @@ export interface Bodies {
 
   JobRequest: WithDefaults<Omit<JobDefinition, "schedules" | "run">> & {
     schedules?: Bodies["ScheduleRequest"][];
-    run: WithDefaults<Work>;
+    run: WithDefaults<RunSpec>;
   };
-  Job: Returned<typeof showJob>;
+  Job: Returned<typeof renderJob>;
   ScheduleRequest: Partial<Omit<Schedule, "cronText">> & { dayMatch?: DayMatch };
-  Schedule: Returned<typeof showSchedule>;
-  JobRun: Returned<typeof showRun>;
+  Schedule: Returned<typeof renderSchedule>;
+  JobRun: Returned<typeof renderRun>;
   JobQueue: { jobId: string; runs: { runId: string }[] }[];
   ChronosJobRequest: WithDefaults<ChronosJob>;
-  ChronosJob: Returned<typeof showChronosJob>;
+  ChronosJob: Returned<typeof renderChronosJob>;
 
   DnsVersion: { Service: string; URL: string; Version: string };
   DnsHosts: { host: string; ip: string }[];

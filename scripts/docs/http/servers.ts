@@ -1,6 +1,6 @@
 // Joins each server's route table with its documentation, and fails if they do not list the same routes.
 import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/agent-calls.ts";
-import type { CallForm } from "../../../src/contract/call-rows.ts";
+import type { CallSpec } from "../../../src/contract/call-rows.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/master-calls.ts";
 import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
 import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
@@ -59,7 +59,7 @@ interface Route {
 
 type Routes = ReadonlyMap<string, Route>;
 type Section = readonly [title: string, intro: string, docs: RouteDocs];
-type Calls = readonly (readonly [type: string, call: CallForm])[];
+type Calls = readonly (readonly [type: string, call: CallSpec])[];
 
 /** Mesos-DNS' default. Tepui serves this API only with `--dns-http-port`. */
 const DNS_HTTP_PORT = 8123;
@@ -176,7 +176,7 @@ export function documentedGroups(routes: Routes, sections: readonly Section[]): 
 function masterRoutes(): Routes {
   const paths = Object.entries(MASTER_PATHS).map(([name, each]): [string, Route] => [
     name.replace("ANY", "GET"),
-    mesosRoute(each.needs, "isOpen" in each, each.by === "leader"),
+    mesosRoute(each.needs, "isPublic" in each, each.servedBy === "leader"),
   ]);
   const route = mesosRoute([], false, true);
   return new Map(paths)
@@ -192,7 +192,7 @@ function agentRoutes(): Routes {
   const byType = (calls: typeof AGENT_CALLS | typeof EXECUTOR_CALLS): Calls =>
     calls.map((call) => [call.type, call]);
   return new Map(
-    AGENT_PATHS.map((each) => [`GET ${each.path}`, mesosRoute(each.needs, "isOpen" in each, false)]),
+    AGENT_PATHS.map((each) => [`GET ${each.path}`, mesosRoute(each.needs, "isPublic" in each, false)]),
   )
     .set("POST /api/v1", { ...route, calls: callTable(byType(AGENT_CALLS), AGENT_SUMMARIES) })
     .set("POST /api/v1/executor", { ...route, calls: callTable(byType(EXECUTOR_CALLS), EXECUTOR_SUMMARIES) });
@@ -252,7 +252,7 @@ function callTable(calls: Calls, summaries: Readonly<Record<string, string>>): s
   const responses = { message: "message", nothing: "empty", records: "stream" };
   return table(
     ["Call", "Summary", "Response", "Permissions"],
-    calls.map(([type, { answer, needs }]) =>
+    calls.map(([type, { response: answer, needs }]) =>
       row([code(type), summaries[type] ?? "", responses[answer], needs.map(code).join(", ")]),
     ),
   );

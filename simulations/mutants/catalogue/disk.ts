@@ -10,8 +10,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: WRITER,
-        old: "    await file.sync();\n  }\n\n  async #beginSegment",
-        new: "  }\n\n  async #beginSegment",
+        old: "    await file.sync();\n  }\n\n  async #startSegment",
+        new: "  }\n\n  async #startSegment",
       },
     ],
     world: "raft",
@@ -38,7 +38,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/log/tail.ts",
-        old: 'return cut("sectors of the last batch were not written");',
+        old: 'return tornWrite("sectors of the last batch were not written");',
         new: 'return damage("sectors of the last batch were not written");',
       },
     ],
@@ -53,7 +53,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/log/segment-scan.ts",
-        old: "if (chain !== view.getUint32(at, true)) return undefined;",
+        old: "if (chain !== view.getUint32(offset, true)) return undefined;",
         new: "",
       },
     ],
@@ -68,8 +68,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: WRITER,
-        old: "    await file.sync();\n  }\n\n  async #beginSegment",
-        new: "    await file.sync().catch(() => file.sync());\n  }\n\n  async #beginSegment",
+        old: "    await file.sync();\n  }\n\n  async #startSegment",
+        new: "    await file.sync().catch(() => file.sync());\n  }\n\n  async #startSegment",
       },
     ],
     world: "raft",

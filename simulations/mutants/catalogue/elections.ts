@@ -109,8 +109,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/raft/core.ts",
-        old: "if (leads) out.messages.push(",
-        new: "if (leads && term < 0) out.messages.push(",
+        old: "if (isFromLeader) out.messages.push(",
+        new: "if (isFromLeader && term < 0) out.messages.push(",
       },
     ],
     world: "raft",

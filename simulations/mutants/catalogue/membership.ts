@@ -32,12 +32,12 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "src/raft/membership/changes.ts",
-        old: "state.commit >= leader.termStart && !isUnsettled(state) && !isJoint(state.membership)",
+        old: "state.commit >= leader.termStart && !hasUncommittedConfiguration(state) && !isJoint(state.membership)",
         new: "!isJoint(state.membership)",
       },
       {
         file: "src/raft/membership/changes.ts",
-        old: "if (state.commit < leader.termStart || isUnsettled(state)) return;",
+        old: "if (state.commit < leader.termStart || hasUncommittedConfiguration(state)) return;",
         new: "",
       },
     ],
@@ -56,8 +56,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/raft/replication/durability.ts",
-        old: "replaceHistory(state, [{ index: meta.index, membership: meta.membership }]);",
-        new: "replaceHistory(state, [{ index: meta.index, membership: state.membership }]);",
+        old: "setConfigurations(state, [{ index: meta.index, membership: meta.membership }]);",
+        new: "setConfigurations(state, [{ index: meta.index, membership: state.membership }]);",
       },
     ],
     world: "raft",
@@ -86,8 +86,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/raft/replication/leading.ts",
-        old: "const held = quorumValue(state.membership, (member) =>",
-        new: "const { voters } = state.membership; const held = quorumValue({ ...state.membership, voters: [...new Set([...voters, state.self])] }, (member) =>",
+        old: "const quorumIndex = quorumValue(state.membership, (member) =>",
+        new: "const { voters } = state.membership; const quorumIndex = quorumValue({ ...state.membership, voters: [...new Set([...voters, state.self])] }, (member) =>",
       },
     ],
     world: "raft",

@@ -1,5 +1,5 @@
 // Replication and commit bugs.
-import { type Edit, type Mutant, often, showsStaleReads } from "../mutant.ts";
+import { canExposeStaleReads, type Edit, type Mutant, often } from "../mutant.ts";
 
 /** The follower trusts any heartbeat's commit index if its log is long enough. */
 const TRUSTS_HEARTBEATS: readonly Edit[] = [
@@ -17,8 +17,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/raft/replication/leading.ts",
-        old: "held <= state.commit || termAt(state.log, held) !== state.term",
-        new: "held <= state.commit",
+        old: "quorumIndex <= state.commit || termAt(state.log, quorumIndex) !== state.term",
+        new: "quorumIndex <= state.commit",
       },
     ],
     world: "raft",
@@ -53,7 +53,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: showsStaleReads,
+    likely: canExposeStaleReads,
     seed: 1_759,
     ticks: 3_000,
   },
@@ -84,7 +84,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       },
       {
         file: "src/raft/replication/leading.ts",
-        old: "forget(progress, asIndex(Math.max(below, 0) + 1));",
+        old: "resetProgress(progress, asIndex(Math.max(below, 0) + 1));",
         new: "progress.match = progress.confirmed = message.hintIndex; probe(progress, asIndex(message.hintIndex + 1), false);",
       },
     ],

@@ -3,15 +3,15 @@ import type { NetworkInfoProtocol } from "../../contract/types.ts";
 import type { ContainerPath } from "../container-orders.ts";
 import type { Core } from "../core.ts";
 import type { ContainerRecord } from "../records.ts";
-import type { AskedServer } from "./question.ts";
+import type { NetworkProbe } from "./question.ts";
 
 /**
  * As in Mesos, a check targets the loopback address of the task's own network, because some servers listen only there.
  */
-export function placeOf(
+export function probeAddress(
   { containerId, spec, networks = [] }: ContainerRecord,
   protocol: NetworkInfoProtocol,
-): Pick<AskedServer, "host" | "network"> {
+): Pick<NetworkProbe, "host" | "network"> {
   const host = protocol === "IPv6" ? "::1" : "127.0.0.1";
   if (spec.network === undefined) return { host };
   const addresses = networks.flatMap(({ ip_addresses = [] }) => ip_addresses);
@@ -20,7 +20,9 @@ export function placeOf(
 }
 
 /** Returns the path by which agent API clients address the container. */
-export function pathOf(core: Core, { containerId, name, parent }: ContainerRecord): ContainerPath {
-  const around = parent === undefined ? undefined : core.containers.get(parent);
-  return around === undefined ? [containerId] : [...pathOf(core, around), name ?? containerId];
+export function containerPath(core: Core, { containerId, name, parent }: ContainerRecord): ContainerPath {
+  const parentContainer = parent === undefined ? undefined : core.containers.get(parent);
+  return parentContainer === undefined
+    ? [containerId]
+    : [...containerPath(core, parentContainer), name ?? containerId];
 }

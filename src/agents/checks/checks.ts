@@ -3,78 +3,99 @@
 // their own tasks.
 import type { CheckInfo, CheckStatusInfo, CommandInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
-import { uuidFrom } from "../../kernel/random.ts";
-import { type Core, perform, saveTask, tasksIn } from "../core.ts";
-import { end } from "../ending.ts";
+import { randomUuid } from "../../kernel/random.ts";
+import { type Core, emitEffect, saveTask, tasksIn } from "../core.ts";
+import { terminateContainer } from "../ending.ts";
 import type { ContainerRecord, TaskRecord } from "../records.ts";
-import { enqueue } from "../status-streams.ts";
-import { commandStatus, type StatusFacts } from "../statuses.ts";
-import { pathOf, placeOf } from "./addresses.ts";
-import { judge } from "./health.ts";
-import { complaint, emptyResult, isSameResult, type Outcome, resultOf } from "./outcome.ts";
-import type { Asked, Purpose } from "./question.ts";
-import { checkTerms, type HealthTerms, healthTerms, type Question, type Terms } from "./terms.ts";
+import { enqueueStatus } from "../status-streams.ts";
+import { commandStatus, type StatusFields } from "../statuses.ts";
+import { containerPath, probeAddress } from "./addresses.ts";
+import { evaluateHealth } from "./health.ts";
+import {
+  type CheckOutcome,
+  emptyCheckStatus,
+  failureMessage,
+  isSameResult,
+  toCheckStatus,
+} from "./outcome.ts";
+import type { CheckKind, Probe } from "./question.ts";
+import {
+  type CheckConfig,
+  checkConfig,
+  type HealthCheckConfig,
+  healthCheckConfig,
+  type ProbeDefinition,
+} from "./terms.ts";
 
-const PURPOSES: readonly Purpose[] = ["health", "check"];
+const CHECK_KINDS: readonly CheckKind[] = ["health", "check"];
 
 /** Schedules the first checks of a task that has started running. */
-export function beginChecks(core: Core, { containerId }: ContainerRecord, task: TaskRecord): void {
-  for (const purpose of PURPOSES) {
-    const terms = termsOf(task, purpose);
-    if (terms === null) continue;
+export function startChecks(core: Core, { containerId }: ContainerRecord, task: TaskRecord): void {
+  for (const purpose of CHECK_KINDS) {
+    const config = checkConfigFor(task, purpose);
+    if (config === null) continue;
     task.checks = { sinceMs: core.now.steadyMs, failures: 0 };
     saveTask(core, task);
-    plan(core, containerId, purpose, terms.delayMs);
+    scheduleCheck(core, containerId, purpose, config.delayMs);
   }
 }
 
 /** Reschedules checks after an agent restart, with jitter so that they do not all run at once. */
 export function resumeChecks(core: Core, { containerId }: ContainerRecord): void {
   for (const task of tasksIn(core, containerId)) {
-    for (const purpose of PURPOSES) {
-      const terms = termsOf(task, purpose);
-      if (terms === null) continue;
-      const untilFirstMs = terms.delayMs - ageMs(core, task);
-      const anyMs = (core.random.uint32() / 2 ** 32) * terms.intervalMs;
-      plan(core, containerId, purpose, Math.max(untilFirstMs, anyMs));
+    for (const purpose of CHECK_KINDS) {
+      const config = checkConfigFor(task, purpose);
+      if (config === null) continue;
+      const untilFirstMs = config.delayMs - ageMs(core, task);
+      const jitterMs = (core.random.uint32() / 2 ** 32) * config.intervalMs;
+      scheduleCheck(core, containerId, purpose, Math.max(untilFirstMs, jitterMs));
     }
   }
 }
 
 /** Called when the deadline `health:<id>` or `check:<id>` expires. */
-export function checkDue(core: Core, container: ContainerRecord, purpose: Purpose): void {
+export function onCheckDue(core: Core, container: ContainerRecord, purpose: CheckKind): void {
   const task = checkedTask(core, container);
-  const terms = task === null ? null : termsOf(task, purpose);
-  if (terms === null) return;
+  const config = task === null ? null : checkConfigFor(task, purpose);
+  if (config === null) return;
   const { containerId: id } = container;
-  const asked = askedOf(core, container, terms.question);
-  perform(core, { do: "ask", id, purpose, asked, timeoutMs: terms.timeoutMs });
+  const probe = createProbe(core, container, config.probe);
+  emitEffect(core, { do: "ask", id, purpose, probe, timeoutMs: config.timeoutMs });
 }
 
 /** Applies a check's outcome. Ignored if the task is being killed or has terminated. */
-export function checked(core: Core, id: ContainerId, purpose: Purpose, outcome: Outcome): void {
+export function onCheckCompleted(
+  core: Core,
+  id: ContainerId,
+  purpose: CheckKind,
+  outcome: CheckOutcome,
+): void {
   const container = core.containers.get(id);
   const task = container === undefined ? null : checkedTask(core, container);
   if (container === undefined || task === null) return;
-  plan(core, id, purpose, termsOf(task, purpose)?.intervalMs ?? 0);
+  scheduleCheck(core, id, purpose, checkConfigFor(task, purpose)?.intervalMs ?? 0);
   if (outcome.kind === "not-made") {
     // Debug level: this can repeat at every check of a thousand tasks, and an unavailable runtime is logged elsewhere.
-    core.tracer.debug("check skipped", { task: task.taskId, purpose, why: outcome.why });
+    core.logger.debug("check skipped", { task: task.taskId, purpose, why: outcome.why });
     return;
   }
   const { health_check, check } = task.info;
   if (purpose === "health" && health_check !== undefined) {
-    takeHealth(core, container, task, healthTerms(health_check), complaint(outcome));
-  } else if (check !== undefined) takeResult(core, container, task, check, resultOf(check, outcome));
+    applyHealthResult(core, container, task, healthCheckConfig(health_check), failureMessage(outcome));
+  } else if (check !== undefined)
+    applyCheckResult(core, container, task, check, toCheckStatus(check, outcome));
 }
 
-function plan(core: Core, id: ContainerId, purpose: Purpose, inMs: number): void {
+function scheduleCheck(core: Core, id: ContainerId, purpose: CheckKind, inMs: number): void {
   core.deadlines.set(`${purpose}:${id}`, core.now.monotonicMs + inMs);
 }
 
-function termsOf({ info: { health_check, check } }: TaskRecord, purpose: Purpose): Terms | null {
-  if (purpose === "health") return health_check === undefined ? null : healthTerms(health_check);
-  return check === undefined ? null : checkTerms(check);
+function checkConfigFor(
+  { info: { health_check, check } }: TaskRecord,
+  purpose: CheckKind,
+): CheckConfig | null {
+  if (purpose === "health") return health_check === undefined ? null : healthCheckConfig(health_check);
+  return check === undefined ? null : checkConfig(check);
 }
 
 function checkedTask(core: Core, container: ContainerRecord): TaskRecord | null {
@@ -86,28 +107,32 @@ function ageMs(core: Core, task: TaskRecord): number {
   return core.now.steadyMs - (task.checks?.sinceMs ?? core.now.steadyMs);
 }
 
-function takeHealth(
+function applyHealthResult(
   core: Core,
   container: ContainerRecord,
   task: TaskRecord,
-  terms: HealthTerms,
-  wrong: string | null,
+  config: HealthCheckConfig,
+  failure: string | null,
 ): void {
   const before = task.checks ?? { sinceMs: core.now.steadyMs, failures: 0 };
-  const { health, isNews, mustEnd } = judge(before, wrong === null, ageMs(core, task), terms);
+  const {
+    health,
+    shouldReport: isNews,
+    mustKill: mustEnd,
+  } = evaluateHealth(before, failure === null, ageMs(core, task), config);
   if (!isNews) return;
   task.checks = { ...before, ...health };
   const reason = "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED";
-  const count = `${health.failures} of ${terms.failuresMax}`;
-  const message = wrong === null ? {} : { message: `Health check failed (${count}): ${wrong}` };
+  const count = `${health.failures} of ${config.failuresMax}`;
+  const message = failure === null ? {} : { message: `Health check failed (${count}): ${failure}` };
   // If the update was dropped, the next check reports the change.
-  if (!tell(core, container, task, { reason, ...message })) {
+  if (!sendCheckUpdate(core, container, task, { reason, ...message })) {
     task.checks = { ...before, failures: health.failures };
   }
-  if (mustEnd) end(core, container, "unhealthy", container.graceMs);
+  if (mustEnd) terminateContainer(core, container, "unhealthy", container.graceMs);
 }
 
-function takeResult(
+function applyCheckResult(
   core: Core,
   container: ContainerRecord,
   task: TaskRecord,
@@ -115,42 +140,42 @@ function takeResult(
   result: CheckStatusInfo,
 ): void {
   const before = task.checks ?? { sinceMs: core.now.steadyMs, failures: 0 };
-  if (isSameResult(before.result ?? emptyResult(check), result)) return;
+  if (isSameResult(before.result ?? emptyCheckStatus(check), result)) return;
   task.checks = { ...before, result };
-  const isTold = tell(core, container, task, { reason: "REASON_TASK_CHECK_STATUS_UPDATED" });
-  if (!isTold) task.checks = before;
+  const isQueued = sendCheckUpdate(core, container, task, { reason: "REASON_TASK_CHECK_STATUS_UPDATED" });
+  if (!isQueued) task.checks = before;
 }
 
 /** Sends a status update that carries the latest results of both the health check and the general check. */
-function tell(
+function sendCheckUpdate(
   core: Core,
   container: ContainerRecord,
   task: TaskRecord,
-  facts: Pick<StatusFacts, "reason" | "message">,
+  fields: Pick<StatusFields, "reason" | "message">,
 ): boolean {
   const { healthy, result } = task.checks ?? {};
   const known = {
     ...(healthy === undefined ? {} : { healthy }),
     ...(result === undefined ? {} : { check_status: result }),
   };
-  return enqueue(
+  return enqueueStatus(
     core,
     task,
-    commandStatus(core, task, container, { state: "TASK_RUNNING", ...facts, ...known }),
+    commandStatus(core, task, container, { state: "TASK_RUNNING", ...fields, ...known }),
   );
 }
 
-function askedOf(core: Core, container: ContainerRecord, question: Question): Asked {
-  if (question.kind === "command") {
-    const path = [...pathOf(core, container), `check-${uuidFrom(core.random)}`];
-    const command = inContainer(question.command);
-    return { kind: "command", order: { path, kind: "debug", command, isPassing: true } };
+function createProbe(core: Core, container: ContainerRecord, definition: ProbeDefinition): Probe {
+  if (definition.kind === "command") {
+    const path = [...containerPath(core, container), `check-${randomUuid(core.random)}`];
+    const command = withoutUserAndUris(definition.command);
+    return { kind: "command", request: { path, kind: "debug", command, isPassing: true } };
   }
-  const { protocol, ...rest } = question;
-  return { ...rest, ...placeOf(container, protocol) };
+  const { protocol, ...rest } = definition;
+  return { ...rest, ...probeAddress(container, protocol) };
 }
 
 /** As in Mesos, a check command's user and URIs are ignored. */
-function inContainer({ uris: _files, user: _user, ...command }: CommandInfo): CommandInfo {
+function withoutUserAndUris({ uris: _files, user: _user, ...command }: CommandInfo): CommandInfo {
   return command;
 }

@@ -1,7 +1,7 @@
 // The health state machine: a pure function of each health check's outcome. Becoming healthy is reported once, every
 // counted failure is reported, and too many consecutive failures kill the task.
 import type { CheckStatusInfo } from "../../contract/types.ts";
-import type { HealthTerms } from "./terms.ts";
+import type { HealthCheckConfig } from "./terms.ts";
 
 export interface Health {
   /** The last reported health; absent until the first report. */
@@ -18,25 +18,25 @@ export interface TaskChecks extends Health {
   readonly result?: CheckStatusInfo;
 }
 
-export interface Judgement {
+export interface HealthEvaluation {
   readonly health: Health;
-  readonly isNews: boolean;
-  readonly mustEnd: boolean;
+  readonly shouldReport: boolean;
+  readonly mustKill: boolean;
 }
 
 /** @param ageMs time since the task started running */
-export function judge(
+export function evaluateHealth(
   before: Health,
-  isWell: boolean,
+  hasPassed: boolean,
   ageMs: number,
-  { graceMs, failuresMax }: Pick<HealthTerms, "graceMs" | "failuresMax">,
-): Judgement {
-  if (isWell) {
-    const isNews = before.healthy !== true;
-    return { health: { healthy: true, failures: 0 }, isNews, mustEnd: false };
+  { graceMs, failuresMax }: Pick<HealthCheckConfig, "graceMs" | "failuresMax">,
+): HealthEvaluation {
+  if (hasPassed) {
+    const shouldReport = before.healthy !== true;
+    return { health: { healthy: true, failures: 0 }, shouldReport, mustKill: false };
   }
-  const isExcused = before.healthy === undefined && graceMs > 0 && ageMs <= graceMs;
-  if (isExcused) return { health: before, isNews: false, mustEnd: false };
+  const isInGracePeriod = before.healthy === undefined && graceMs > 0 && ageMs <= graceMs;
+  if (isInGracePeriod) return { health: before, shouldReport: false, mustKill: false };
   const failures = before.failures + 1;
-  return { health: { healthy: false, failures }, isNews: true, mustEnd: failures >= failuresMax };
+  return { health: { healthy: false, failures }, shouldReport: true, mustKill: failures >= failuresMax };
 }

@@ -15,6 +15,6 @@ export const CHECK_BODY_BYTES_MAX = 64 * 1024;
  * A killed check or a refused connection may be caused by the task's exit. It counts as a failure only if the task is
  * still running after this delay.
  */
-export const CHECK_DOUBT_MS = 500;
+export const CHECK_FAILURE_DELAY_MS = 500;
 /** Connect timeout for probing from the host. After it, the server is probed from inside its network namespace. */
-export const CHECK_REACH_MS = 1_000;
+export const CHECK_CONNECT_TIMEOUT_MS = 1_000;

@@ -8,32 +8,39 @@ import { request as requestPlain } from "../../contract/node-http.ts";
 import { runProgram } from "../networks/programs.ts";
 import type { Probes } from "../ports.ts";
 import { CHECK_BODY_BYTES_MAX } from "./limits.ts";
-import type { Outcome } from "./outcome.ts";
-import type { InsideOrder, ServerQuestion } from "./question.ts";
+import type { CheckOutcome } from "./outcome.ts";
+import type { NamespaceProbeRequest, ServerProbe } from "./question.ts";
 
-type HttpQuestion = Extract<ServerQuestion, { readonly kind: "http" }>;
+type HttpProbe = Extract<ServerProbe, { readonly kind: "http" }>;
 
 /** The helper program's absolute location, which is also valid in an installed package. */
-const INSIDE = new URL("./probe-inside.ts", import.meta.url);
+const NAMESPACE_HELPER = new URL("./probe-inside.ts", import.meta.url);
 
 export const networkProbes: Probes = {
-  ask: (question, signal) =>
-    question.kind === "http" ? askHttp(question, signal) : askTcp(question, signal),
+  probe: (probe, signal) => (probe.kind === "http" ? probeHttp(probe, signal) : probeTcp(probe, signal)),
 
-  async askInside(namespace, question, timeoutMs) {
-    const words = ["nsenter", `--net=${namespace}`, "--", process.execPath, fileURLToPath(INSIDE)];
-    const order: InsideOrder = { question, timeoutMs };
-    const { isWell, stdout, stderr, end } = await runProgram(words, {}, JSON.stringify(order));
+  async probeInNamespace(namespace, probe, timeoutMs) {
+    const argv = ["nsenter", `--net=${namespace}`, "--", process.execPath, fileURLToPath(NAMESPACE_HELPER)];
+    const request: NamespaceProbeRequest = { question: probe, timeoutMs };
+    const {
+      succeeded: isWell,
+      stdout,
+      stderr,
+      exitDescription: end,
+    } = await runProgram(argv, {}, JSON.stringify(request));
     if (!isWell) throw new Error(stderr.trim().split("\n").at(-1) || end);
-    return JSON.parse(stdout) as Outcome;
+    return JSON.parse(stdout) as CheckOutcome;
   },
 };
 
-async function askHttp({ scheme, host, port, path }: HttpQuestion, signal: AbortSignal): Promise<Outcome> {
+async function probeHttp(
+  { scheme, host, port, path }: HttpProbe,
+  signal: AbortSignal,
+): Promise<CheckOutcome> {
   const request = (scheme === "https" ? requestSecure : requestPlain)({
     host,
     port,
-    path: wordOf(path),
+    path: toRequestTarget(path),
     signal,
     agent: false,
     headers: { Accept: "*/*", "User-Agent": "tepui-check" },
@@ -42,17 +49,17 @@ async function askHttp({ scheme, host, port, path }: HttpQuestion, signal: Abort
     insecureHTTPParser: true,
   });
   request.on("error", () => undefined);
-  const answered = once(request, "response") as Promise<[IncomingMessage]>;
+  const responded = once(request, "response") as Promise<[IncomingMessage]>;
   request.end();
-  const [response] = await answered;
+  const [response] = await responded;
   await readBody(response);
   return { kind: "http", statusCode: response.statusCode ?? 0 };
 }
 
-async function askTcp(
-  { host, port }: Pick<ServerQuestion, "host" | "port">,
+async function probeTcp(
+  { host, port }: Pick<ServerProbe, "host" | "port">,
   signal: AbortSignal,
-): Promise<Outcome> {
+): Promise<CheckOutcome> {
   const socket = connect({ host, port, signal });
   socket.on("error", () => undefined);
   try {
@@ -76,6 +83,6 @@ async function readBody(response: IncomingMessage): Promise<void> {
 }
 
 /** Strips the fragment and escapes the characters that are not allowed in a request line. */
-function wordOf(path: string): string {
+function toRequestTarget(path: string): string {
   return path.replace(/#.*$/su, "").replace(/[^\x21-\x7e]+/gu, encodeURIComponent);
 }

@@ -1,7 +1,7 @@
 // The outcome of a check, and its conversion to a failure message or a CheckStatusInfo.
 import type { CheckInfo, CheckStatusInfo } from "../../contract/types.ts";
 
-export type Outcome =
+export type CheckOutcome =
   | { readonly kind: "command"; readonly exitCode: number }
   | { readonly kind: "http"; readonly statusCode: number }
   | { readonly kind: "tcp"; readonly succeeded: boolean }
@@ -14,7 +14,7 @@ const HTTP_OK = 200;
 const HTTP_BAD_REQUEST = 400;
 
 /** Returns why the health check failed, or null if it passed. */
-export function complaint(outcome: Exclude<Outcome, { kind: "not-made" }>): string | null {
+export function failureMessage(outcome: Exclude<CheckOutcome, { kind: "not-made" }>): string | null {
   switch (outcome.kind) {
     case "command":
       return outcome.exitCode === 0 ? null : `the command exited with status ${outcome.exitCode}`;
@@ -30,12 +30,15 @@ export function complaint(outcome: Exclude<Outcome, { kind: "not-made" }>): stri
 }
 
 /** The status of a check without a result: only the type is set. */
-export function emptyResult({ type = "COMMAND" }: CheckInfo): CheckStatusInfo {
+export function emptyCheckStatus({ type = "COMMAND" }: CheckInfo): CheckStatusInfo {
   if (type === "HTTP") return { type, http: {} };
   return type === "TCP" ? { type, tcp: {} } : { type, command: {} };
 }
 
-export function resultOf(check: CheckInfo, outcome: Exclude<Outcome, { kind: "not-made" }>): CheckStatusInfo {
+export function toCheckStatus(
+  check: CheckInfo,
+  outcome: Exclude<CheckOutcome, { kind: "not-made" }>,
+): CheckStatusInfo {
   switch (outcome.kind) {
     case "command":
       return { type: "COMMAND", command: { exit_code: outcome.exitCode } };
@@ -44,7 +47,7 @@ export function resultOf(check: CheckInfo, outcome: Exclude<Outcome, { kind: "no
     case "tcp":
       return { type: "TCP", tcp: { succeeded: outcome.succeeded } };
     case "nothing":
-      return emptyResult(check);
+      return emptyCheckStatus(check);
   }
 }
 

@@ -2,11 +2,11 @@
 // writes the outcome to stdout.
 import { text } from "node:stream/consumers";
 import { networkProbes } from "./network-probes.ts";
-import type { Outcome } from "./outcome.ts";
-import type { InsideOrder } from "./question.ts";
+import type { CheckOutcome } from "./outcome.ts";
+import type { NamespaceProbeRequest } from "./question.ts";
 
-const { question, timeoutMs } = JSON.parse(await text(process.stdin)) as InsideOrder;
+const { question, timeoutMs } = JSON.parse(await text(process.stdin)) as NamespaceProbeRequest;
 const outcome = await networkProbes
-  .ask(question, AbortSignal.timeout(timeoutMs))
-  .catch((error: unknown): Outcome => ({ kind: "nothing", why: String((error as Error).message) }));
+  .probe(question, AbortSignal.timeout(timeoutMs))
+  .catch((error: unknown): CheckOutcome => ({ kind: "nothing", why: String((error as Error).message) }));
 process.stdout.write(JSON.stringify(outcome));

@@ -1,17 +1,17 @@
 // The probe that a due check runs, with its resolved target.
 import type { ContainerId } from "../../kernel/ids.ts";
-import type { ContainerOrder } from "../container-orders.ts";
+import type { ContainerLaunchRequest } from "../container-orders.ts";
 
 /** A task can have one health check and one general check. */
-export type Purpose = "health" | "check";
+export type CheckKind = "health" | "check";
 
-export type Asked =
+export type Probe =
   /** A command in the task's container. */
-  { readonly kind: "command"; readonly order: ContainerOrder } | AskedServer;
+  { readonly kind: "command"; readonly request: ContainerLaunchRequest } | NetworkProbe;
 
-export type AskedServer = ServerQuestion & { readonly network?: OwnNetwork };
+export type NetworkProbe = ServerProbe & { readonly network?: ContainerNetwork };
 
-export type ServerQuestion = {
+export type ServerProbe = {
   /** An IP address. */
   readonly host: string;
   readonly port: number;
@@ -21,14 +21,14 @@ export type ServerQuestion = {
 );
 
 /** The server's network, if it is not the host network. */
-export interface OwnNetwork {
+export interface ContainerNetwork {
   readonly owner: ContainerId;
   /** The address at which the host may reach the server, or null if there is none. */
   readonly address: string | null;
 }
 
 /** The input of namespace-probe.ts. */
-export interface InsideOrder {
-  readonly question: ServerQuestion;
+export interface NamespaceProbeRequest {
+  readonly question: ServerProbe;
   readonly timeoutMs: number;
 }

@@ -2,7 +2,7 @@
 import type { CheckInfo, CommandInfo, HealthCheck, NetworkInfoProtocol } from "../../contract/types.ts";
 import { CHECK_INTERVAL_MS_MIN, CHECK_TIMEOUT_MS_MAX } from "./limits.ts";
 
-export type Question =
+export type ProbeDefinition =
   | { readonly kind: "command"; readonly command: CommandInfo }
   | {
       readonly kind: "http";
@@ -13,8 +13,8 @@ export type Question =
     }
   | { readonly kind: "tcp"; readonly port: number; readonly protocol: NetworkInfoProtocol };
 
-export interface Terms {
-  readonly question: Question;
+export interface CheckConfig {
+  readonly probe: ProbeDefinition;
   /** From the start of the task to its first check. */
   readonly delayMs: number;
   /** From the end of a check to the next one. */
@@ -22,7 +22,7 @@ export interface Terms {
   readonly timeoutMs: number;
 }
 
-export interface HealthTerms extends Terms {
+export interface HealthCheckConfig extends CheckConfig {
   /** Grace period from the start of the task. Failures in it are ignored until the first success. */
   readonly graceMs: number;
   /** Consecutive failures after which the task is killed. */
@@ -37,20 +37,20 @@ const FAILURES_MAX = 3;
 const MS_PER_SECOND = 1_000;
 
 /** The check must have passed validation (validation.ts). */
-export function healthTerms(check: HealthCheck): HealthTerms {
+export function healthCheckConfig(check: HealthCheck): HealthCheckConfig {
   return {
-    ...timesOf(check),
-    question: healthQuestion(check),
+    ...checkTiming(check),
+    probe: healthCheckProbe(check),
     graceMs: (check.grace_period_seconds ?? GRACE_SECONDS) * MS_PER_SECOND,
     failuresMax: check.consecutive_failures ?? FAILURES_MAX,
   };
 }
 
-export function checkTerms(check: CheckInfo): Terms {
-  return { ...timesOf(check), question: checkQuestion(check) };
+export function checkConfig(check: CheckInfo): CheckConfig {
+  return { ...checkTiming(check), probe: checkProbe(check) };
 }
 
-function healthQuestion({ type, command, http, tcp }: HealthCheck): Question {
+function healthCheckProbe({ type, command, http, tcp }: HealthCheck): ProbeDefinition {
   if (type === "HTTP" && http !== undefined) {
     const { port, path = "/", scheme, protocol = "IPv4" } = http;
     return { kind: "http", scheme: scheme === "https" ? "https" : "http", port, path, protocol };
@@ -61,7 +61,7 @@ function healthQuestion({ type, command, http, tcp }: HealthCheck): Question {
   return { kind: "command", command: command ?? {} };
 }
 
-function checkQuestion({ type, command, http, tcp }: CheckInfo): Question {
+function checkProbe({ type, command, http, tcp }: CheckInfo): ProbeDefinition {
   if (type === "HTTP" && http !== undefined) {
     return { kind: "http", scheme: "http", port: http.port, path: http.path ?? "/", protocol: "IPv4" };
   }
@@ -70,7 +70,7 @@ function checkQuestion({ type, command, http, tcp }: CheckInfo): Question {
 }
 
 /** A timeout of zero means no timeout. */
-function timesOf(check: CheckInfo | HealthCheck): Omit<Terms, "question"> {
+function checkTiming(check: CheckInfo | HealthCheck): Omit<CheckConfig, "probe"> {
   const timeoutMs = (check.timeout_seconds ?? TIMEOUT_SECONDS) * MS_PER_SECOND;
   const intervalMs = (check.interval_seconds ?? INTERVAL_SECONDS) * MS_PER_SECOND;
   return {

@@ -1,23 +1,23 @@
 // The options of the agent's HTTP server, and the context that its handlers receive.
 import type { IncomingMessage } from "node:http";
-import type { Need } from "../../access/gate.ts";
-import { type FileShelf, loneFile, shelfOf } from "../../contract/file-shelf.ts";
+import type { AuthorizationRequest } from "../../access/gate.ts";
+import { combineFileSources, type FileSource, singleFileSource } from "../../contract/file-shelf.ts";
 import type { TlsPort } from "../../contract/http-server.ts";
 import { CallTimes } from "../../contract/metrics/call-times.ts";
-import { Exposer } from "../../contract/metrics/exposition.ts";
+import { PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import type { AllowedHost } from "../../contract/page-guard.ts";
-import { UNCHANGING, type Verbosity } from "../../contract/verbosity.ts";
-import type { Tracer } from "../../kernel/ports.ts";
+import { FIXED_VERBOSITY, type Verbosity } from "../../contract/verbosity.ts";
+import type { Logger } from "../../kernel/ports.ts";
 import type { Agent } from "../agent-types.ts";
 import type { ContainerPath } from "../container-orders.ts";
-import { containerEnds } from "./container-ends.ts";
-import { type AgentAccess, sandboxSubject, type Visitor } from "./entrance.ts";
-import { type MaySee, sandboxShelf } from "./files.ts";
+import { createExitSignals } from "./container-ends.ts";
+import { type AgentAccess, type ApiClient, sandboxSubject } from "./entrance.ts";
+import { type CanRead, sandboxFileSource } from "./files.ts";
 
 export interface AgentHttpOptions {
   readonly agent: Agent;
   readonly version: string;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   /** Address to listen on. */
   readonly host: string;
   /** 0 picks a free port. */
@@ -44,45 +44,54 @@ export interface AgentApi extends AgentHttpOptions {
   readonly flags: Readonly<Record<string, string>>;
   readonly verbosity: Verbosity;
   /** The files that the client may read. */
-  readonly files: FileShelf;
-  readonly exposer: Exposer;
+  readonly files: FileSource;
+  readonly exposer: PrometheusRenderer;
   readonly calls: CallTimes;
   /** The requesting client; null if access control is disabled. */
-  readonly visitor: Visitor | null;
+  readonly client: ApiClient | null;
   /** Returns a signal that aborts when the container exits. */
-  endOf(path: ContainerPath): AbortSignal;
+  exitSignal(path: ContainerPath): AbortSignal;
   /** Wall clock. */
   readonly startedMs: number;
   /** Exempts a streaming request from the request timeout. */
-  letLast(request: IncomingMessage): void;
+  disableTimeout(request: IncomingMessage): void;
 }
 
 /** The virtual path of the agent's log in the files API. */
-export const OWN_LOG = "/slave/log";
+export const AGENT_LOG_PATH = "/slave/log";
 
-export function apiOf(options: AgentHttpOptions, letLast: AgentApi["letLast"]): AgentApi {
+export function createAgentApi(
+  options: AgentHttpOptions,
+  disableTimeout: AgentApi["disableTimeout"],
+): AgentApi {
   const files = filesFor(options, true, () => true);
   const rest = {
     files,
-    visitor: null,
-    exposer: new Exposer(),
+    client: null,
+    exposer: new PrometheusRenderer(),
     calls: new CallTimes(),
-    endOf: containerEnds(options.agent),
+    exitSignal: createExitSignals(options.agent),
     startedMs: Date.now(),
-    letLast,
+    disableTimeout,
   };
-  return { flags: {}, verbosity: UNCHANGING, ...options, ...rest };
+  return { flags: {}, verbosity: FIXED_VERBOSITY, ...options, ...rest };
 }
 
 /** Returns the context for one admitted client, restricted to the files that it may read. */
-export function apiFor(api: AgentApi, visitor: Visitor): AgentApi {
-  const may = (permission: Need["permission"], subject: Need["subject"]): boolean =>
-    visitor.refusal([{ permission, subject }]) === null;
-  const maySee: MaySee = (place) => may("access_sandboxes", sandboxSubject(api.agent.facts, place));
-  return { ...api, visitor, files: filesFor(api, may("access_mesos_logs", {}), maySee) };
+export function apiForClient(api: AgentApi, client: ApiClient): AgentApi {
+  const isAllowed = (
+    permission: AuthorizationRequest["permission"],
+    subject: AuthorizationRequest["object"],
+  ): boolean => client.authorize([{ permission, object: subject }]) === null;
+  const canRead: CanRead = (path) => isAllowed("access_sandboxes", sandboxSubject(api.agent.state, path));
+  return { ...api, client, files: filesFor(api, isAllowed("access_mesos_logs", {}), canRead) };
 }
 
-function filesFor({ logFile, workDirectory }: AgentHttpOptions, seesLog: boolean, maySee: MaySee): FileShelf {
-  const own = logFile === undefined || !seesLog ? [] : [loneFile(OWN_LOG, logFile)];
-  return shelfOf([...own, sandboxShelf(workDirectory, maySee)]);
+function filesFor(
+  { logFile, workDirectory }: AgentHttpOptions,
+  canReadLog: boolean,
+  canRead: CanRead,
+): FileSource {
+  const logFiles = logFile === undefined || !canReadLog ? [] : [singleFileSource(AGENT_LOG_PATH, logFile)];
+  return combineFileSources([...logFiles, sandboxFileSource(workDirectory, canRead)]);
 }

@@ -2,23 +2,30 @@
 // and runs its handler.
 import { randomUUID } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { CallRow } from "../../contract/agent-calls.ts";
+import type { AgentCallSpec } from "../../contract/agent-calls.ts";
 import {
-  answerMessage,
-  beginAnswer,
   encodeMessage,
   mediaTypes,
   RECOVERING,
-  type Refusal,
-  refuse,
-  refuseAtOnce,
+  type Rejection,
+  respondMessage,
+  sendRejection,
+  sendRejectionNow,
+  writeResponseHead,
 } from "../../contract/http-replies.ts";
 import { encodeRecord } from "../../contract/record-io.ts";
 import type { MessageType } from "../../contract/schema.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { STREAM_BUFFERED_BYTES_MAX } from "../limits.ts";
 import type { AgentApi } from "./api.ts";
-import { BadRecord, type Form, formOfAnswer, RECORDS_TYPE, type ReadCall, readCall } from "./reading.ts";
+import {
+  BadRecordError,
+  type DecodedCall,
+  type MessageFormat,
+  RECORDS_TYPE,
+  readCall,
+  responseFormat,
+} from "./reading.ts";
 
 /** A validated call, with the means to stream the request or the response. */
 export interface Exchange<Call> {
@@ -31,7 +38,7 @@ export interface Exchange<Call> {
     headers?: Readonly<Record<string, string | number>>,
   ): MessageStream<Message>;
   /** Aborts when the client disconnects or the response is complete. */
-  readonly over: AbortSignal;
+  readonly closed: AbortSignal;
 }
 
 export interface MessageStream<Message> {
@@ -45,15 +52,15 @@ export interface MessageStream<Message> {
 }
 
 /** A response message, an HTTP status with a text, or null if the response is streamed. */
-export type Answer<Response> = Response | Refusal | null;
+export type HandlerResult<Response> = Response | Rejection | null;
 
 export type Handler<Call, Response> = (
   api: AgentApi,
   exchange: Exchange<Call>,
-) => Answer<Response> | Promise<Answer<Response>>;
+) => HandlerResult<Response> | Promise<HandlerResult<Response>>;
 
 export interface Endpoint<Type extends string, Call, Response> {
-  readonly rows: readonly CallRow<Type>[];
+  readonly rows: readonly AgentCallSpec<Type>[];
   readonly handlers: { readonly [Each in Type]: Handler<Call, Response> };
   readonly call: MessageType<Call>;
   readonly response: MessageType<Response>;
@@ -61,11 +68,11 @@ export interface Endpoint<Type extends string, Call, Response> {
   readonly name: string;
   readonly api: "executor" | "operator";
   /** Strips the fields that do not belong to the call's type. If omitted, the call is used as is. */
-  readonly meant?: (call: Call) => Call;
+  readonly sanitize?: (call: Call) => Call;
   /** Additional validation after the type check. Returns the error, or null. */
-  readonly fault?: (call: Call) => string | null;
+  readonly validate?: (call: Call) => string | null;
   /** Returns the rejection if the client may not make the call, or null. */
-  readonly refusal: (api: AgentApi, row: CallRow<Type>, call: Call) => Refusal | null;
+  readonly authorize: (api: AgentApi, row: AgentCallSpec<Type>, call: Call) => Rejection | null;
 }
 
 type Typed<Type> = { readonly type?: Type | "UNKNOWN" };
@@ -78,62 +85,64 @@ export async function serveCall<Type extends string, Call extends Typed<Type>, R
 ): Promise<void> {
   const read = await readCall(request, endpoint.call);
   if (read === null) return;
-  const refusal = read.ok ? await carryOut(endpoint, api, read.value, response) : read.error;
-  if (refusal === null || response.headersSent) return;
-  if (read.ok && read.value.isStream) refuseAtOnce(response, refusal);
-  else refuse(response, refusal);
+  const rejection = read.ok ? await executeCall(endpoint, api, read.value, response) : read.error;
+  if (rejection === null || response.headersSent) return;
+  if (read.ok && read.value.isStream) sendRejectionNow(response, rejection);
+  else sendRejection(response, rejection);
 }
 
 /** Returns the rejection to send, or null if the response has been started. */
-async function carryOut<Type extends string, Call extends Typed<Type>, Response extends object>(
+async function executeCall<Type extends string, Call extends Typed<Type>, Response extends object>(
   endpoint: Endpoint<Type, Call, Response>,
   api: AgentApi,
-  read: ReadCall<Call>,
+  read: DecodedCall<Call>,
   response: ServerResponse,
-): Promise<Refusal | null> {
-  const row = rowOf(endpoint, read);
+): Promise<Rejection | null> {
+  const row = validateCall(endpoint, read);
   if (!row.ok) return row.error;
-  const { type, answer: kind } = row.value;
-  if (row.value.wantsRecovery === true && api.agent.isRecovering) return RECOVERING;
-  const form = kind === "nothing" ? ok(PLAIN) : formOfAnswer(response.req, kind === "records");
-  if (!form.ok) return form.error;
-  const call = endpoint.meant?.(read.call) ?? read.call;
-  const refusal = endpoint.refusal(api, row.value, call);
-  if (refusal !== null) return refusal;
+  const { type, response: kind } = row.value;
+  if (row.value.requiresRecovery === true && api.agent.isRecovering) return RECOVERING;
+  const format = kind === "nothing" ? ok(PLAIN) : responseFormat(response.req, kind === "records");
+  if (!format.ok) return format.error;
+  const call = endpoint.sanitize?.(read.call) ?? read.call;
+  const rejection = endpoint.authorize(api, row.value, call);
+  if (rejection !== null) return rejection;
   const handler = endpoint.handlers[type];
-  if (read.isStream) api.letLast(response.req);
+  if (read.isStream) api.disableTimeout(response.req);
   else if (kind !== "records") api.calls.watch(endpoint.api, type, response);
-  const answer = await inWords(() => handler(api, exchangeOf({ ...read, call }, response, form.value)));
-  if (answer === null || "status" in answer) return answer as Refusal | null;
-  answerMessage(response, endpoint.response, seen(api, row.value, answer), form.value.encoding);
+  const result = await catchBadRecord(() =>
+    handler(api, createExchange({ ...read, call }, response, format.value)),
+  );
+  if (result === null || "status" in result) return result as Rejection | null;
+  respondMessage(response, endpoint.response, filterResponse(api, row.value, result), format.value.encoding);
   return null;
 }
 
-function seen<Response>(
-  { agent, visitor }: AgentApi,
-  { hides, needs }: Pick<CallRow<string>, "hides" | "needs">,
-  answer: Response,
+function filterResponse<Response>(
+  { agent, client: visitor }: AgentApi,
+  { filtersResponse: hides, needs }: Pick<AgentCallSpec<string>, "filtersResponse" | "needs">,
+  result: Response,
 ): Response {
-  return hides === true && visitor !== null ? visitor.seen(agent.facts, needs, answer) : answer;
+  return hides === true && visitor !== null ? visitor.filterVisible(agent.state, needs, result) : result;
 }
 
-const PLAIN: Form = { encoding: "json", isRecords: false };
+const PLAIN: MessageFormat = { encoding: "json", isRecords: false };
 
 /** Validates the call in the same order as Mesos, and returns its row. */
-function rowOf<Type extends string, Call extends Typed<Type>, Response>(
-  { rows, name, fault }: Endpoint<Type, Call, Response>,
-  { call, isStream }: ReadCall<Call>,
-): Result<CallRow<Type>, Refusal> {
+function validateCall<Type extends string, Call extends Typed<Type>, Response>(
+  { rows, name, validate: fault }: Endpoint<Type, Call, Response>,
+  { call, isStream }: DecodedCall<Call>,
+): Result<AgentCallSpec<Type>, Rejection> {
   const { type } = call;
-  const invalid = (what: string) => err({ status: 400, text: `Failed to validate ${name}: ${what}` });
+  const invalid = (message: string) => err({ status: 400, text: `Failed to validate ${name}: ${message}` });
   if (type === undefined) return invalid("Expecting 'type' to be present");
-  const row = rows.find((each) => each.type === type);
+  const row = rows.find((candidate) => candidate.type === type);
   if (row === undefined) return err({ status: 501, text: "" });
   const part = type.toLowerCase();
   if (row.part === "needed" && !Object.hasOwn(call, part))
     return invalid(`Expecting '${part}' to be present`);
-  const more = fault?.(call) ?? null;
-  if (more !== null) return invalid(more);
+  const error = fault?.(call) ?? null;
+  if (error !== null) return invalid(error);
   if ((row.body === "records") === isStream) return ok(row);
   const text = isStream
     ? `${type} is not a streaming call and cannot be sent as ${RECORDS_TYPE}`
@@ -142,27 +151,27 @@ function rowOf<Type extends string, Call extends Typed<Type>, Response>(
 }
 
 /** Converts a malformed record in a request stream to a 400 response. */
-async function inWords<Value>(work: () => Value | Promise<Value>): Promise<Value | Refusal> {
+async function catchBadRecord<Value>(work: () => Value | Promise<Value>): Promise<Value | Rejection> {
   try {
     return await work();
   } catch (error) {
-    if (error instanceof BadRecord) return { status: 400, text: error.message };
+    if (error instanceof BadRecordError) return { status: 400, text: error.message };
     throw error;
   }
 }
 
-function exchangeOf<Call>(
-  { call, following }: ReadCall<Call>,
+function createExchange<Call>(
+  { call, following }: DecodedCall<Call>,
   response: ServerResponse,
-  form: Form,
+  format: MessageFormat,
 ): Exchange<Call> {
-  const over = new AbortController();
-  response.once("close", () => over.abort());
+  const closed = new AbortController();
+  response.once("close", () => closed.abort());
   return {
     call,
     following,
-    stream: (type, headers = {}) => new ResponseStream(response, type, form, headers),
-    over: over.signal,
+    stream: (type, headers = {}) => new ResponseStream(response, type, format, headers),
+    closed: closed.signal,
   };
 }
 
@@ -171,26 +180,27 @@ class ResponseStream<Message> implements MessageStream<Message> {
   readonly id = randomUUID();
   readonly #response: ServerResponse;
   readonly #type: MessageType<Message>;
-  readonly #form: Form;
+  readonly #format: MessageFormat;
   readonly #headers: Readonly<Record<string, string | number>>;
 
   constructor(
     response: ServerResponse,
     type: MessageType<Message>,
-    form: Form,
+    format: MessageFormat,
     headers: Readonly<Record<string, string | number>>,
   ) {
     this.#headers = headers;
     this.#response = response;
     this.#type = type;
-    this.#form = form;
+    this.#format = format;
   }
 
   send(message: Message): void {
     const response = this.#response;
     if (response.destroyed || response.writableEnded) return;
-    if (!response.headersSent) beginAnswer(response, 200, { ...headersOf(this.#form), ...this.#headers });
-    response.write(encodeRecord(encodeMessage(this.#type, message, this.#form.encoding)));
+    if (!response.headersSent)
+      writeResponseHead(response, 200, { ...headersOf(this.#format), ...this.#headers });
+    response.write(encodeRecord(encodeMessage(this.#type, message, this.#format.encoding)));
     if (response.writableLength > STREAM_BUFFERED_BYTES_MAX) response.destroy();
   }
 
@@ -205,7 +215,7 @@ class ResponseStream<Message> implements MessageStream<Message> {
   }
 }
 
-function headersOf({ encoding, isRecords }: Form): Readonly<Record<string, string>> {
+function headersOf({ encoding, isRecords }: MessageFormat): Readonly<Record<string, string>> {
   const type = mediaTypes[encoding];
   return isRecords
     ? { "Content-Type": RECORDS_TYPE, "Message-Content-Type": type }

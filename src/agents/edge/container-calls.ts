@@ -5,52 +5,55 @@ import type {
   AgentResponseWaitContainer,
   ContainerID,
 } from "../../contract/types.ts";
-import type { ContainerOrder, ContainerPath } from "../container-orders.ts";
-import type { ExecutorReply } from "../effects.ts";
-import { terminalOf } from "../wishes/terminal.ts";
+import type { ContainerLaunchRequest, ContainerPath } from "../container-orders.ts";
+import type { CallReply } from "../effects.ts";
+import { requestedTerminal } from "../wishes/terminal.ts";
 import type { AgentApi } from "./api.ts";
-import type { Answer, Exchange } from "./calls.ts";
+import type { Exchange, HandlerResult } from "./calls.ts";
 
-type ContainerAnswer = Promise<Answer<AgentResponse>>;
+type ContainerCallResult = Promise<HandlerResult<AgentResponse>>;
 
 const SIGTERM = 15;
 const SIGKILL = 9;
 
 /** Converts a ContainerID to a path that starts at the root container. */
-export function pathOf({ value, parent }: ContainerID): ContainerPath {
-  return parent === undefined ? [value] : [...pathOf(parent), value];
+export function toContainerPath({ value, parent }: ContainerID): ContainerPath {
+  return parent === undefined ? [value] : [...toContainerPath(parent), value];
 }
 
-export async function launchContainer({ agent }: AgentApi, { call }: Exchange<AgentCall>): ContainerAnswer {
-  const asked = call.launch_container ?? call.launch_nested_container;
-  if (asked === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
-  const { container_id: id, command = {}, container } = asked;
+export async function launchContainer(
+  { agent }: AgentApi,
+  { call }: Exchange<AgentCall>,
+): ContainerCallResult {
+  const params = call.launch_container ?? call.launch_nested_container;
+  if (params === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
+  const { container_id: id, command = {}, container } = params;
   const resources = call.launch_container?.resources;
-  const terminal = terminalOf(container);
-  const order: ContainerOrder = {
-    path: pathOf(id),
+  const terminal = requestedTerminal(container);
+  const request: ContainerLaunchRequest = {
+    path: toContainerPath(id),
     kind: id.parent === undefined ? "standalone" : "nested",
     command,
     ...(container === undefined ? {} : { container }),
     ...(resources === undefined ? {} : { resources }),
     ...(terminal === null ? {} : { io: { terminal } }),
   };
-  return await agent.containers.call({ do: "launch", order });
+  return await agent.containers.call({ do: "launch", request });
 }
 
-export async function waitContainer({ agent }: AgentApi, { call }: Exchange<AgentCall>): ContainerAnswer {
+export async function waitContainer({ agent }: AgentApi, { call }: Exchange<AgentCall>): ContainerCallResult {
   const id = call.wait_container?.container_id ?? call.wait_nested_container?.container_id;
   if (id === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
-  const reply = await agent.containers.call({ do: "wait", path: pathOf(id) });
+  const reply = await agent.containers.call({ do: "wait", path: toContainerPath(id) });
   if (reply.status !== 200) return reply;
-  const ended = endOf(reply);
+  const result = toWaitResponse(reply);
   return call.type === "WAIT_CONTAINER"
-    ? { type: "WAIT_CONTAINER", wait_container: ended }
-    : { type: "WAIT_NESTED_CONTAINER", wait_nested_container: ended };
+    ? { type: "WAIT_CONTAINER", wait_container: result }
+    : { type: "WAIT_NESTED_CONTAINER", wait_nested_container: result };
 }
 
 /** As everywhere in Mesos, `exit_status` is a wait(2) status. */
-function endOf({ exit }: ExecutorReply): AgentResponseWaitContainer {
+function toWaitResponse({ exit }: CallReply): AgentResponseWaitContainer {
   if (exit === undefined) return {};
   const { waitStatus, reason, message } = exit;
   return {
@@ -61,12 +64,12 @@ function endOf({ exit }: ExecutorReply): AgentResponseWaitContainer {
 }
 
 export async function killContainer(
-  { agent, visitor }: AgentApi,
+  { agent, client: visitor }: AgentApi,
   { call }: Exchange<AgentCall>,
-): ContainerAnswer {
-  const asked = call.kill_container ?? call.kill_nested_container;
-  if (asked === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
-  const { container_id: id, signal = SIGKILL } = asked;
+): ContainerCallResult {
+  const params = call.kill_container ?? call.kill_nested_container;
+  if (params === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
+  const { container_id: id, signal = SIGKILL } = params;
   if (signal !== SIGTERM && signal !== SIGKILL) {
     return {
       status: 400,
@@ -75,12 +78,15 @@ export async function killContainer(
   }
   const name = signal === SIGTERM ? "SIGTERM" : "SIGKILL";
   const by = visitor?.caller?.name;
-  const order = { do: "signal", path: pathOf(id), signal: name } as const;
-  return await agent.containers.call(by === undefined ? order : { ...order, by });
+  const request = { do: "signal", path: toContainerPath(id), signal: name } as const;
+  return await agent.containers.call(by === undefined ? request : { ...request, by });
 }
 
-export async function removeContainer({ agent }: AgentApi, { call }: Exchange<AgentCall>): ContainerAnswer {
+export async function removeContainer(
+  { agent }: AgentApi,
+  { call }: Exchange<AgentCall>,
+): ContainerCallResult {
   const id = call.remove_container?.container_id ?? call.remove_nested_container?.container_id;
   if (id === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
-  return await agent.containers.call({ do: "remove", path: pathOf(id) });
+  return await agent.containers.call({ do: "remove", path: toContainerPath(id) });
 }

@@ -4,19 +4,19 @@ import type { Agent } from "../agent-types.ts";
 import type { ContainerPath } from "../container-orders.ts";
 
 /** @returns a function whose signal aborts when the container exits or does not exist */
-export function containerEnds({ containers }: Agent): (path: ContainerPath) => AbortSignal {
-  const ends = new Map<string, AbortSignal>();
+export function createExitSignals({ containers }: Agent): (path: ContainerPath) => AbortSignal {
+  const signals = new Map<string, AbortSignal>();
   return (path) => {
     // Ids cannot contain a slash.
     const name = path.join("/");
-    const known = ends.get(name);
+    const known = signals.get(name);
     if (known !== undefined) return known;
-    const end = new AbortController();
-    ends.set(name, end.signal);
+    const controller = new AbortController();
+    signals.set(name, controller.signal);
     void containers.call({ do: "wait", path }).then(() => {
-      ends.delete(name);
-      end.abort();
+      signals.delete(name);
+      controller.abort();
     });
-    return end.signal;
+    return controller.signal;
   };
 }

@@ -24,13 +24,13 @@ export interface DetectedMachine {
 }
 
 /** @param workDir an existing directory on the file system whose space is offered */
-export async function detectMachine(workFolder: string): Promise<DetectedMachine> {
+export async function detectMachine(workDir: string): Promise<DetectedMachine> {
   return {
     hostname: hostname(),
     ip: firstAddress(),
     cpus: availableParallelism(),
     memMb: withoutReserve(Math.floor(totalmem() / BYTES_PER_MB), MEM_RESERVE_MB),
-    diskMb: await diskMb(workFolder),
+    diskMb: await diskMb(workDir),
     ports: DEFAULT_PORTS,
   };
 }
@@ -51,9 +51,9 @@ function withoutReserve(totalMb: number, reserveMb: number): number {
   return totalMb > 2 * reserveMb ? totalMb - reserveMb : Math.floor(totalMb / 2);
 }
 
-async function diskMb(folder: string): Promise<number> {
+async function diskMb(dir: string): Promise<number> {
   try {
-    const { blocks, bsize } = await statfs(folder);
+    const { blocks, bsize } = await statfs(dir);
     return withoutReserve(Math.floor((blocks * bsize) / BYTES_PER_MB), DISK_RESERVE_MB);
   } catch {
     return DISK_FALLBACK_MB;
@@ -63,8 +63,8 @@ async function diskMb(folder: string): Promise<number> {
 function firstAddress(): string {
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   // A link-local address (fe80::) is unusable without an interface name.
-  const outside = all.filter(({ internal, address }) => !internal && !address.startsWith("fe80:"));
-  return (outside.find(({ family }) => family === "IPv4") ?? outside[0])?.address ?? "127.0.0.1";
+  const external = all.filter(({ internal, address }) => !internal && !address.startsWith("fe80:"));
+  return (external.find(({ family }) => family === "IPv4") ?? external[0])?.address ?? "127.0.0.1";
 }
 
 function scalar(name: string, value: number): Resource {

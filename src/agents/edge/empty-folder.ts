@@ -4,7 +4,7 @@ import { constants } from "node:fs";
 import { type FileHandle, open, readdir, rename, rmdir, unlink } from "node:fs/promises";
 import { VOLUME_EMPTYING_ROUNDS_MAX } from "../limits.ts";
 
-const FOLDER_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
+const DIR_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 /** Name prefix for a nested directory that is moved to the top level to be emptied. */
 const MOVED_PREFIX = ".tepui-removed-";
 
@@ -13,12 +13,12 @@ const MOVED_PREFIX = ".tepui-removed-";
  * deep path is resolved. After a failure, another call removes the rest. The result is durable when the promise
  * resolves.
  */
-export async function emptyFolder(path: string): Promise<void> {
-  const top = await open(path, FOLDER_FLAGS);
+export async function emptyDir(path: string): Promise<void> {
+  const top = await open(path, DIR_FLAGS);
   try {
-    const emptying = { top, device: (await top.stat()).dev, moved: 0 };
-    for (let round = 0; (await readdir(folderPath(top))).length > 0; round++) {
-      const removed = await removeEntries(emptying, top);
+    const state = { top, device: (await top.stat()).dev, moved: 0 };
+    for (let round = 0; (await readdir(dirPath(top))).length > 0; round++) {
+      const removed = await removeEntries(state, top);
       if (removed === 0 || round >= VOLUME_EMPTYING_ROUNDS_MAX)
         throw new Error("an entry in the directory cannot be removed");
     }
@@ -28,7 +28,7 @@ export async function emptyFolder(path: string): Promise<void> {
   }
 }
 
-interface Emptying {
+interface RemovalState {
   readonly top: FileHandle;
   /** Entries on another device are foreign mounts and are never touched. */
   readonly device: number;
@@ -39,45 +39,44 @@ interface Emptying {
  * Handles names as bytes, because they need not be valid UTF-8.
  * @returns the number of entries removed or moved
  */
-async function removeEntries(emptying: Emptying, folder: FileHandle): Promise<number> {
+async function removeEntries(state: RemovalState, dir: FileHandle): Promise<number> {
   let removed = 0;
-  for (const name of await readdir(folderPath(folder), { encoding: "buffer" })) {
-    const path = Buffer.concat([Buffer.from(`${folderPath(folder)}/`), name]);
-    if (await removeEntry(emptying, folder, path)) removed++;
+  for (const name of await readdir(dirPath(dir), { encoding: "buffer" })) {
+    const path = Buffer.concat([Buffer.from(`${dirPath(dir)}/`), name]);
+    if (await removeEntry(state, dir, path)) removed++;
   }
   return removed;
 }
 
-async function removeEntry(emptying: Emptying, folder: FileHandle, path: Buffer): Promise<boolean> {
+async function removeEntry(state: RemovalState, dir: FileHandle, path: Buffer): Promise<boolean> {
   try {
     await unlink(path);
     return true;
   } catch (error) {
     if (hasCode(error, "ENOENT")) return false;
     if (!hasCode(error, "EISDIR", "EPERM")) throw error;
-    return folder === emptying.top ? await removeFolder(emptying, path, error) : await moveUp(emptying, path);
+    return dir === state.top ? await removeDir(state, path, error) : await moveUp(state, path);
   }
 }
 
 /** @param unlinkError the error from the attempt to remove it as a file */
-async function removeFolder(emptying: Emptying, path: Buffer, asFile: unknown): Promise<boolean> {
-  const folder = await open(path, FOLDER_FLAGS).catch((error: unknown) => {
-    throw hasCode(error, "ENOTDIR", "ELOOP") ? asFile : error;
+async function removeDir(state: RemovalState, path: Buffer, unlinkError: unknown): Promise<boolean> {
+  const dir = await open(path, DIR_FLAGS).catch((error: unknown) => {
+    throw hasCode(error, "ENOTDIR", "ELOOP") ? unlinkError : error;
   });
   try {
-    if ((await folder.stat()).dev !== emptying.device)
-      throw new Error("the directory contains a mount point");
-    await removeEntries(emptying, folder);
+    if ((await dir.stat()).dev !== state.device) throw new Error("the directory contains a mount point");
+    await removeEntries(state, dir);
   } finally {
-    await folder.close();
+    await dir.close();
   }
   await rmdir(path);
   return true;
 }
 
-async function moveUp(emptying: Emptying, path: Buffer): Promise<boolean> {
+async function moveUp(state: RemovalState, path: Buffer): Promise<boolean> {
   for (;;) {
-    const to = `${folderPath(emptying.top)}/${MOVED_PREFIX}${emptying.moved++}`;
+    const to = `${dirPath(state.top)}/${MOVED_PREFIX}${state.moved++}`;
     try {
       await rename(path, to);
       return true;
@@ -89,8 +88,8 @@ async function moveUp(emptying: Emptying, path: Buffer): Promise<boolean> {
 }
 
 /** Returns a path that refers to the open directory even if it has been moved. */
-function folderPath(folder: FileHandle): string {
-  return `/proc/self/fd/${folder.fd}`;
+function dirPath(dir: FileHandle): string {
+  return `/proc/self/fd/${dir.fd}`;
 }
 
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {

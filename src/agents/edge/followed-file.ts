@@ -1,25 +1,25 @@
 // Follows a file as a task appends to it, like `tail -f`.
 import { watch } from "node:fs";
 import type { OpenedFile } from "../../contract/file-shelf.ts";
-import { FOLLOWED_FILE_LOOK_MS, FOLLOWED_PIECE_BYTES } from "../limits.ts";
+import { FOLLOW_CHUNK_BYTES, FOLLOW_POLL_MS } from "../limits.ts";
 
 /**
  * Yields data from the file's current end until the signal aborts and everything has been read. A truncated file is
  * read from the start again. Closes the file when done.
  */
-export async function* followed(
+export async function* followFile(
   { handle, size }: OpenedFile,
   ended: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const change = changesOf(handle.fd, ended);
+  const change = watchChanges(handle.fd, ended);
   try {
     for (let offset = size; ; ) {
       // Checked before the read, so that data written before the abort is still delivered.
       const isLast = ended.aborted;
       const { buffer, bytesRead } = await handle.read(
-        Buffer.alloc(FOLLOWED_PIECE_BYTES),
+        Buffer.alloc(FOLLOW_CHUNK_BYTES),
         0,
-        FOLLOWED_PIECE_BYTES,
+        FOLLOW_CHUNK_BYTES,
         offset,
       );
       offset += bytesRead;
@@ -37,16 +37,16 @@ export async function* followed(
 }
 
 /** Also polls, because inotify may be out of watches or miss a change. */
-function changesOf(fd: number, ended: AbortSignal): { next(): Promise<void>; stop(): void } {
+function watchChanges(fd: number, ended: AbortSignal): { next(): Promise<void>; stop(): void } {
   let wake: () => void = () => undefined;
   let isChanged = false;
-  const tell = () => {
+  const notify = () => {
     isChanged = true;
     wake();
   };
-  const watcher = watchOpened(fd, tell);
-  const timer = setInterval(tell, FOLLOWED_FILE_LOOK_MS);
-  ended.addEventListener("abort", tell);
+  const watcher = watchDescriptor(fd, notify);
+  const timer = setInterval(notify, FOLLOW_POLL_MS);
+  ended.addEventListener("abort", notify);
   return {
     async next() {
       if (!isChanged)
@@ -58,15 +58,15 @@ function changesOf(fd: number, ended: AbortSignal): { next(): Promise<void>; sto
     stop() {
       watcher?.close();
       clearInterval(timer);
-      ended.removeEventListener("abort", tell);
+      ended.removeEventListener("abort", notify);
     },
   };
 }
 
 /** Watches through the file descriptor: the path may refer to another file by now. */
-function watchOpened(fd: number, tell: () => void) {
+function watchDescriptor(fd: number, notify: () => void) {
   try {
-    const watcher = watch(`/proc/self/fd/${fd}`, { persistent: false }, tell);
+    const watcher = watch(`/proc/self/fd/${fd}`, { persistent: false }, notify);
     watcher.on("error", () => watcher.close());
     return watcher;
   } catch {

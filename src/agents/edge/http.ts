@@ -2,17 +2,17 @@
 // is accepted.
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
-import { AGENT_PATHS, type PathRow } from "../../contract/agent-calls.ts";
-import { NO_PATH, RECOVERING, refuse, wrongMethod } from "../../contract/http-replies.ts";
-import { newHttpServer } from "../../contract/http-server.ts";
-import { type PageGuard, pageGuard } from "../../contract/page-guard.ts";
-import { longestRoute } from "../../contract/routes.ts";
+import { AGENT_PATHS, type AgentPathSpec } from "../../contract/agent-calls.ts";
+import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendRejection } from "../../contract/http-replies.ts";
+import { createHttpServer } from "../../contract/http-server.ts";
+import { createOriginGuard, type OriginGuard } from "../../contract/page-guard.ts";
+import { matchRoute } from "../../contract/routes.ts";
 import { AGENT_CONNECTIONS_MAX } from "../limits.ts";
-import { type AgentApi, type AgentHttpOptions, apiFor, apiOf } from "./api.ts";
+import { type AgentApi, type AgentHttpOptions, apiForClient, createAgentApi } from "./api.ts";
 import { serveCall } from "./calls.ts";
-import { type AgentRealm, enter } from "./entrance.ts";
+import { type AgentRealm, authenticate } from "./entrance.ts";
 import { executorEndpoint, hasTokenlessExecutors } from "./executor-route.ts";
-import { needsOfPath } from "./needs.ts";
+import { permissionsForPath } from "./needs.ts";
 import { operatorEndpoint } from "./operator-calls.ts";
 import { PATH_HANDLERS } from "./paths.ts";
 
@@ -28,13 +28,17 @@ const connections = { name: "AGENT_CONNECTIONS_MAX", max: AGENT_CONNECTIONS_MAX 
 /** Rejects if the address cannot be listened on. */
 export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHttp> {
   const { ownNames = [], allowedHosts = [] } = options;
-  const guard = pageGuard({ own: () => ownNames, allowed: allowedHosts });
-  const lasting = new WeakSet<Socket>();
-  const api = apiOf(options, (request) => letLast(lasting, request));
-  const limits = { connections, lasts: (socket: Socket) => lasting.has(socket), tls: options.tls };
-  const server = newHttpServer(limits, (request, response) => {
+  const guard = createOriginGuard({ own: () => ownNames, allowed: allowedHosts });
+  const untimedSockets = new WeakSet<Socket>();
+  const api = createAgentApi(options, (request) => disableTimeout(untimedSockets, request));
+  const limits = {
+    connections,
+    isLongLived: (socket: Socket) => untimedSockets.has(socket),
+    tls: options.tls,
+  };
+  const server = createHttpServer(limits, (request, response) => {
     route(api, guard, request, response).catch((error: unknown) => {
-      options.tracer.error("request failed", { path: request.url, error: String(error) });
+      options.logger.error("request failed", { path: request.url, error: String(error) });
       response.destroy();
     });
   });
@@ -44,10 +48,10 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
 }
 
 /** Applies only until the request ends: the connection's next request has a timeout again. */
-function letLast(lasting: WeakSet<Socket>, request: IncomingMessage): void {
+function disableTimeout(untimedSockets: WeakSet<Socket>, request: IncomingMessage): void {
   const { socket } = request;
-  lasting.add(socket);
-  request.once("end", () => lasting.delete(socket));
+  untimedSockets.add(socket);
+  request.once("end", () => untimedSockets.delete(socket));
 }
 
 function listen(server: Server, options: AgentHttpOptions): Promise<void> {
@@ -55,7 +59,7 @@ function listen(server: Server, options: AgentHttpOptions): Promise<void> {
     server.once("error", reject);
     server.listen(options.port, options.host, () => {
       server.off("error", reject);
-      server.on("error", (error) => options.tracer.error("agent.http", { reason: error.message }));
+      server.on("error", (error) => options.logger.error("agent.http", { reason: error.message }));
       resolve();
     });
   });
@@ -70,28 +74,28 @@ function close(server: Server): Promise<void> {
 
 async function route(
   api: AgentApi,
-  guard: PageGuard,
+  guard: OriginGuard,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const path = pathOf(request);
-  const refusal = guard(request.headers);
-  if (refusal !== null) {
-    refuse(response, { status: 403, text: refusal });
+  const path = findRoute(request);
+  const rejection = guard(request.headers);
+  if (rejection !== null) {
+    sendRejection(response, { status: 403, text: rejection });
     return;
   }
-  const entered =
+  const authenticated =
     api.access === undefined
       ? null
-      : await enter(api.access, request, realmOf(path, request), isOpen(api, path));
-  if (entered?.ok === false) {
-    refuse(response, entered.error);
+      : await authenticate(api.access, request, realmOf(path, request), isPublic(api, path));
+  if (authenticated?.ok === false) {
+    sendRejection(response, authenticated.error);
     return;
   }
-  const own = entered === null ? api : apiFor(api, entered.value);
-  if (path === EXECUTOR_PATH) await serveCall(executorEndpoint, own, request, response);
-  else if (path === OPERATOR_PATH) await serveCall(operatorEndpoint, own, request, response);
-  else await servePath(own, path, request, response);
+  const clientApi = authenticated === null ? api : apiForClient(api, authenticated.value);
+  if (path === EXECUTOR_PATH) await serveCall(executorEndpoint, clientApi, request, response);
+  else if (path === OPERATOR_PATH) await serveCall(operatorEndpoint, clientApi, request, response);
+  else await servePath(clientApi, path, request, response);
 }
 
 const EXECUTOR_PATH = "/api/v1/executor";
@@ -103,10 +107,10 @@ function realmOf(path: string, { method = "GET" }: IncomingMessage): AgentRealm 
   return path !== OPERATOR_PATH && (method === "GET" || method === "HEAD") ? "readonly" : "readwrite";
 }
 
-function isOpen({ agent }: AgentApi, path: string): boolean {
-  if (path === EXECUTOR_PATH) return hasTokenlessExecutors(agent.facts);
-  const row: PathRow | undefined = AGENT_PATHS.find((each) => each.path === path);
-  return row?.isOpen === true;
+function isPublic({ agent }: AgentApi, path: string): boolean {
+  if (path === EXECUTOR_PATH) return hasTokenlessExecutors(agent.state);
+  const row: AgentPathSpec | undefined = AGENT_PATHS.find((candidate) => candidate.path === path);
+  return row?.isPublic === true;
 }
 
 const ROUTES = new Map(
@@ -114,13 +118,16 @@ const ROUTES = new Map(
 );
 
 /** Returns the matching route, or the request's path if none matches. */
-function pathOf(request: IncomingMessage): string {
+function findRoute(request: IncomingMessage): string {
   const path = (request.url ?? "/").split("?")[0] ?? "/";
-  const own = path.replace(/^\/slave(\(1\)|%281%29)(?=\/)/, "");
-  return longestRoute(ROUTES, own)?.route ?? own;
+  const unprefixed = path.replace(/^\/slave(\(1\)|%281%29)(?=\/)/, "");
+  return matchRoute(ROUTES, unprefixed)?.route ?? unprefixed;
 }
 
-function isEarly({ agent }: AgentApi, { wantsRecovery }: PathRow): boolean {
+function isBlockedByRecovery(
+  { agent }: AgentApi,
+  { requiresRecovery: wantsRecovery }: AgentPathSpec,
+): boolean {
   return wantsRecovery === true && agent.isRecovering;
 }
 
@@ -130,14 +137,14 @@ async function servePath(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
-  const row = AGENT_PATHS.find((each) => each.path === path);
+  const row = AGENT_PATHS.find((candidate) => candidate.path === path);
   const { method = "" } = request;
-  if (row === undefined) refuse(response, NO_PATH);
-  else if (method !== "GET" && method !== "HEAD") refuse(response, wrongMethod("GET", method));
-  else if (isEarly(api, row)) refuse(response, RECOVERING);
+  if (row === undefined) sendRejection(response, PATH_NOT_FOUND);
+  else if (method !== "GET" && method !== "HEAD") sendRejection(response, methodNotAllowed("GET", method));
+  else if (isBlockedByRecovery(api, row)) sendRejection(response, RECOVERING);
   else {
-    const refusal = api.visitor?.refusal(needsOfPath(row)) ?? null;
-    if (refusal !== null) refuse(response, refusal);
+    const rejection = api.client?.authorize(permissionsForPath(row)) ?? null;
+    if (rejection !== null) sendRejection(response, rejection);
     else await PATH_HANDLERS[row.path](api, request, response);
   }
 }

@@ -1,24 +1,28 @@
 // The agent's metrics endpoints, in Mesos' and Prometheus' formats, including machine metrics.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { answerJson, beginAnswer, refuse } from "../../contract/http-replies.ts";
-import { diskSpace, machineFamilies, machineLoad } from "../../contract/metrics/machine.ts";
-import { problemOfTimeout } from "../../contract/metrics/timeout.ts";
-import { agentFamilies } from "../views/families.ts";
-import { metricsOf } from "../views/metrics.ts";
+import { respondJson, sendRejection, writeResponseHead } from "../../contract/http-replies.ts";
+import { diskSpace, machineLoad, machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
+import { validateMetricsTimeout } from "../../contract/metrics/timeout.ts";
+import { agentMetrics } from "../views/families.ts";
+import { mesosMetrics } from "../views/metrics.ts";
 import type { AgentApi } from "./api.ts";
 
 /** Returns the current metrics under Mesos' names. */
-export function currentMetrics({ agent, startedMs }: AgentApi): ReturnType<typeof metricsOf> {
+export function currentMetrics({ agent, startedMs }: AgentApi): ReturnType<typeof mesosMetrics> {
   const isRegistered = agent.status().link.registered;
-  return metricsOf(agent.facts, { uptimeMs: Date.now() - startedMs, isRegistered, machine: machineLoad() });
+  return mesosMetrics(agent.state, {
+    uptimeMs: Date.now() - startedMs,
+    isRegistered,
+    machine: machineLoad(),
+  });
 }
 
 /** `timeout` is validated but has no effect, because all values are available immediately. */
 export function metricsSnapshot(api: AgentApi, request: IncomingMessage, response: ServerResponse): void {
   const { searchParams } = new URL(request.url ?? "/", "http://agent");
-  const problem = problemOfTimeout(searchParams.get("timeout"));
-  if (problem !== null) refuse(response, { status: 400, text: problem });
-  else answerJson(response, Object.fromEntries(currentMetrics(api)));
+  const problem = validateMetricsTimeout(searchParams.get("timeout"));
+  if (problem !== null) sendRejection(response, { status: 400, text: problem });
+  else respondJson(response, Object.fromEntries(currentMetrics(api)));
 }
 
 /** Serves the metrics in the Prometheus text format. */
@@ -28,12 +32,12 @@ export async function metricsText(
   response: ServerResponse,
 ): Promise<void> {
   const isRegistered = agent.status().link.registered;
-  const { contentType, text } = await exposer.expose([
-    ...agentFamilies(agent.facts, { version, isRegistered }),
-    calls.family(),
-    ...machineFamilies(machineLoad(), await diskSpace(workDirectory)),
+  const { contentType, text } = await exposer.render([
+    ...agentMetrics(agent.state, { version, isRegistered }),
+    calls.metric(),
+    ...machinePrometheusMetrics(machineLoad(), await diskSpace(workDirectory)),
   ]);
   const body = Buffer.from(text);
-  beginAnswer(response, 200, { "Content-Length": body.length, "Content-Type": contentType });
+  writeResponseHead(response, 200, { "Content-Length": body.length, "Content-Type": contentType });
   response.end(body);
 }

@@ -1,19 +1,19 @@
 // The handlers of the operator API. To add a call, write its handler and list it here. Its encoding, permissions and
 // response kind are defined by its row in the call table.
 import { AGENT_CALLS, type AgentCallName } from "../../contract/agent-calls.ts";
-import { versionInfoOf } from "../../contract/api-version.ts";
-import { listFiles, readPiece } from "../../contract/file-answers.ts";
-import { DONE } from "../../contract/http-replies.ts";
+import { toVersionInfo } from "../../contract/api-version.ts";
+import { listFiles, readFileChunk } from "../../contract/file-answers.ts";
+import { EMPTY_OK } from "../../contract/http-replies.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentCall, AgentResponse } from "../../contract/types.ts";
 import { setVerbosity } from "../../contract/verbosity.ts";
 import { getContainers } from "../views/containers.ts";
 import { getAgent, getExecutors, getFrameworks, getState, getTasks } from "../views/lists.ts";
 import type { AgentApi } from "./api.ts";
-import type { Answer, Endpoint, Exchange, Handler } from "./calls.ts";
+import type { Endpoint, Exchange, Handler, HandlerResult } from "./calls.ts";
 import { killContainer, launchContainer, removeContainer, waitContainer } from "./container-calls.ts";
 import { currentMetrics } from "./metrics.ts";
-import { needsOf, wantsOtherUser } from "./needs.ts";
+import { permissionsForCall, requestsOtherUser } from "./needs.ts";
 import { resourceProviderCalls } from "./resource-provider-calls.ts";
 import { attachInput, attachOutput, launchSession } from "./sessions.ts";
 
@@ -23,7 +23,7 @@ const handlers: { readonly [Type in AgentCallName]: OperatorHandler } = {
   GET_HEALTH: () => ({ type: "GET_HEALTH", get_health: { healthy: true } }),
   GET_VERSION: ({ version }) => ({
     type: "GET_VERSION",
-    get_version: { version_info: versionInfoOf(version) },
+    get_version: { version_info: toVersionInfo(version) },
   }),
   GET_FLAGS: ({ flags }) => {
     const all = Object.entries(flags).map(([name, value]) => ({ name, value }));
@@ -43,17 +43,17 @@ const handlers: { readonly [Type in AgentCallName]: OperatorHandler } = {
     return "status" in list ? list : { type: "LIST_FILES", list_files: list };
   },
   READ_FILE: async ({ files }, { call }) => {
-    const piece = await readPiece(files, call.read_file ?? { path: "", offset: 0 });
-    return "status" in piece ? piece : { type: "READ_FILE", read_file: piece };
+    const chunk = await readFileChunk(files, call.read_file ?? { path: "", offset: 0 });
+    return "status" in chunk ? chunk : { type: "READ_FILE", read_file: chunk };
   },
-  GET_STATE: ({ agent }) => ({ type: "GET_STATE", get_state: getState(agent.facts) }),
-  GET_AGENT: ({ agent }) => ({ type: "GET_AGENT", get_agent: getAgent(agent.facts) }),
-  GET_FRAMEWORKS: ({ agent }) => ({ type: "GET_FRAMEWORKS", get_frameworks: getFrameworks(agent.facts) }),
-  GET_EXECUTORS: ({ agent }) => ({ type: "GET_EXECUTORS", get_executors: getExecutors(agent.facts) }),
-  GET_TASKS: ({ agent }) => ({ type: "GET_TASKS", get_tasks: getTasks(agent.facts) }),
+  GET_STATE: ({ agent }) => ({ type: "GET_STATE", get_state: getState(agent.state) }),
+  GET_AGENT: ({ agent }) => ({ type: "GET_AGENT", get_agent: getAgent(agent.state) }),
+  GET_FRAMEWORKS: ({ agent }) => ({ type: "GET_FRAMEWORKS", get_frameworks: getFrameworks(agent.state) }),
+  GET_EXECUTORS: ({ agent }) => ({ type: "GET_EXECUTORS", get_executors: getExecutors(agent.state) }),
+  GET_TASKS: ({ agent }) => ({ type: "GET_TASKS", get_tasks: getTasks(agent.state) }),
   GET_CONTAINERS: async ({ agent }, { call }) => ({
     type: "GET_CONTAINERS",
-    get_containers: await getContainers(agent.facts, call.get_containers ?? {}, (id) => agent.usage(id)),
+    get_containers: await getContainers(agent.state, call.get_containers ?? {}, (id) => agent.usage(id)),
   }),
   LAUNCH_CONTAINER: launchContainer,
   WAIT_CONTAINER: waitContainer,
@@ -71,7 +71,7 @@ const handlers: { readonly [Type in AgentCallName]: OperatorHandler } = {
   PRUNE_IMAGES: async ({ agent }, { call }) => {
     const excluded = call.prune_images?.excluded_images ?? [];
     await agent.pruneImages(excluded.flatMap(({ docker }) => docker?.name ?? []));
-    return DONE;
+    return EMPTY_OK;
   },
   ...resourceProviderCalls,
 };
@@ -83,11 +83,11 @@ export const operatorEndpoint: Endpoint<AgentCallName, AgentCall, AgentResponse>
   handlers,
   call: messageTypes.AgentCall,
   response: messageTypes.AgentResponse,
-  meant: partsMeant,
-  refusal({ agent, visitor }, row, call) {
-    const refusal = visitor?.refusal(needsOf(row, call, agent.facts)) ?? null;
-    if (refusal !== null || visitor?.caller?.executor === undefined) return refusal;
-    return wantsOtherUser(call, agent.facts) ? OTHER_USER : null;
+  sanitize: stripUnrelatedFields,
+  authorize({ agent, client: visitor }, row, call) {
+    const rejection = visitor?.authorize(permissionsForCall(row, call, agent.state)) ?? null;
+    if (rejection !== null || visitor?.caller?.executor === undefined) return rejection;
+    return requestsOtherUser(call, agent.state) ? OTHER_USER : null;
   },
 };
 
@@ -97,12 +97,15 @@ const OTHER_USER = { status: 403, text: "An executor can launch containers only 
  * Keeps only the field that matches the call's type, so that authorization and the handler cannot see different
  * containers.
  */
-function partsMeant(call: AgentCall): AgentCall {
+function stripUnrelatedFields(call: AgentCall): AgentCall {
   const part = call.type?.toLowerCase();
   return Object.fromEntries(Object.entries(call).filter(([name]) => name === "type" || name === part));
 }
 
-function setLoggingLevel({ verbosity }: AgentApi, { call }: Exchange<AgentCall>): Answer<AgentResponse> {
+function setLoggingLevel(
+  { verbosity }: AgentApi,
+  { call }: Exchange<AgentCall>,
+): HandlerResult<AgentResponse> {
   setVerbosity(verbosity, call.set_logging_level);
-  return DONE;
+  return EMPTY_OK;
 }

@@ -2,14 +2,14 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AgentPath } from "../../contract/agent-calls.ts";
 import { MESOS_VERSION } from "../../contract/api-version.ts";
-import { filesRoute } from "../../contract/file-answers.ts";
-import { answerJson, DONE, refuse } from "../../contract/http-replies.ts";
+import { handleFilesRequest } from "../../contract/file-answers.ts";
+import { EMPTY_OK, respondJson, sendRejection } from "../../contract/http-replies.ts";
 import { systemStats } from "../../contract/system-stats.ts";
-import { toggled } from "../../contract/verbosity.ts";
+import { handleLoggingToggle } from "../../contract/verbosity.ts";
 import type { Json } from "../views/amounts.ts";
-import { type ShownContainer, shownContainers } from "../views/containers.ts";
+import { type ContainerView, containerViews } from "../views/containers.ts";
 import { legacyState } from "../views/state.ts";
-import { type AgentApi, OWN_LOG } from "./api.ts";
+import { AGENT_LOG_PATH, type AgentApi } from "./api.ts";
 import { sandboxSubject } from "./entrance.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 
@@ -20,12 +20,12 @@ type PathHandler = (
 ) => void | Promise<void>;
 
 export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
-  "/health": (_api, _request, response) => refuse(response, DONE),
+  "/health": (_api, _request, response) => sendRejection(response, EMPTY_OK),
   "/version": json(() => ({ version: MESOS_VERSION })),
   "/flags": json(({ flags }) => ({ flags })),
   "/state": json((api) => {
     const { master } = api.agent.status().link;
-    return legacyState(api.agent.facts, { ...api, master });
+    return legacyState(api.agent.state, { ...api, master });
   }),
   "/containers": json(containers),
   "/monitor/statistics": json(statistics),
@@ -44,14 +44,14 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
 function json(make: (api: AgentApi, query: URLSearchParams) => unknown): PathHandler {
   return async (api, request, response) => {
     const { searchParams } = new URL(request.url ?? "/", "http://agent");
-    const answer = await make(api, searchParams);
-    const { visitor, agent } = api;
+    const body = await make(api, searchParams);
+    const { client: visitor, agent } = api;
     // Some responses are top-level lists of containers.
-    answerJson(response, visitor?.seen(agent.facts, VIEWS, answer, "containers") ?? answer);
+    respondJson(response, visitor?.filterVisible(agent.state, VIEW_PERMISSIONS, body, "containers") ?? body);
   };
 }
 
-const VIEWS = [
+const VIEW_PERMISSIONS = [
   "view_frameworks",
   "view_executors",
   "view_tasks",
@@ -62,23 +62,23 @@ const VIEWS = [
 
 function toggleLogging({ verbosity }: AgentApi, request: IncomingMessage, response: ServerResponse): void {
   const { searchParams } = new URL(request.url ?? "/", "http://agent");
-  refuse(response, toggled(verbosity, searchParams));
+  sendRejection(response, handleLoggingToggle(verbosity, searchParams));
 }
 
 function files(path: AgentPath): PathHandler {
-  return (api, request, response) => filesRoute(api.files, path, request, response);
+  return (api, request, response) => handleFilesRequest(api.files, path, request, response);
 }
 
 /** Lists all containers, or those that match the query. */
 async function containers({ agent }: AgentApi, query: URLSearchParams): Promise<readonly Json[]> {
-  const shown = await shownContainers(agent.facts, {}, (id) => agent.usage(id));
-  const isWanted = (name: string, value: string | undefined) => (query.get(name) ?? value) === value;
-  return shown
+  const views = await containerViews(agent.state, {}, (id) => agent.usage(id));
+  const matches = (name: string, value: string | undefined) => (query.get(name) ?? value) === value;
+  return views
     .filter(
       ({ container_id, framework_id, executor_id }) =>
-        isWanted("container_id", container_id.value) &&
-        isWanted("framework_id", framework_id?.value) &&
-        isWanted("executor_id", executor_id?.value),
+        matches("container_id", container_id.value) &&
+        matches("framework_id", framework_id?.value) &&
+        matches("executor_id", executor_id?.value),
     )
     .map((container) => ({
       container_id: container.container_id.value,
@@ -88,10 +88,10 @@ async function containers({ agent }: AgentApi, query: URLSearchParams): Promise<
 }
 
 async function statistics({ agent }: AgentApi): Promise<readonly Json[]> {
-  return (await shownContainers(agent.facts, {}, (id) => agent.usage(id))).map(usageJson);
+  return (await containerViews(agent.state, {}, (id) => agent.usage(id))).map(usageJson);
 }
 
-function usageJson(container: ShownContainer): Json {
+function usageJson(container: ContainerView): Json {
   return {
     executor_id: container.executor_id?.value ?? "",
     executor_name: container.executor_name,
@@ -102,21 +102,21 @@ function usageJson(container: ShownContainer): Json {
 }
 
 /** Maps the virtual and real paths of the known sandboxes and of the agent's log to their real paths. */
-function attachedFiles({ agent, logFile, visitor }: AgentApi): Readonly<Record<string, string>> {
-  const { containers: live, history, frameworks, settings } = agent.facts;
+function attachedFiles({ agent, logFile, client: visitor }: AgentApi): Readonly<Record<string, string>> {
+  const { containers: live, history, frameworks, settings } = agent.state;
   const past = [
     ...[...frameworks.keys()].flatMap((id) => history.executorsOf(id)),
     ...history.frameworks().flatMap(({ executors }) => executors),
   ];
-  const paths: Record<string, string> = logFile === undefined ? {} : { [OWN_LOG]: logFile };
+  const paths: Record<string, string> = logFile === undefined ? {} : { [AGENT_LOG_PATH]: logFile };
   for (const { sandbox } of [...past, ...live.values()]) {
-    const folder = settings.absoluteSandbox(sandbox);
-    if (visitor?.refusal([{ permission: "view_tasks", subject: sandboxSubject(agent.facts, folder) }]))
+    const dir = settings.absoluteSandbox(sandbox);
+    if (visitor?.authorize([{ permission: "view_tasks", object: sandboxSubject(agent.state, dir) }]))
       continue;
     const latest = sandbox.replace(/[^/]+$/, "latest");
-    paths[latest.replace(/^slaves\/[^/]+/, "")] = folder;
-    paths[settings.absoluteSandbox(latest)] = folder;
-    paths[folder] = folder;
+    paths[latest.replace(/^slaves\/[^/]+/, "")] = dir;
+    paths[settings.absoluteSandbox(latest)] = dir;
+    paths[dir] = dir;
   }
   return Object.fromEntries(Object.entries(paths).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

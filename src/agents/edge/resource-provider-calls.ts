@@ -1,7 +1,7 @@
 // The resource provider calls. This agent supports no resource providers; Mesos uses them for CSI storage.
 
 import type { AgentCallName } from "../../contract/agent-calls.ts";
-import { DONE, type Refusal } from "../../contract/http-replies.ts";
+import { EMPTY_OK, type Rejection } from "../../contract/http-replies.ts";
 import type { AgentCall, AgentResponse, ResourceProviderInfo } from "../../contract/types.ts";
 import type { Handler } from "./calls.ts";
 
@@ -11,11 +11,11 @@ export const resourceProviderCalls = {
   UPDATE_RESOURCE_PROVIDER_CONFIG: (_api, { call }) =>
     unknownType(call.update_resource_provider_config?.info),
   // As in Mesos, removing an unknown provider succeeds.
-  REMOVE_RESOURCE_PROVIDER_CONFIG: () => DONE,
-  MARK_RESOURCE_PROVIDER_GONE: () => DONE,
+  REMOVE_RESOURCE_PROVIDER_CONFIG: () => EMPTY_OK,
+  MARK_RESOURCE_PROVIDER_GONE: () => EMPTY_OK,
 } as const satisfies { readonly [Type in AgentCallName]?: Handler<AgentCall, AgentResponse> };
 
-function unknownType({ type = "", name = "" }: Partial<ResourceProviderInfo> = {}): Refusal {
+function unknownType({ type = "", name = "" }: Partial<ResourceProviderInfo> = {}): Rejection {
   const what = `Failed to validate resource provider config with type '${type}' and name '${name}'`;
   return { status: 400, text: `${what}: Unknown local resource provider type '${type}'` };
 }

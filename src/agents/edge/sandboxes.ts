@@ -5,14 +5,14 @@ import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../kernel/assert.ts";
 import type { Sandboxes } from "../ports.ts";
 import { RuntimeFailure } from "../runtime.ts";
-import { findAccount, ownName } from "../runtimes/accounts.ts";
+import { currentUserName, findAccount } from "../runtimes/accounts.ts";
 
-const FOLDER_MODE = 0o755;
+const DIR_MODE = 0o755;
 
 /** @param workDir the agent's work directory; created if missing */
-export function folderSandboxes(workFolder: string): Sandboxes {
-  const root = resolve(workFolder);
-  const own = ownName();
+export function createHostSandboxes(workDir: string): Sandboxes {
+  const root = resolve(workDir);
+  const agentUser = currentUserName();
   const absolute = (relativePath: string): string => {
     const path = resolve(root, relativePath);
     assert(path.startsWith(`${root}/`), "a sandbox must be inside the work directory", { relativePath });
@@ -20,22 +20,22 @@ export function folderSandboxes(workFolder: string): Sandboxes {
   };
   return {
     absolute,
-    create: async (relativePath, user) => create(absolute(relativePath), user === own ? null : user),
+    create: async (relativePath, user) => create(absolute(relativePath), user === agentUser ? null : user),
     remove: (relativePath) => rm(absolute(relativePath), { recursive: true, force: true }),
   };
 }
 
 /** Uses synchronous calls: they do not wait for the disk, and the thread pool would cost ten times as much. */
 function create(path: string, user: string | null): string {
-  mkdirSync(path, { recursive: true, mode: FOLDER_MODE });
-  if (user !== null && process.getuid?.() === 0) giveTo(path, user);
-  pointLatest(path);
+  mkdirSync(path, { recursive: true, mode: DIR_MODE });
+  if (user !== null && process.getuid?.() === 0) chownToUser(path, user);
+  updateLatestLink(path);
   return path;
 }
 
 /** Leaves the owner unchanged for a user that exists only in the image. The runtime validates that user. */
-function giveTo(path: string, user: string): void {
-  const account = findAccount(user, textOf("/etc/passwd"), textOf("/etc/group"));
+function chownToUser(path: string, user: string): void {
+  const account = findAccount(user, readText("/etc/passwd"), readText("/etc/group"));
   if (account !== undefined) chownSync(path, account.uid, account.gid);
 }
 
@@ -43,7 +43,7 @@ function giveTo(path: string, user: string): void {
  * Reads synchronously: every launch reads the file, so it is in the page cache, and an async read would cost ten times
  * as much.
  */
-function textOf(path: string): string {
+function readText(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {
@@ -52,17 +52,17 @@ function textOf(path: string): string {
 }
 
 /** Replaces any existing `latest` link atomically. */
-function pointLatest(path: string): void {
+function updateLatestLink(path: string): void {
   const latest = join(dirname(path), "latest");
-  if (isLinked(path, latest)) return;
-  const draft = join(dirname(path), `.latest-${basename(path)}`);
+  if (trySymlink(path, latest)) return;
+  const tempLink = join(dirname(path), `.latest-${basename(path)}`);
   // The temporary link may remain from an agent that was killed.
-  isLinked(path, draft);
-  renameSync(draft, latest);
+  trySymlink(path, tempLink);
+  renameSync(tempLink, latest);
 }
 
 /** Returns false if the path already exists. */
-function isLinked(target: string, path: string): boolean {
+function trySymlink(target: string, path: string): boolean {
   try {
     symlinkSync(target, path);
     return true;

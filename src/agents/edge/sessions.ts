@@ -2,125 +2,135 @@
 // that launched it. Its input arrives on a separate connection.
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { DONE, type Refusal } from "../../contract/http-replies.ts";
+import { EMPTY_OK, type Rejection } from "../../contract/http-replies.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentCall, AgentProcessIO, AgentResponse } from "../../contract/types.ts";
-import type { ContainerOrder, ContainerPath } from "../container-orders.ts";
-import { PROCESS_IO_HEARTBEAT_MS, SESSION_KEPT_MS, SESSION_OUTPUT_MS_MAX } from "../limits.ts";
+import type { ContainerLaunchRequest, ContainerPath } from "../container-orders.ts";
+import { PROCESS_IO_HEARTBEAT_MS, SESSION_OUTPUT_MS_MAX, SESSION_RETENTION_MS } from "../limits.ts";
 import type { ContainerStreams } from "../runtime.ts";
-import { sizeOf, terminalOf } from "../wishes/terminal.ts";
+import { requestedTerminal, terminalSize } from "../wishes/terminal.ts";
 import type { AgentApi } from "./api.ts";
-import type { Answer, Exchange, MessageStream } from "./calls.ts";
-import { pathOf } from "./container-calls.ts";
-import { sandboxShelf } from "./files.ts";
-import { followed } from "./followed-file.ts";
+import type { Exchange, HandlerResult, MessageStream } from "./calls.ts";
+import { toContainerPath } from "./container-calls.ts";
+import { sandboxFileSource } from "./files.ts";
+import { followFile } from "./followed-file.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000n;
 /**
  * Response header: the offset in the sandbox's `stdout` at which the stream starts, so that a client can read earlier
  * output.
  */
-const OUTPUT_BEGINS = "Tepui-Output-Begins";
+const OUTPUT_OFFSET_HEADER = "Tepui-Output-Begins";
 
 export async function launchSession(
   api: AgentApi,
   exchange: Exchange<AgentCall>,
-): Promise<Answer<AgentResponse>> {
+): Promise<HandlerResult<AgentResponse>> {
   const { agent } = api;
-  const asked = exchange.call.launch_nested_container_session;
-  if (asked === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
-  const path = pathOf(asked.container_id);
-  const order: ContainerOrder = {
+  const params = exchange.call.launch_nested_container_session;
+  if (params === undefined) return { status: 400, text: "Expecting 'container_id' to be present" };
+  const path = toContainerPath(params.container_id);
+  const request: ContainerLaunchRequest = {
     path,
     kind: "debug",
-    command: asked.command ?? {},
-    io: { terminal: terminalOf(asked.container) },
+    command: params.command ?? {},
+    io: { terminal: requestedTerminal(params.container) },
   };
-  const reply = await agent.containers.call({ do: "launch", order });
+  const reply = await agent.containers.call({ do: "launch", request });
   if (reply.status !== 200)
     return reply.status === 202 ? { status: 400, text: "The container already exists" } : reply;
-  let hasEnded = false;
+  let hasExited = false;
   void agent.containers.call({ do: "wait", path }).then(() => {
-    hasEnded = true;
+    hasExited = true;
   });
-  exchange.over.addEventListener("abort", () => {
+  exchange.closed.addEventListener("abort", () => {
     const remove = (): void => void agent.containers.call({ do: "remove", path, forced: true });
     // The client's wait call for the exit status may still be in flight.
-    if (hasEnded) setTimeout(remove, SESSION_KEPT_MS).unref();
+    if (hasExited) setTimeout(remove, SESSION_RETENTION_MS).unref();
     else remove();
   });
-  return await showOutput(api, exchange, path);
+  return await streamOutput(api, exchange, path);
 }
 
-export function attachOutput(api: AgentApi, exchange: Exchange<AgentCall>): Promise<Answer<AgentResponse>> {
+export function attachOutput(
+  api: AgentApi,
+  exchange: Exchange<AgentCall>,
+): Promise<HandlerResult<AgentResponse>> {
   const id = exchange.call.attach_container_output?.container_id;
   return id === undefined
     ? Promise.resolve({ status: 400, text: "Expecting 'container_id' to be present" })
-    : showOutput(api, exchange, pathOf(id));
+    : streamOutput(api, exchange, toContainerPath(id));
 }
 
 /** The streams that already have a reader. Only one reader is allowed. */
-const read = new WeakSet<ContainerStreams>();
+const streamsBeingRead = new WeakSet<ContainerStreams>();
 
-async function showOutput(
+async function streamOutput(
   api: AgentApi,
   exchange: Exchange<AgentCall>,
   path: ContainerPath,
-): Promise<Answer<AgentResponse>> {
+): Promise<HandlerResult<AgentResponse>> {
   const { containers } = api.agent;
   const streams = containers.streams(path);
-  if (streams === undefined) return await showFiles(api, exchange, path);
-  if (read.has(streams))
+  if (streams === undefined) return await streamOutputFiles(api, exchange, path);
+  if (streamsBeingRead.has(streams))
     return { status: 400, text: "Another client is already reading the container's output" };
-  read.add(streams);
-  return await show(api, exchange, path, () => [streams.stdout, streams.stderr]);
+  streamsBeingRead.add(streams);
+  return await sendOutput(api, exchange, path, () => [streams.stdout, streams.stderr]);
 }
 
 /** Streams new output from the sandbox's files. Any number of clients can attach. */
-async function showFiles(
+async function streamOutputFiles(
   api: AgentApi,
   exchange: Exchange<AgentCall>,
   path: ContainerPath,
-): Promise<Answer<AgentResponse>> {
+): Promise<HandlerResult<AgentResponse>> {
   const attached = api.agent.containers.attached(path);
   if (attached === undefined) return notRunning(path);
   // Permission to attach is sufficient here: it does not require access to the rest of the sandbox.
-  const shelf = sandboxShelf(api.workDirectory);
-  const open = (name: string) => shelf.open(join(attached.sandbox, name));
+  const files = sandboxFileSource(api.workDirectory);
+  const open = (name: string) => files.open(join(attached.sandbox, name));
   const [stdout, stderr] = [await open("stdout"), attached.hasTerminal ? null : await open("stderr")];
-  const begins = stdout.ok ? { [OUTPUT_BEGINS]: stdout.value.size } : {};
-  const follow = (file: typeof stderr, ended: AbortSignal) => (file?.ok ? followed(file.value, ended) : null);
-  return await show(api, exchange, path, (ended) => [follow(stdout, ended), follow(stderr, ended)], begins);
+  const offsetHeader = stdout.ok ? { [OUTPUT_OFFSET_HEADER]: stdout.value.size } : {};
+  const follow = (file: typeof stderr, ended: AbortSignal) =>
+    file?.ok ? followFile(file.value, ended) : null;
+  return await sendOutput(
+    api,
+    exchange,
+    path,
+    (ended) => [follow(stdout, ended), follow(stderr, ended)],
+    offsetHeader,
+  );
 }
 
 type Output = AsyncIterable<unknown> | null;
 
 /** @param outputs opens stdout and stderr, which may continue briefly after the container exits */
-async function show(
+async function sendOutput(
   api: AgentApi,
-  { stream, over }: Exchange<AgentCall>,
+  { stream, closed: over }: Exchange<AgentCall>,
   path: ContainerPath,
   outputs: (ended: AbortSignal) => readonly [stdout: Output, stderr: Output],
   headers: Readonly<Record<string, number>> = {},
 ): Promise<null> {
-  const answer = stream(messageTypes.AgentProcessIO, headers);
-  const beat = (): void => answer.send(heartbeat());
-  beat();
-  const beating = setInterval(beat, PROCESS_IO_HEARTBEAT_MS);
-  const ended = AbortSignal.any([api.endOf(path), over]);
+  const response = stream(messageTypes.AgentProcessIO, headers);
+  const sendHeartbeat = (): void => response.send(heartbeat());
+  sendHeartbeat();
+  const heartbeatTimer = setInterval(sendHeartbeat, PROCESS_IO_HEARTBEAT_MS);
+  const ended = AbortSignal.any([api.exitSignal(path), over]);
   const [stdout, stderr] = outputs(ended);
-  const copies = [copy(stdout, "STDOUT", answer), copy(stderr, "STDERR", answer)];
+  const copies = [copy(stdout, "STDOUT", response), copy(stderr, "STDERR", response)];
   await Promise.race([
     Promise.all([...copies, aborted(ended)]),
     // A leftover process may hold the output open.
     aborted(ended).then(() => (over.aborted ? undefined : pause(SESSION_OUTPUT_MS_MAX))),
   ]);
-  clearInterval(beating);
-  answer.close();
+  clearInterval(heartbeatTimer);
+  response.close();
   return null;
 }
 
-function notRunning(path: ContainerPath): Refusal {
+function notRunning(path: ContainerPath): Rejection {
   return {
     status: 404,
     text: `Container '${path.join(".")}' is not running, or writes to another container's output`,
@@ -137,13 +147,13 @@ function aborted(signal: AbortSignal): Promise<void> {
 async function copy(
   source: Output,
   type: "STDOUT" | "STDERR",
-  answer: MessageStream<AgentProcessIO>,
+  response: MessageStream<AgentProcessIO>,
 ): Promise<void> {
   if (source === null) return;
   try {
     for await (const data of source) {
-      answer.send({ type: "DATA", data: { type, data: data as Uint8Array } });
-      await answer.drained();
+      response.send({ type: "DATA", data: { type, data: data as Uint8Array } });
+      await response.drained();
     }
   } catch {
     // The pipe broke because the container exited.
@@ -162,11 +172,11 @@ function heartbeat(): AgentProcessIO {
 export async function attachInput(
   { agent }: AgentApi,
   { call, following }: Exchange<AgentCall>,
-): Promise<Answer<AgentResponse>> {
+): Promise<HandlerResult<AgentResponse>> {
   const id = call.attach_container_input?.container_id;
   if (id === undefined)
     return { status: 400, text: "Expecting 'attach_container_input.container_id' to be present" };
-  const path = pathOf(id);
+  const path = toContainerPath(id);
   const streams = agent.containers.streams(path);
   const attached = agent.containers.attached(path);
   const keyboard = attached?.keyboard();
@@ -175,22 +185,22 @@ export async function attachInput(
   if (input === undefined) return attached === undefined ? notRunning(path) : withoutTerminal(path);
   for await (const next of following) {
     const io = next.attach_container_input?.process_io;
-    if (io !== undefined) await take(input, io);
+    if (io !== undefined) await writeInput(input, io);
   }
   input.stdin.end();
-  return DONE;
+  return EMPTY_OK;
 }
 
-function withoutTerminal(path: ContainerPath): Refusal {
+function withoutTerminal(path: ContainerPath): Rejection {
   const text = `Container '${path.join(".")}' accepts no input: it was launched without a terminal`;
   return { status: 400, text };
 }
 
-async function take(
+async function writeInput(
   { stdin, resize }: Pick<ContainerStreams, "stdin" | "resize">,
   { data, control }: AgentProcessIO,
 ): Promise<void> {
-  if (control?.tty_info !== undefined) await resize(sizeOf(control.tty_info));
+  if (control?.tty_info !== undefined) await resize(terminalSize(control.tty_info));
   const bytes = data?.data;
   if (bytes === undefined || stdin.writableEnded || stdin.destroyed) return;
   if (bytes.length === 0) stdin.end();

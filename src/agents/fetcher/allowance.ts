@@ -2,41 +2,41 @@
 import { statfs } from "node:fs/promises";
 import { FETCH_DISK_CHECK_BYTES, FETCH_DISK_FREE_BYTES_MIN, FETCHED_BYTES_MAX } from "./limits.ts";
 
-export interface AllowanceOptions {
+export interface WriteBudgetOptions {
   readonly bytesMax?: number;
   /** Returns the free space on the directory's file system. */
-  readonly freeBytes?: (folder: string) => Promise<number>;
+  readonly freeBytes?: (dir: string) => Promise<number>;
 }
 
-export class Allowance {
-  readonly #folder: string;
+export class WriteBudget {
+  readonly #dir: string;
   readonly #bytesMax: number;
-  readonly #freeBytes: (folder: string) => Promise<number>;
-  #taken = 0;
+  readonly #freeBytes: (dir: string) => Promise<number>;
+  #reservedBytes = 0;
   #checkAt = 0;
 
-  constructor(folder: string, options: AllowanceOptions = {}) {
-    this.#folder = folder;
+  constructor(dir: string, options: WriteBudgetOptions = {}) {
+    this.#dir = dir;
     this.#bytesMax = options.bytesMax ?? FETCHED_BYTES_MAX;
     this.#freeBytes = options.freeBytes ?? freeBytesOf;
   }
 
   /** Call before writing. Rejects if the bytes would exceed a limit. */
-  async take(bytes: number): Promise<void> {
-    this.#taken += bytes;
-    if (this.#taken > this.#bytesMax) {
+  async reserve(bytes: number): Promise<void> {
+    this.#reservedBytes += bytes;
+    if (this.#reservedBytes > this.#bytesMax) {
       throw new Error(`the task's files exceed the limit of ${this.#bytesMax} bytes in total`);
     }
-    if (this.#taken < this.#checkAt) return;
-    this.#checkAt = this.#taken + FETCH_DISK_CHECK_BYTES;
-    const free = await this.#freeBytes(this.#folder);
+    if (this.#reservedBytes < this.#checkAt) return;
+    this.#checkAt = this.#reservedBytes + FETCH_DISK_CHECK_BYTES;
+    const free = await this.#freeBytes(this.#dir);
     if (free - bytes >= FETCH_DISK_FREE_BYTES_MIN) return;
-    const least = `${FETCH_DISK_FREE_BYTES_MIN / 1024 / 1024} MiB`;
-    throw new Error(`no space left on the agent's disk: less than ${least} would be free`);
+    const minimum = `${FETCH_DISK_FREE_BYTES_MIN / 1024 / 1024} MiB`;
+    throw new Error(`no space left on the agent's disk: less than ${minimum} would be free`);
   }
 }
 
-async function freeBytesOf(folder: string): Promise<number> {
-  const { bavail, bsize } = await statfs(folder);
+async function freeBytesOf(dir: string): Promise<number> {
+  const { bavail, bsize } = await statfs(dir);
   return bavail * bsize;
 }

@@ -10,11 +10,11 @@ import { join } from "node:path";
 export type Download = (
   path: string,
   signal: AbortSignal,
-  take: (bytes: number) => Promise<void>,
+  reserve: (bytes: number) => Promise<void>,
 ) => Promise<void>;
 
 /** The file does not fit: it is larger than the cache, or the other entries are in use. */
-export class NoRoom extends Error {}
+export class CacheFullError extends Error {}
 
 export interface Lease {
   /** Valid until `release` is called. */
@@ -33,26 +33,26 @@ interface Entry {
 }
 
 export class DownloadCache {
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #bytesMax: number;
   /** Resolves when the directory has been emptied. Rejects if the directory is unusable. */
   readonly emptied: Promise<void>;
   /** Least recently used first. */
   readonly #entries = new Map<string, Entry>();
-  #made = 0;
+  #nextFileId = 0;
 
   /** @param dir used only by this cache, which empties it */
-  constructor(folder: string, bytesMax: number) {
-    this.#folder = folder;
+  constructor(dir: string, bytesMax: number) {
+    this.#dir = dir;
     this.#bytesMax = bytesMax;
-    this.emptied = emptied(folder);
+    this.emptied = resetDir(dir);
     // The error is reported to the first download that needs the directory.
     this.emptied.catch(() => undefined);
   }
 
   /** A failed download rejects every waiting lease. The next lease retries it. */
   async lease(key: string, download: Download, signal: AbortSignal): Promise<Lease> {
-    const entry = this.#entries.get(key) ?? this.#begin(key, download);
+    const entry = this.#entries.get(key) ?? this.#startDownload(key, download);
     this.#entries.delete(key);
     this.#entries.set(key, entry);
     entry.users++;
@@ -66,13 +66,13 @@ export class DownloadCache {
     return { path: entry.path, release };
   }
 
-  #begin(key: string, download: Download): Entry {
-    const path = join(this.#folder, String(this.#made++));
+  #startDownload(key: string, download: Download): Entry {
+    const path = join(this.#dir, String(this.#nextFileId++));
     const stop = new AbortController();
     const work = async () => {
       try {
         await this.emptied;
-        await download(path, stop.signal, (bytes) => this.#take(entry, bytes));
+        await download(path, stop.signal, (bytes) => this.#reserve(entry, bytes));
         entry.isReady = true;
       } catch (error) {
         this.#forget(key, entry);
@@ -97,19 +97,19 @@ export class DownloadCache {
   }
 
   /** Evicts unused entries, least recently used first, but only if that frees enough space. */
-  async #take(entry: Entry, bytes: number): Promise<void> {
+  async #reserve(entry: Entry, bytes: number): Promise<void> {
     const entries = [...this.#entries];
     const unused = entries.filter(([, { users }]) => users === 0);
-    let surplus = sumOf(entries) + bytes - this.#bytesMax;
-    if (surplus > sumOf(unused)) throw new NoRoom("the file does not fit in the fetcher cache");
+    let surplus = totalBytes(entries) + bytes - this.#bytesMax;
+    if (surplus > totalBytes(unused)) throw new CacheFullError("the file does not fit in the fetcher cache");
     entry.bytes += bytes;
-    const leaving = unused.filter(([, { bytes: freed }]) => {
+    const evicted = unused.filter(([, { bytes: freed }]) => {
       const isNeeded = surplus > 0;
       if (isNeeded) surplus -= freed;
       return isNeeded;
     });
-    for (const [key, each] of leaving) this.#forget(key, each);
-    await Promise.all(leaving.map(([, { path }]) => rm(path, { force: true })));
+    for (const [key, victim] of evicted) this.#forget(key, victim);
+    await Promise.all(evicted.map(([, { path }]) => rm(path, { force: true })));
   }
 
   #forget(key: string, entry: Entry): void {
@@ -117,13 +117,13 @@ export class DownloadCache {
   }
 }
 
-function sumOf(entries: readonly (readonly [string, Entry])[]): number {
+function totalBytes(entries: readonly (readonly [string, Entry])[]): number {
   return entries.reduce((sum, [, { bytes }]) => sum + bytes, 0);
 }
 
-async function emptied(folder: string): Promise<void> {
-  await rm(folder, { recursive: true, force: true });
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+async function resetDir(dir: string): Promise<void> {
+  await rm(dir, { recursive: true, force: true });
+  await mkdir(dir, { recursive: true, mode: 0o700 });
 }
 
 async function unlessAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {

@@ -20,17 +20,18 @@ export async function extract(
   writer: SandboxWriter,
   signal: AbortSignal,
 ): Promise<void> {
-  const kind = await kindOf(archive);
+  const format = await detectFormat(archive);
   if (/\.gz$/.test(name) && !/\.tar\.gz$/.test(name)) {
-    const content = kind === "gzip" ? await decompressed(archive, kind, signal) : notA("gzip file");
+    const content =
+      format === "gzip" ? await decompress(archive, format, signal) : throwWrongFormat("gzip file");
     await writer.file(basename(name).slice(0, -".gz".length), { mode: 0o644 }, content);
-  } else if (kind === "zip") await extractZip(archive, writer, signal);
-  else await extractTar(await decompressed(archive, kind, signal), writer);
+  } else if (format === "zip") await extractZip(archive, writer, signal);
+  else await extractTar(await decompress(archive, format, signal), writer);
 }
 
-type Kind = "zip" | "gzip" | "bzip2" | "xz" | "zstd" | "plain";
+type Format = "zip" | "gzip" | "bzip2" | "xz" | "zstd" | "plain";
 
-const MAGIC: readonly (readonly [Kind, string])[] = [
+const MAGIC: readonly (readonly [Format, string])[] = [
   ["zip", "504b0304"],
   ["zip", "504b0506"],
   ["gzip", "1f8b"],
@@ -40,7 +41,7 @@ const MAGIC: readonly (readonly [Kind, string])[] = [
 ];
 const MAGIC_BYTES = 6;
 
-async function kindOf(path: string): Promise<Kind> {
+async function detectFormat(path: string): Promise<Format> {
   const file = await open(path);
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(MAGIC_BYTES), 0, MAGIC_BYTES, 0);
@@ -51,20 +52,25 @@ async function kindOf(path: string): Promise<Kind> {
   }
 }
 
-async function decompressed(path: string, kind: Kind, signal: AbortSignal): Promise<Readable> {
-  if (kind === "bzip2" || kind === "xz") return Readable.from(byProgram(kind, path, signal));
+async function decompress(path: string, format: Format, signal: AbortSignal): Promise<Readable> {
+  if (format === "bzip2" || format === "xz")
+    return Readable.from(decompressWithProgram(format, path, signal));
   const content = createReadStream(path, { signal });
-  if (kind === "plain" || kind === "zip") return content;
-  if (kind === "zstd" && !("createZstdDecompress" in zlib))
+  if (format === "plain" || format === "zip") return content;
+  if (format === "zstd" && !("createZstdDecompress" in zlib))
     throw new Error("zstd requires Node 24 on the agent");
-  const opened = kind === "gzip" ? zlib.createGunzip() : zlib.createZstdDecompress();
-  content.on("error", (error) => opened.destroy(error));
-  opened.on("close", () => content.destroy());
-  return content.pipe(opened);
+  const decompressor = format === "gzip" ? zlib.createGunzip() : zlib.createZstdDecompress();
+  content.on("error", (error) => decompressor.destroy(error));
+  decompressor.on("close", () => content.destroy());
+  return content.pipe(decompressor);
 }
 
 /** Node has no bzip2 or xz support. */
-async function* byProgram(program: string, path: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+async function* decompressWithProgram(
+  program: string,
+  path: string,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
   const file = await open(path);
   try {
     yield* programOutput([program, "-dc"], file.fd, signal);
@@ -73,6 +79,6 @@ async function* byProgram(program: string, path: string, signal: AbortSignal): A
   }
 }
 
-function notA(what: string): never {
-  throw new Error(`not a ${what}`);
+function throwWrongFormat(expected: string): never {
+  throw new Error(`not a ${expected}`);
 }

@@ -3,23 +3,23 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { shownUri } from "../../contract/shown-uri.ts";
+import { redactUri } from "../../contract/shown-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
-import type { Fetcher, FetchOrder } from "../ports.ts";
-import { Allowance, type AllowanceOptions } from "./allowance.ts";
-import { type Download, DownloadCache, NoRoom } from "./download-cache.ts";
+import type { Fetcher, FetchRequest } from "../ports.ts";
+import { WriteBudget, type WriteBudgetOptions } from "./allowance.ts";
+import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";
-import { accountOf, type FileSource, fileSource } from "./file-source.ts";
+import { type FileSource, fileSource, findHostAccount } from "./file-source.ts";
 import { FETCH_CACHE_BYTES_MAX, FETCH_STALL_MS } from "./limits.ts";
-import { giveContents, removeFetched, say } from "./sandbox-files.ts";
+import { chownContents, logToSandbox, removeFetched } from "./sandbox-files.ts";
 import { SandboxWriter } from "./sandbox-writer.ts";
-import { reporting, unlessStalled } from "./stall.ts";
-import { isArchive, outputOf, sourceOf, withoutSecrets } from "./uris.ts";
-import { type WebSource, webSource } from "./web-source.ts";
+import { withProgress, withStallTimeout } from "./stall.ts";
+import { isArchive, outputPath, parseSource, redactQuery } from "./uris.ts";
+import { createHttpSource, type HttpSource } from "./web-source.ts";
 
-export interface FetcherOptions extends AllowanceOptions {
+export interface FetcherOptions extends WriteBudgetOptions {
   /** The download cache's directory. Used only by this fetcher, which empties it. */
-  readonly cacheFolder: string;
+  readonly cacheDir: string;
   readonly cacheBytesMax?: number;
   readonly stallMs?: number;
   /** The source of the proxy variables. Defaults to `process.env`. */
@@ -31,7 +31,7 @@ export function createFetcher(options: FetcherOptions): Fetcher {
 }
 
 /** One URI of a fetch request. */
-interface Item {
+interface FetchItem {
   readonly uri: CommandInfoURI;
   readonly user: string | null;
   /** Relative to the sandbox. */
@@ -48,56 +48,56 @@ const EXECUTABLE_MODE = 0o755;
 class SandboxFetcher implements Fetcher {
   readonly #options: FetcherOptions;
   readonly #cache: DownloadCache;
-  readonly #web: WebSource;
+  readonly #web: HttpSource;
 
   constructor(options: FetcherOptions) {
     this.#options = options;
-    this.#cache = new DownloadCache(options.cacheFolder, options.cacheBytesMax ?? FETCH_CACHE_BYTES_MAX);
-    this.#web = webSource(options.environment ?? process.env);
+    this.#cache = new DownloadCache(options.cacheDir, options.cacheBytesMax ?? FETCH_CACHE_BYTES_MAX);
+    this.#web = createHttpSource(options.environment ?? process.env);
   }
 
-  async fetch({ sandbox, user, uris }: FetchOrder, signal: AbortSignal): Promise<void> {
+  async fetch({ sandbox, user, uris }: FetchRequest, signal: AbortSignal): Promise<void> {
     // Wait for the cache to be emptied: an earlier process's files may fill the disk. A failure affects only cached
     // URIs.
     await this.#cache.emptied.catch(() => undefined);
     const writer = this.#writerTo(sandbox);
     try {
       for (const uri of uris) {
-        const shown = shownUri(uri.value);
-        await say(sandbox, `Fetching URI '${shown}'`);
+        const displayUri = redactUri(uri.value);
+        await logToSandbox(sandbox, `Fetching URI '${displayUri}'`);
         const result = await this.#fetchOne({ uri, user, writer, signal }).catch((error: unknown) => {
           const text = error instanceof Error ? error.message : String(error);
-          throw new Error(`Failed to fetch '${shown}': ${withoutSecrets(text, uri.value)}`);
+          throw new Error(`Failed to fetch '${displayUri}': ${redactQuery(text, uri.value)}`);
         });
-        await say(sandbox, `Fetched '${shown}'${result}`);
+        await logToSandbox(sandbox, `Fetched '${displayUri}'${result}`);
       }
-      const account = await accountOf(user);
-      if (account != null) await giveContents(sandbox, account);
+      const account = await findHostAccount(user);
+      if (account != null) await chownContents(sandbox, account);
     } catch (error) {
-      await say(sandbox, error instanceof Error ? error.message : String(error));
+      await logToSandbox(sandbox, error instanceof Error ? error.message : String(error));
       await removeFetched(sandbox);
       throw error;
     }
   }
 
   /** @returns a suffix for the log line */
-  async #fetchOne(order: Omit<Item, "name">): Promise<string> {
-    const { uri, writer, signal } = order;
-    const item = { ...order, name: outputOf(uri) };
-    const isExtracted = uri.executable !== true && uri.extract !== false && isArchive(item.name);
-    const isThere = uri.cache === true && (await this.#fromCache(item, isExtracted));
-    if (!isThere) {
+  async #fetchOne(request: Omit<FetchItem, "name">): Promise<string> {
+    const { uri, writer, signal } = request;
+    const item = { ...request, name: outputPath(uri) };
+    const shouldExtract = uri.executable !== true && uri.extract !== false && isArchive(item.name);
+    const isFromCache = uri.cache === true && (await this.#fromCache(item, shouldExtract));
+    if (!isFromCache) {
       const path = await this.#download(item);
-      if (isExtracted) await extract(path, item.name, writer, signal);
+      if (shouldExtract) await extract(path, item.name, writer, signal);
     }
-    return isExtracted ? " and extracted it" : "";
+    return shouldExtract ? " and extracted it" : "";
   }
 
   /**
    * As in Mesos, a cached archive is extracted without being copied to the sandbox.
    * @returns false if the file does not fit in the cache
    */
-  async #fromCache(item: Item, isExtracted: boolean): Promise<boolean> {
+  async #fromCache(item: FetchItem, shouldExtract: boolean): Promise<boolean> {
     const { uri, user, name, writer, signal } = item;
     const download: Download = async (path, stop, take) => {
       const toCache = { writer: this.#writerTo(dirname(path)), name: basename(path), signal: stop, take };
@@ -106,12 +106,12 @@ class SandboxFetcher implements Fetcher {
     // Entries are per user, because users have different read permissions.
     const key = `${user ?? ""}@${uri.value.trim()}`;
     const lease = await this.#cache.lease(key, download, signal).catch((error: unknown) => {
-      if (error instanceof NoRoom) return null;
+      if (error instanceof CacheFullError) return null;
       throw error;
     });
     if (lease === null) return false;
     try {
-      if (isExtracted) await extract(lease.path, name, writer, signal);
+      if (shouldExtract) await extract(lease.path, name, writer, signal);
       else {
         const mode = uri.executable === true ? EXECUTABLE_MODE : (await stat(lease.path)).mode;
         await writer.file(name, { mode }, createReadStream(lease.path, { signal }));
@@ -123,39 +123,47 @@ class SandboxFetcher implements Fetcher {
   }
 
   /** @returns the absolute path of the file */
-  #download({ uri, user, name, writer, signal, take }: Item): Promise<string> {
-    return unlessStalled(this.#options.stallMs ?? FETCH_STALL_MS, signal, async (ending, progress) => {
-      const { content, mode, bytes } = await this.#open(uri.value.trim(), user, ending);
-      const facts = { mode: uri.executable === true ? EXECUTABLE_MODE : mode };
-      const coming = reporting(content, progress);
-      return writer.file(name, facts, take === undefined ? coming : taking(coming, bytes, take));
-    });
+  #download({ uri, user, name, writer, signal, take }: FetchItem): Promise<string> {
+    return withStallTimeout(
+      this.#options.stallMs ?? FETCH_STALL_MS,
+      signal,
+      async (abortSignal, progress) => {
+        const { content, mode, bytes } = await this.#open(uri.value.trim(), user, abortSignal);
+        const attributes = { mode: uri.executable === true ? EXECUTABLE_MODE : mode };
+        const chunks = withProgress(content, progress);
+        return writer.file(
+          name,
+          attributes,
+          take === undefined ? chunks : withReservation(chunks, bytes, take),
+        );
+      },
+    );
   }
 
   async #open(value: string, user: string | null, signal: AbortSignal): Promise<FileSource> {
-    const source = sourceOf(value);
+    const source = parseSource(value);
     if (source.kind === "file") return fileSource(source.path, user, signal);
     const content = await this.#web(source.url, signal);
     return { content, mode: FILE_MODE, bytes: Number(content.headers["content-length"] ?? 0) };
   }
 
-  #writerTo(folder: string): SandboxWriter {
-    return new SandboxWriter(folder, new Allowance(folder, this.#options));
+  #writerTo(dir: string): SandboxWriter {
+    return new SandboxWriter(dir, new WriteBudget(dir, this.#options));
   }
 }
 
 /** Reserves the announced size up front, so that no entry is evicted for a file that does not fit. */
-async function* taking(
+async function* withReservation(
   content: AsyncIterable<Uint8Array>,
   announced: number,
   take: Parameters<Download>[2],
 ): AsyncGenerator<Uint8Array> {
-  let taken = announced;
+  let reserved = announced;
   await take(announced);
   for await (const chunk of content) {
-    taken -= chunk.length;
-    if (taken < 0) await take(-taken);
-    taken = Math.max(taken, 0);
+    reserved -= chunk.length;
+    if (reserved < 0) await take(-reserved);
+    reserved = Math.max(reserved, 0);
     yield chunk;
   }
 }

@@ -6,7 +6,7 @@ import type { Fetcher, Sandboxes } from "../ports.ts";
 import type { ContainerRecord } from "../records.ts";
 import { FETCHES_IN_FLIGHT_MAX } from "./limits.ts";
 
-export interface FetchesOptions {
+export interface FetchQueueOptions {
   readonly fetcher: Fetcher;
   readonly sandboxes: Sandboxes;
   readonly onInput: (input: Input) => void;
@@ -17,13 +17,13 @@ interface Fetch {
   readonly stop: AbortController;
 }
 
-export class Fetches {
-  readonly #options: FetchesOptions;
+export class FetchQueue {
+  readonly #options: FetchQueueOptions;
   readonly #waiting: Fetch[] = [];
   readonly #stops = new Map<ContainerId, AbortController>();
   readonly #inFlight = new Set<Promise<void>>();
 
-  constructor(options: FetchesOptions) {
+  constructor(options: FetchQueueOptions) {
     this.#options = options;
   }
 
@@ -31,7 +31,7 @@ export class Fetches {
     const stop = new AbortController();
     this.#stops.set(container.containerId, stop);
     this.#waiting.push({ container, stop });
-    this.#begin();
+    this.#startNext();
   }
 
   /** A canceled fetch is reported as failed; immediately, if it was still queued. */
@@ -51,7 +51,7 @@ export class Fetches {
     await Promise.all(this.#inFlight);
   }
 
-  #begin(): void {
+  #startNext(): void {
     while (this.#inFlight.size < FETCHES_IN_FLIGHT_MAX) {
       const next = this.#waiting.shift();
       if (next === undefined) return;
@@ -59,7 +59,7 @@ export class Fetches {
         this.#inFlight.delete(work);
         this.#stops.delete(next.container.containerId);
         this.#options.onInput(input);
-        this.#begin();
+        this.#startNext();
       });
       this.#inFlight.add(work);
     }

@@ -24,16 +24,16 @@ export async function fileSource(
 ): Promise<FileSource> {
   const found = await stat(path).catch(() => undefined);
   if (found !== undefined && !found.isFile()) throw new Error("not a regular file");
-  const account = await accountOf(user);
+  const account = await findHostAccount(user);
   const content =
     account === null ? createReadStream(path, { signal }) : readAs(account ?? NOBODY, path, signal);
   return { content, mode: 0o644 | ((found?.mode ?? 0) & 0o111), bytes: found?.size ?? 0 };
 }
 
 /** Returns null for the agent's own user, and undefined for a user that does not exist on the host. */
-export async function accountOf(user: string | null): Promise<Account | null | undefined> {
-  const own = userInfo();
-  if (user === null || own.uid !== 0) return null;
+export async function findHostAccount(user: string | null): Promise<Account | null | undefined> {
+  const agentUser = userInfo();
+  if (user === null || agentUser.uid !== 0) return null;
   const [passwd, group] = await Promise.all([
     readFile("/etc/passwd", "latin1"),
     readFile("/etc/group", "latin1"),
@@ -43,6 +43,6 @@ export async function accountOf(user: string | null): Promise<Account | null | u
 }
 
 function readAs({ uid, gid, groups }: Account, path: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
-  const who = [`--reuid=${uid}`, `--regid=${gid}`, `--groups=${groups.join(",")}`];
-  return programOutput(["setpriv", ...who, "--", "cat", "--", path], null, signal);
+  const identityArgs = [`--reuid=${uid}`, `--regid=${gid}`, `--groups=${groups.join(",")}`];
+  return programOutput(["setpriv", ...identityArgs, "--", "cat", "--", path], null, signal);
 }

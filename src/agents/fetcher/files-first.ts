@@ -1,10 +1,10 @@
 // A new container's URIs are fetched first, then its volumes are prepared, then it is launched. The record keeps the
 // URIs until the fetch completes, so a restarted agent fetches them again.
-import { type Core, perform } from "../core.ts";
+import { type Core, emitEffect } from "../core.ts";
 import type { ContainerRecord } from "../records.ts";
 import { launchWithVolumes } from "../volumes.ts";
 
-export function launchWithFiles(core: Core, container: ContainerRecord): void {
-  if (container.uris !== undefined) perform(core, { do: "fetch", container });
+export function fetchAndLaunch(core: Core, container: ContainerRecord): void {
+  if (container.uris !== undefined) emitEffect(core, { do: "fetch", container });
   else launchWithVolumes(core, container.containerId, container.spec.user ?? null);
 }

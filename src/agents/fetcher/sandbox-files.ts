@@ -6,7 +6,7 @@ import type { Account } from "../runtimes/accounts.ts";
 const LOG = "stderr";
 
 /** Ignores errors: the log line is not essential, and a full disk is reported by the fetch itself. */
-export async function say(sandbox: string, line: string): Promise<void> {
+export async function logToSandbox(sandbox: string, line: string): Promise<void> {
   await appendFile(join(sandbox, LOG), `${line}\n`).catch(() => undefined);
 }
 
@@ -14,10 +14,10 @@ export async function say(sandbox: string, line: string): Promise<void> {
  * Changes the owner of a directory's contents, but not of the directory itself. Works bottom-up, because the new owner
  * of a directory could plant symlinks in it while it is being traversed.
  */
-export async function giveContents(folder: string, account: Account): Promise<void> {
-  for (const entry of await readdir(folder, { withFileTypes: true })) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) await giveContents(path, account);
+export async function chownContents(dir: string, account: Account): Promise<void> {
+  for (const entry of await readdir(dir, { withFileTypes: true })) {
+    const path = join(dir, entry.name);
+    if (entry.isDirectory()) await chownContents(path, account);
     await lchown(path, account.uid, account.gid);
   }
 }

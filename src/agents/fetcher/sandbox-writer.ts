@@ -3,35 +3,35 @@
 import { link, lstat, lutimes, mkdir, open, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../edge/empty-folder.ts";
-import type { Allowance } from "./allowance.ts";
+import type { WriteBudget } from "./allowance.ts";
 import { FETCHED_FILE_BYTES_MIN } from "./limits.ts";
 
-export interface FileFacts {
+export interface FileAttributes {
   /** Permission bits. Group and other write access, setuid and setgid are cleared. */
   readonly mode: number;
   readonly modified?: Date;
 }
 
-const FOLDER_MODE = 0o755;
+const DIR_MODE = 0o755;
 
 export class SandboxWriter {
   readonly #root: string;
-  readonly #allowance: Allowance;
+  readonly #budget: WriteBudget;
   /** Paths, relative to the root, that are known to be real directories. The writer never removes a directory. */
-  readonly #folders = new Set([""]);
+  readonly #dirs = new Set([""]);
 
-  constructor(root: string, allowance: Allowance) {
+  constructor(root: string, budget: WriteBudget) {
     this.#root = root;
-    this.#allowance = allowance;
+    this.#budget = budget;
   }
 
   /**
    * Creates a directory and its parents, if missing.
    * @returns the absolute path
    */
-  async folder(path: string): Promise<string> {
-    const parts = partsOf(path);
-    await this.#makeFolders(parts, path);
+  async dir(path: string): Promise<string> {
+    const parts = splitPath(path);
+    await this.#makeDirs(parts, path);
     return join(this.#root, parts.join("/"));
   }
 
@@ -39,77 +39,77 @@ export class SandboxWriter {
    * Writes a file, replacing any file or link of the same name.
    * @returns the absolute path
    */
-  async file(path: string, facts: FileFacts, content: AsyncIterable<Uint8Array>): Promise<string> {
-    const place = await this.#placeFor(path);
-    const file = await open(place, "wx", 0o600);
+  async file(path: string, attributes: FileAttributes, content: AsyncIterable<Uint8Array>): Promise<string> {
+    const absolutePath = await this.#prepareTarget(path);
+    const file = await open(absolutePath, "wx", 0o600);
     try {
-      await file.writeFile(this.#allowed(content));
-      await file.chmod((facts.mode & FOLDER_MODE) | 0o600);
-      if (facts.modified !== undefined) await file.utimes(facts.modified, facts.modified);
+      await file.writeFile(this.#withinBudget(content));
+      await file.chmod((attributes.mode & DIR_MODE) | 0o600);
+      if (attributes.modified !== undefined) await file.utimes(attributes.modified, attributes.modified);
     } finally {
       await file.close();
     }
-    return place;
+    return absolutePath;
   }
 
   async link(path: string, target: string, modified?: Date): Promise<void> {
-    if (!staysInside(partsOf(path), target)) {
+    if (!staysInside(splitPath(path), target)) {
       throw new Error(`the link "${path}" leads out of the sandbox, to "${target}"`);
     }
-    const place = await this.#placeFor(path);
-    await symlink(target, place);
-    if (modified !== undefined) await lutimes(place, modified, modified);
+    const absolutePath = await this.#prepareTarget(path);
+    await symlink(target, absolutePath);
+    if (modified !== undefined) await lutimes(absolutePath, modified, modified);
   }
 
   async hardLink(path: string, target: string): Promise<void> {
-    const parts = partsOf(target);
-    await this.#makeFolders(parts.slice(0, -1), target);
-    const place = await this.#placeFor(path);
-    await link(join(this.#root, parts.join("/")), place);
+    const parts = splitPath(target);
+    await this.#makeDirs(parts.slice(0, -1), target);
+    const absolutePath = await this.#prepareTarget(path);
+    await link(join(this.#root, parts.join("/")), absolutePath);
   }
 
-  async *#allowed(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-    await this.#allowance.take(FETCHED_FILE_BYTES_MIN);
+  async *#withinBudget(content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+    await this.#budget.reserve(FETCHED_FILE_BYTES_MIN);
     for await (const chunk of content) {
-      await this.#allowance.take(chunk.length);
+      await this.#budget.reserve(chunk.length);
       yield chunk;
     }
   }
 
-  async #placeFor(path: string): Promise<string> {
-    const parts = partsOf(path);
+  async #prepareTarget(path: string): Promise<string> {
+    const parts = splitPath(path);
     const name = parts.at(-1);
     if (name === undefined) throw new Error(`"${path}" is not a file name`);
-    await this.#makeFolders(parts.slice(0, -1), path);
-    const place = join(this.#root, parts.join("/"));
-    await unlink(place).catch((error: unknown) => {
+    await this.#makeDirs(parts.slice(0, -1), path);
+    const absolutePath = join(this.#root, parts.join("/"));
+    await unlink(absolutePath).catch((error: unknown) => {
       if (hasCode(error, "EISDIR", "EPERM")) throw new Error(`"${path}" already exists as a directory`);
       if (!hasCode(error, "ENOENT")) throw error;
     });
-    return place;
+    return absolutePath;
   }
 
-  async #makeFolders(parts: readonly string[], path: string): Promise<void> {
+  async #makeDirs(parts: readonly string[], path: string): Promise<void> {
     for (let depth = 1; depth <= parts.length; depth++) {
-      const folder = parts.slice(0, depth).join("/");
-      if (this.#folders.has(folder)) continue;
-      await this.#makeFolder(join(this.#root, folder), folder, path);
-      this.#folders.add(folder);
+      const dir = parts.slice(0, depth).join("/");
+      if (this.#dirs.has(dir)) continue;
+      await this.#makeDir(join(this.#root, dir), dir, path);
+      this.#dirs.add(dir);
     }
   }
 
-  async #makeFolder(place: string, folder: string, path: string): Promise<void> {
-    await this.#allowance.take(FETCHED_FILE_BYTES_MIN);
-    await mkdir(place, { mode: FOLDER_MODE }).catch(async (error: unknown) => {
+  async #makeDir(absolutePath: string, dir: string, path: string): Promise<void> {
+    await this.#budget.reserve(FETCHED_FILE_BYTES_MIN);
+    await mkdir(absolutePath, { mode: DIR_MODE }).catch(async (error: unknown) => {
       if (!hasCode(error, "EEXIST")) throw error;
-      if ((await lstat(place)).isDirectory()) return;
-      throw new Error(`"${path}" cannot be written: "${folder}" is a link or a file`);
+      if ((await lstat(absolutePath)).isDirectory()) return;
+      throw new Error(`"${path}" cannot be written: "${dir}" is a link or a file`);
     });
   }
 }
 
 /** @throws Error if the path leads out of the sandbox */
-function partsOf(path: string): readonly string[] {
+function splitPath(path: string): readonly string[] {
   const parts = path.split("/").filter((part) => part !== "" && part !== ".");
   if (path.startsWith("/") || parts.includes("..")) throw new Error(`"${path}" leads out of the sandbox`);
   return parts;

@@ -5,7 +5,7 @@
  * @param outer also aborts the work
  * @param work calls `progress` whenever it receives data
  */
-export async function unlessStalled<Value>(
+export async function withStallTimeout<Value>(
   stallMs: number,
   outer: AbortSignal,
   work: (signal: AbortSignal, progress: () => void) => Promise<Value>,
@@ -24,7 +24,7 @@ export async function unlessStalled<Value>(
   }
 }
 
-export async function* reporting(
+export async function* withProgress(
   content: AsyncIterable<Uint8Array>,
   progress: () => void,
 ): AsyncGenerator<Uint8Array> {

@@ -21,7 +21,7 @@ export async function extractTar(content: Readable, writer: SandboxWriter): Prom
         written = written.then(() => write(entry, writer));
         written.catch(reject);
       });
-      parser.on("ignoredEntry", (entry: ReadEntry) => reject(unknownEntry(entry)));
+      parser.on("ignoredEntry", (entry: ReadEntry) => reject(unsupportedEntry(entry)));
       parser.on("error", reject);
       parser.on("end", () => void written.then(resolve, reject));
       content.on("error", reject);
@@ -41,7 +41,7 @@ export async function extractTar(content: Readable, writer: SandboxWriter): Prom
 async function write(entry: ReadEntry, writer: SandboxWriter): Promise<void> {
   const { path, type, linkpath = "", mode = FILE_MODE, mtime } = entry;
   const modified = mtime === undefined ? {} : { modified: mtime };
-  if (SPARSE_NAME.test(path)) throw unknownEntry(entry);
+  if (SPARSE_NAME.test(path)) throw unsupportedEntry(entry);
   switch (type) {
     case "File":
     case "OldFile":
@@ -50,7 +50,7 @@ async function write(entry: ReadEntry, writer: SandboxWriter): Promise<void> {
       return;
     case "Directory":
     case "GNUDumpDir":
-      await writer.folder(path);
+      await writer.dir(path);
       break;
     case "SymbolicLink":
       await writer.link(path, linkpath, mtime);
@@ -59,7 +59,7 @@ async function write(entry: ReadEntry, writer: SandboxWriter): Promise<void> {
       await writer.hardLink(path, linkpath);
       break;
     default:
-      throw unknownEntry(entry);
+      throw unsupportedEntry(entry);
   }
   entry.resume();
 }
@@ -75,7 +75,7 @@ async function* contentOf(entry: ReadEntry): AsyncGenerator<Uint8Array> {
   }
 }
 
-function unknownEntry({ path, type }: ReadEntry): Error {
+function unsupportedEntry({ path, type }: ReadEntry): Error {
   const isSparse = type === "SparseFile" || SPARSE_NAME.test(path);
   const kind = isSparse
     ? "sparse files (tar --sparse) are not supported"

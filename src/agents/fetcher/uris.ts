@@ -1,5 +1,5 @@
 // Interprets a CommandInfo.URI: its source, and its file name in the sandbox.
-import { addressOf } from "../../contract/shown-uri.ts";
+import { splitUri } from "../../contract/shown-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
 
 export type Source =
@@ -8,7 +8,7 @@ export type Source =
   | { readonly kind: "file"; readonly path: string };
 
 /** @throws Error whose message does not include the URI */
-export function sourceOf(value: string): Source {
+export function parseSource(value: string): Source {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(value)?.[1]?.toLowerCase();
   if (scheme === "http" || scheme === "https") {
     if (!URL.canParse(value)) throw new Error("not a valid URL");
@@ -27,7 +27,7 @@ export function sourceOf(value: string): Source {
  * query.
  * @throws Error if the URI has no file name
  */
-export function outputOf(uri: CommandInfoURI): string {
+export function outputPath(uri: CommandInfoURI): string {
   if (uri.output_file !== undefined && uri.output_file !== "") return uri.output_file;
   const value = uri.value.trim();
   const path = value.replace(/^[a-z][a-z0-9+.-]*:\/\//i, "");
@@ -42,8 +42,8 @@ export function isArchive(name: string): boolean {
 }
 
 /** Redacts the URI's query from a message. The query can appear there as part of the file name. */
-export function withoutSecrets(message: string, value: string): string {
-  const query = addressOf(value)?.query ?? "";
+export function redactQuery(message: string, value: string): string {
+  const query = splitUri(value)?.query ?? "";
   const name = query.slice(query.lastIndexOf("/") + 1);
   return [query, name].reduce(
     (text, secret) => (secret === "" ? text : text.replaceAll(secret, "…")),

@@ -7,10 +7,10 @@ import tls from "node:tls";
 import { get as getHttp, Agent as HttpAgent } from "../../contract/node-http.ts";
 import { FETCH_REDIRECTS_MAX } from "./limits.ts";
 
-export type WebSource = (url: URL, signal: AbortSignal) => Promise<IncomingMessage>;
+export type HttpSource = (url: URL, signal: AbortSignal) => Promise<IncomingMessage>;
 
 /** @param environment the source of `http_proxy`, `https_proxy` and `no_proxy` */
-export function webSource(environment: NodeJS.ProcessEnv): WebSource {
+export function createHttpSource(environment: NodeJS.ProcessEnv): HttpSource {
   const { http_proxy, https_proxy, no_proxy, HTTPS_PROXY, NO_PROXY } = environment;
   const proxyEnv = { http_proxy, https_proxy: https_proxy ?? HTTPS_PROXY, no_proxy: no_proxy ?? NO_PROXY };
   const plain = new HttpAgent({ proxyEnv });
@@ -20,11 +20,11 @@ export function webSource(environment: NodeJS.ProcessEnv): WebSource {
     return secure;
   };
   return async (url, signal) => {
-    const ask = (each: URL) =>
-      each.protocol === "https:"
-        ? getHttps(each, { agent: secureAgent(), headers: HEADERS, signal })
-        : getHttp(each, { agent: plain, headers: HEADERS, signal });
-    return follow(ask, url);
+    const get = (target: URL) =>
+      target.protocol === "https:"
+        ? getHttps(target, { agent: secureAgent(), headers: HEADERS, signal })
+        : getHttp(target, { agent: plain, headers: HEADERS, signal });
+    return followRedirects(get, url);
   };
 }
 
@@ -36,24 +36,27 @@ function certificates(): { ca?: string[] } {
 
 const HEADERS = { accept: "*/*", "user-agent": "tepui" };
 
-async function follow(ask: (url: URL) => ReturnType<typeof getHttp>, first: URL): Promise<IncomingMessage> {
+async function followRedirects(
+  get: (url: URL) => ReturnType<typeof getHttp>,
+  first: URL,
+): Promise<IncomingMessage> {
   let url = first;
   for (let redirects = 0; redirects <= FETCH_REDIRECTS_MAX; redirects++) {
-    const response = await answer(ask(url));
+    const response = await awaitResponse(get(url));
     const { statusCode = 0, headers } = response;
     if (statusCode === 200) return response;
     response.destroy();
     if (!REDIRECTS.has(statusCode) || headers.location === undefined) {
       throw new Error(`Error downloading resource, received HTTP return code ${statusCode}`);
     }
-    url = next(url, headers.location);
+    url = redirectTarget(url, headers.location);
   }
   throw new Error(`redirected more than ${FETCH_REDIRECTS_MAX} times`);
 }
 
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 
-async function answer(request: ReturnType<typeof getHttp>): Promise<IncomingMessage> {
+async function awaitResponse(request: ReturnType<typeof getHttp>): Promise<IncomingMessage> {
   // Stays registered after the response arrives. Later errors reach the reader through the response stream.
   request.on("error", () => undefined);
   const [response] = (await once(request, "response")) as [IncomingMessage];
@@ -61,7 +64,7 @@ async function answer(request: ReturnType<typeof getHttp>): Promise<IncomingMess
 }
 
 /** Credentials are forwarded only to the same origin. */
-function next(from: URL, location: string): URL {
+function redirectTarget(from: URL, location: string): URL {
   if (!URL.canParse(location, from.href)) throw new Error("redirected to an invalid URL");
   const to = new URL(location, from.href);
   if (to.protocol !== "http:" && to.protocol !== "https:") {

@@ -7,7 +7,7 @@ import type { SandboxWriter } from "./sandbox-writer.ts";
 
 const FILE_MODE = 0o644;
 const TYPE_BITS = 0o170000;
-const FOLDER_TYPE = 0o040000;
+const DIR_TYPE = 0o040000;
 const LINK_TYPE = 0o120000;
 /** The id for Unix in the upper byte of an entry's "version made by" field. */
 const UNIX = 3;
@@ -31,11 +31,11 @@ export async function extractZip(path: string, writer: SandboxWriter, signal: Ab
 
 async function write(zip: ZipFile, entry: Entry, writer: SandboxWriter, signal: AbortSignal): Promise<void> {
   const { externalFileAttributes, uncompressedSize } = entry;
-  const attributes = isOfUnix(entry) ? externalFileAttributes >>> 16 : 0;
+  const attributes = isMadeOnUnix(entry) ? externalFileAttributes >>> 16 : 0;
   const fileName = nameOf(entry);
   const type = attributes & TYPE_BITS;
-  if (fileName.endsWith("/") || type === FOLDER_TYPE) {
-    await writer.folder(fileName);
+  if (fileName.endsWith("/") || type === DIR_TYPE) {
+    await writer.dir(fileName);
     return;
   }
   const modified = entry.getLastModDate();
@@ -53,9 +53,9 @@ async function write(zip: ZipFile, entry: Entry, writer: SandboxWriter, signal: 
 /** Unix tools store a name's raw bytes and often do not set the UTF-8 flag. */
 function nameOf(entry: Entry): string {
   const { fileName, fileNameRaw } = entry;
-  return isOfUnix(entry) && isUtf8(fileNameRaw) ? fileNameRaw.toString("utf8") : fileName;
+  return isMadeOnUnix(entry) && isUtf8(fileNameRaw) ? fileNameRaw.toString("utf8") : fileName;
 }
 
-function isOfUnix({ versionMadeBy }: Entry): boolean {
+function isMadeOnUnix({ versionMadeBy }: Entry): boolean {
   return versionMadeBy >>> 8 === UNIX;
 }

@@ -1,37 +1,40 @@
 // Lifecycle hooks for containers without a task, launched by an executor, an operator, a session or a check. The
 // launching client waits for the exit.
-import { answerLaunch, answerWaits } from "../callers.ts";
+import { respondToLaunch, respondToWaits } from "../callers.ts";
 import type { ContainerRecord } from "../records.ts";
-import type { ContainerEnd, KindRules } from "./rules.ts";
+import type { ContainerOutcome, LifecycleHooks } from "./rules.ts";
 
-export const bareRules: KindRules = {
-  running(core, { containerId }) {
-    answerLaunch(core, containerId, { status: 200, text: "" });
+export const tasklessHooks: LifecycleHooks = {
+  onStarted(core, { containerId }) {
+    respondToLaunch(core, containerId, { status: 200, text: "" });
   },
-  resumed() {
+  onRecovered() {
     // Waiting clients were disconnected by the restart and must call again.
   },
-  ended(core, container, end) {
-    container.exit = exitOf(container, end);
-    answerLaunch(core, container.containerId, { status: 400, text: container.exit.message ?? "" });
-    answerWaits(core, container);
+  onTerminated(core, container, outcome) {
+    container.exit = toExitRecord(container, outcome);
+    respondToLaunch(core, container.containerId, { status: 400, text: container.exit.message ?? "" });
+    respondToWaits(core, container);
     if (container.isForgotten === true) delete container.exit;
   },
 };
 
-function exitOf(container: ContainerRecord, end: ContainerEnd): NonNullable<ContainerRecord["exit"]> {
-  switch (end.how) {
+function toExitRecord(
+  container: ContainerRecord,
+  outcome: ContainerOutcome,
+): NonNullable<ContainerRecord["exit"]> {
+  switch (outcome.how) {
     case "exited":
       return {
-        waitStatus: end.exit.waitStatus,
-        ...(end.exit.outOfMemory ? memoryExceeded(container) : {}),
+        waitStatus: outcome.exit.waitStatus,
+        ...(outcome.exit.outOfMemory ? memoryExceeded(container) : {}),
       };
     case "not-launched":
       return {
         waitStatus: null,
         reason: "REASON_CONTAINER_LAUNCH_FAILED",
-        message: end.message,
-        ...(end.code === undefined ? {} : { failure: end.code }),
+        message: outcome.message,
+        ...(outcome.code === undefined ? {} : { failure: outcome.code }),
       };
     case "cancelled":
       return { waitStatus: null, message: "Killed during launch" };

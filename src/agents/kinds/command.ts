@@ -2,80 +2,85 @@
 // executors.
 
 import { durationMs } from "../../contract/durations.ts";
-import { beginChecks, resumeChecks } from "../checks/checks.ts";
+import { resumeChecks, startChecks } from "../checks/checks.ts";
 import { type Core, setSteadyDeadline, tasksIn } from "../core.ts";
-import { diskGiven } from "../disk-watch.ts";
+import { allocatedDiskMb } from "../disk-watch.ts";
 import { dropTask } from "../dropped.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../records.ts";
 import { resizeExecutor } from "../resizing.ts";
 import type { ContainerExit } from "../runtime.ts";
-import { enqueue } from "../status-streams.ts";
-import { agentStatus, commandStatus, type StatusFacts } from "../statuses.ts";
+import { enqueueStatus } from "../status-streams.ts";
+import { agentStatus, commandStatus, type StatusFields } from "../statuses.ts";
 import { describeWaitStatus } from "../wait-status.ts";
 import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory, vanished } from "./facts.ts";
-import type { ContainerEnd, KindRules } from "./rules.ts";
+import type { ContainerOutcome, LifecycleHooks } from "./rules.ts";
 
-export const commandRules: KindRules = {
-  running(core, container) {
+export const commandHooks: LifecycleHooks = {
+  onStarted(core, container) {
     if (container.ending !== null) return;
     // The pod may have gained tasks since this launch started.
     resizeExecutor(core, container);
     for (const task of tasksIn(core, container.containerId)) {
-      enqueue(core, task, commandStatus(core, task, container, { state: "TASK_STARTING" }));
-      enqueue(core, task, commandStatus(core, task, container, { state: "TASK_RUNNING" }));
-      limitCompletion(core, container, task);
-      beginChecks(core, container, task);
+      enqueueStatus(core, task, commandStatus(core, task, container, { state: "TASK_STARTING" }));
+      enqueueStatus(core, task, commandStatus(core, task, container, { state: "TASK_RUNNING" }));
+      setCompletionDeadline(core, container, task);
+      startChecks(core, container, task);
     }
   },
-  resumed(core, container) {
+  onRecovered(core, container) {
     resumeChecks(core, container);
     if (container.completeByMs === null || container.ending !== null) return;
     setSteadyDeadline(core, `complete:${container.containerId}`, container.completeByMs);
   },
-  ended(core, container, end) {
+  onTerminated(core, container, outcome) {
     for (const task of tasksIn(core, container.containerId)) {
-      if (!isTerminal(task.state)) tell(core, container, task, end);
+      if (!isTerminal(task.state)) sendTerminalUpdate(core, container, task, outcome);
     }
   },
 };
 
-function limitCompletion(core: Core, container: ContainerRecord, task: TaskRecord): void {
+function setCompletionDeadline(core: Core, container: ContainerRecord, task: TaskRecord): void {
   const limit = task.info.max_completion_time;
   if (limit === undefined) return;
   container.completeByMs = core.now.steadyMs + durationMs(limit, 0);
   setSteadyDeadline(core, `complete:${container.containerId}`, container.completeByMs);
 }
 
-function tell(core: Core, container: ContainerRecord, task: TaskRecord, end: ContainerEnd): void {
-  switch (end.how) {
+function sendTerminalUpdate(
+  core: Core,
+  container: ContainerRecord,
+  task: TaskRecord,
+  outcome: ContainerOutcome,
+): void {
+  switch (outcome.how) {
     case "exited":
-      enqueue(core, task, statusOfExit(core, container, task, end.exit));
+      enqueueStatus(core, task, exitStatus(core, container, task, outcome.exit));
       return;
     case "vanished":
-      enqueue(core, task, agentStatus(core, task, vanished));
+      enqueueStatus(core, task, agentStatus(core, task, vanished));
       return;
     case "not-launched":
-      enqueue(core, task, agentStatus(core, task, notLaunched(end.message)));
+      enqueueStatus(core, task, agentStatus(core, task, notLaunched(outcome.message)));
       return;
     case "cancelled":
-      enqueue(core, task, agentStatus(core, task, killedDuringLaunch));
+      enqueueStatus(core, task, agentStatus(core, task, killedDuringLaunch));
       return;
     case "dropped":
       dropTask(core, task, "REASON_AGENT_RESTARTED");
   }
 }
 
-function statusOfExit(core: Core, container: ContainerRecord, task: TaskRecord, exit: ContainerExit) {
+function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, exit: ContainerExit) {
   if (exit.outOfMemory) return agentStatus(core, task, outOfMemory(container));
   if (container.ending?.duringLaunch) return agentStatus(core, task, killedDuringLaunch);
   if (container.ending?.cause === "disk-limit") {
-    return agentStatus(core, task, outOfDisk(diskGiven(core, container)));
+    return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container)));
   }
-  return commandStatus(core, task, container, factsOfExit(container, exit.waitStatus));
+  return commandStatus(core, task, container, exitStatusFields(container, exit.waitStatus));
 }
 
 /** A requested kill takes precedence over the exit code (MESOS-7975). */
-function factsOfExit(container: ContainerRecord, waitStatus: number): StatusFacts {
+function exitStatusFields(container: ContainerRecord, waitStatus: number): StatusFields {
   const message = `Command ${describeWaitStatus(waitStatus)}`;
   if (container.ending?.cause === "completion-time") {
     return { state: "TASK_FAILED", reason: "REASON_MAX_COMPLETION_TIME_REACHED", message };

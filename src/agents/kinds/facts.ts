@@ -1,25 +1,25 @@
 // The status fields that report why a task's container terminated, with Mesos' states and reasons.
 import type { ContainerRecord } from "../records.ts";
-import type { StatusFacts } from "../statuses.ts";
+import type { StatusFields } from "../statuses.ts";
 
-export const killedDuringLaunch: StatusFacts = {
+export const killedDuringLaunch: StatusFields = {
   state: "TASK_KILLED",
   reason: "REASON_TASK_KILLED_DURING_LAUNCH",
   message: "Killed during launch",
 };
 
-export const vanished: StatusFacts = {
+export const vanished: StatusFields = {
   state: "TASK_FAILED",
   reason: "REASON_EXECUTOR_TERMINATED",
   message: "The container terminated without an exit status",
 };
 
-export function notLaunched(message: string): StatusFacts {
+export function notLaunched(message: string): StatusFields {
   return { state: "TASK_FAILED", reason: "REASON_CONTAINER_LAUNCH_FAILED", message };
 }
 
 /** @param megabytes the container's disk allocation */
-export function outOfDisk(megabytes: number): StatusFacts {
+export function outOfDisk(megabytes: number): StatusFields {
   const resource = { name: "disk", type: "SCALAR", scalar: { value: megabytes } } as const;
   return {
     state: "TASK_FAILED",
@@ -29,7 +29,7 @@ export function outOfDisk(megabytes: number): StatusFacts {
   };
 }
 
-export function outOfMemory(container: ContainerRecord): StatusFacts {
+export function outOfMemory(container: ContainerRecord): StatusFields {
   const { memoryBytes } = container.limits ?? container.spec.limits;
   if (memoryBytes === 0) {
     return {

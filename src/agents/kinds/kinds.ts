@@ -1,21 +1,21 @@
 // Maps each container kind to its lifecycle hooks.
 import { type ContainerKind, type ContainerRecord, kindOf } from "../records.ts";
-import { bareRules } from "./bare.ts";
-import { commandRules } from "./command.ts";
-import { executorRules } from "./executor.ts";
-import { podRules } from "./pod.ts";
-import type { KindRules } from "./rules.ts";
+import { tasklessHooks } from "./bare.ts";
+import { commandHooks } from "./command.ts";
+import { executorHooks } from "./executor.ts";
+import { podHooks } from "./pod.ts";
+import type { LifecycleHooks } from "./rules.ts";
 
-const rules: Readonly<Record<ContainerKind, KindRules>> = {
-  command: commandRules,
-  member: commandRules,
-  executor: executorRules,
-  pod: podRules,
-  nested: bareRules,
-  debug: bareRules,
-  standalone: bareRules,
+const hooks: Readonly<Record<ContainerKind, LifecycleHooks>> = {
+  command: commandHooks,
+  member: commandHooks,
+  executor: executorHooks,
+  pod: podHooks,
+  nested: tasklessHooks,
+  debug: tasklessHooks,
+  standalone: tasklessHooks,
 };
 
-export function rulesOf(container: ContainerRecord): KindRules {
-  return rules[kindOf(container)];
+export function hooksFor(container: ContainerRecord): LifecycleHooks {
+  return hooks[kindOf(container)];
 }

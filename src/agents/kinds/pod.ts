@@ -1,23 +1,23 @@
 // Lifecycle hooks for a pod. A pod has no process and runs as long as one of its containers does. The master sees it as
 // an executor.
 
-import { childrenIn } from "../core.ts";
-import { launchWithFiles } from "../fetcher/files-first.ts";
+import { nestedContainers } from "../core.ts";
+import { fetchAndLaunch } from "../fetcher/files-first.ts";
 import { resizeExecutor } from "../resizing.ts";
-import { tellExited } from "./executor.ts";
-import type { KindRules } from "./rules.ts";
+import { sendExecutorExited } from "./executor.ts";
+import type { LifecycleHooks } from "./rules.ts";
 
-export const podRules: KindRules = {
-  running(core, pod) {
+export const podHooks: LifecycleHooks = {
+  onStarted(core, pod) {
     resizeExecutor(core, pod);
-    for (const member of childrenIn(core, pod.containerId)) {
-      if (member.phase === "launching") launchWithFiles(core, member);
+    for (const member of nestedContainers(core, pod.containerId)) {
+      if (member.phase === "launching") fetchAndLaunch(core, member);
     }
   },
-  resumed() {
+  onRecovered() {
     // The pod's containers are recovered individually.
   },
-  ended(core, pod, end) {
-    if (end.how === "exited") tellExited(core, pod, end.exit.waitStatus);
+  onTerminated(core, pod, outcome) {
+    if (outcome.how === "exited") sendExecutorExited(core, pod, outcome.exit.waitStatus);
   },
 };

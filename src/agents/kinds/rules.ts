@@ -5,7 +5,7 @@ import type { ContainerRecord } from "../records.ts";
 import type { ContainerExit, RuntimeFailureCode } from "../runtime.ts";
 
 /** How a container terminated. */
-export type ContainerEnd =
+export type ContainerOutcome =
   | { readonly how: "exited"; readonly exit: ContainerExit }
   /** The container is gone and its exit status is unknown. */
   | { readonly how: "vanished" }
@@ -15,11 +15,11 @@ export type ContainerEnd =
   /** The agent restarted during the launch. The container may have run, so it is not launched again. */
   | { readonly how: "dropped" };
 
-export interface KindRules {
+export interface LifecycleHooks {
   /** Called when the agent first learns that the container is running. */
-  running(core: Core, container: ContainerRecord): void;
+  onStarted(core: Core, container: ContainerRecord): void;
   /** Called after an agent restart if the container is still running. */
-  resumed(core: Core, container: ContainerRecord): void;
+  onRecovered(core: Core, container: ContainerRecord): void;
   /** Called after the container has been recorded as terminated, to notify its tasks or waiting clients. */
-  ended(core: Core, container: ContainerRecord, end: ContainerEnd): void;
+  onTerminated(core: Core, container: ContainerRecord, outcome: ContainerOutcome): void;
 }

@@ -10,7 +10,7 @@ import {
   type PluginConfiguration,
 } from "./configurations.ts";
 import { findPlugin, runProgram } from "./programs.ts";
-import type { NetworkWish } from "./types.ts";
+import type { NetworkRequest } from "./types.ts";
 import { protocolsOf } from "./wishes.ts";
 
 /** Persisted before any plugin runs, because DEL needs the same input as ADD. */
@@ -27,7 +27,7 @@ export interface Attachment {
 }
 
 /** The container and network namespace that the plugins operate on. */
-export interface Place {
+export interface AttachTarget {
   readonly containerId: string;
   /** Path of the network namespace; empty if it no longer exists. */
   readonly namespace: string;
@@ -44,19 +44,21 @@ const WITHOUT_PORTS: ReadonlySet<string> = new Set(
 /** Rejects if the network cannot satisfy the request. Has no side effects. */
 export async function planAttachment(
   index: number,
-  wish: NetworkWish,
+  request: NetworkRequest,
   { name, versions, plugins }: NetworkConfiguration,
-  pluginFolders: readonly string[],
+  pluginDirs: readonly string[],
 ): Promise<Attachment> {
-  const programs = await Promise.all(plugins.map(({ type }) => findPlugin(type, pluginFolders)));
-  const capabilities = capabilitiesOf(wish);
-  const publishes = plugins.some(
-    (plugin) => !WITHOUT_PORTS.has(plugin.type) || isAble(plugin, "portMappings"),
+  const programs = await Promise.all(plugins.map(({ type }) => findPlugin(type, pluginDirs)));
+  const capabilities = capabilitiesOf(request);
+  const mapsPorts = plugins.some(
+    (plugin) => !WITHOUT_PORTS.has(plugin.type) || hasCapability(plugin, "portMappings"),
   );
-  if ("portMappings" in capabilities && !publishes) {
-    throw new Error(`the network "${wish.name}" has no plugin that supports port mappings, such as portmap`);
+  if ("portMappings" in capabilities && !mapsPorts) {
+    throw new Error(
+      `the network "${request.name}" has no plugin that supports port mappings, such as portmap`,
+    );
   }
-  const args = { [MESOS_ARGS]: { network_info: wish.info } };
+  const args = { [MESOS_ARGS]: { network_info: request.info } };
   return {
     interface: `eth${index}`,
     network: name,
@@ -65,7 +67,7 @@ export async function planAttachment(
       ...plugin,
       args: { ...(isObject(plugin.args) ? plugin.args : {}), ...args },
     })),
-    pluginFolders,
+    pluginFolders: pluginDirs,
     capabilities,
   };
 }
@@ -74,18 +76,18 @@ export async function planAttachment(
 async function commonVersion(versions: readonly string[], programs: readonly string[]): Promise<string> {
   const [newest = "", ...older] = versions;
   if (older.length === 0) return newest;
-  const known = await Promise.all(
+  const supportedByPlugin = await Promise.all(
     programs.map(async (program) => {
       const input = JSON.stringify({ cniVersion: newest });
       const { stdout } = await runProgram([program], { CNI_COMMAND: "VERSION" }, input);
-      const answer = jsonOf(stdout)?.supportedVersions;
-      return Array.isArray(answer) ? answer : versions;
+      const supported = parseJsonObject(stdout)?.supportedVersions;
+      return Array.isArray(supported) ? supported : versions;
     }),
   );
-  return versions.find((version) => known.every((list) => list.includes(version))) ?? newest;
+  return versions.find((version) => supportedByPlugin.every((list) => list.includes(version))) ?? newest;
 }
 
-function capabilitiesOf({ info }: NetworkWish): JsonObject {
+function capabilitiesOf({ info }: NetworkRequest): JsonObject {
   const ports = (info.port_mappings ?? []).flatMap((mapping) =>
     protocolsOf(mapping).map((protocol) => ({
       hostPort: mapping.host_port,
@@ -103,12 +105,16 @@ function capabilitiesOf({ info }: NetworkWish): JsonObject {
   };
 }
 
-function hostAddress({ labels }: NetworkWish["info"], port: number, protocol: string): { hostIP?: string } {
+function hostAddress(
+  { labels }: NetworkRequest["info"],
+  port: number,
+  protocol: string,
+): { hostIP?: string } {
   const label = labels?.labels?.find(({ key }) => key === hostAddressLabel(port, protocol));
   return label?.value === undefined ? {} : { hostIP: label.value };
 }
 
-function isAble({ capabilities }: PluginConfiguration, name: string): boolean {
+function hasCapability({ capabilities }: PluginConfiguration, name: string): boolean {
   return isObject(capabilities) && capabilities[name] === true;
 }
 
@@ -116,9 +122,13 @@ function isAble({ capabilities }: PluginConfiguration, name: string): boolean {
  * Runs ADD for each plugin in order.
  * @param save called after each plugin, before the next one runs
  */
-export async function attach(attachment: Attachment, place: Place, save: () => Promise<void>): Promise<void> {
+export async function attach(
+  attachment: Attachment,
+  target: AttachTarget,
+  save: () => Promise<void>,
+): Promise<void> {
   for (const plugin of attachment.plugins) {
-    const result = await callPlugin("ADD", attachment, plugin, place);
+    const result = await callPlugin("ADD", attachment, plugin, target);
     if (result === undefined)
       throw new Error(
         `the CNI plugin "${plugin.type}" of the network "${attachment.network}" returned no result`,
@@ -129,63 +139,63 @@ export async function attach(attachment: Attachment, place: Place, save: () => P
 }
 
 /** Undoes a complete or partial `attach`. Rejects if any DEL fails, and can then be retried. */
-export async function detach(attachment: Attachment, place: Place): Promise<void> {
-  const faults: unknown[] = [];
+export async function detach(attachment: Attachment, target: AttachTarget): Promise<void> {
+  const errors: unknown[] = [];
   for (const plugin of attachment.plugins.toReversed()) {
-    await callPlugin("DEL", attachment, plugin, place).catch((error: unknown) => faults.push(error));
+    await callPlugin("DEL", attachment, plugin, target).catch((error: unknown) => errors.push(error));
   }
-  if (faults.length > 0) throw faults[0];
+  if (errors.length > 0) throw errors[0];
 }
 
 async function callPlugin(
   command: "ADD" | "DEL",
   attachment: Attachment,
   plugin: PluginConfiguration,
-  place: Place,
+  target: AttachTarget,
 ): Promise<JsonObject | undefined> {
   const program = await findPlugin(plugin.type, attachment.pluginFolders);
   const environment = {
-    ...place.environment,
+    ...target.environment,
     CNI_COMMAND: command,
-    CNI_CONTAINERID: place.containerId,
+    CNI_CONTAINERID: target.containerId,
     CNI_IFNAME: attachment.interface,
-    CNI_NETNS: place.namespace,
+    CNI_NETNS: target.namespace,
     CNI_PATH: attachment.pluginFolders.join(":"),
   };
-  const ended = await runProgram(
+  const result = await runProgram(
     [program],
     environment,
-    JSON.stringify(requestOf(command, attachment, plugin)),
+    JSON.stringify(buildPluginInput(command, attachment, plugin)),
   );
-  if (ended.isWell) return jsonOf(ended.stdout);
-  const { msg, details } = jsonOf(ended.stdout) ?? {};
-  const told = [msg, details].filter((text) => typeof text === "string" && text !== "").join("; ");
-  const hint = told.includes('"iptables": executable file not found')
+  if (result.succeeded) return parseJsonObject(result.stdout);
+  const { msg, details } = parseJsonObject(result.stdout) ?? {};
+  const pluginMessage = [msg, details].filter((text) => typeof text === "string" && text !== "").join("; ");
+  const hint = pluginMessage.includes('"iptables": executable file not found')
     ? "; install the Debian package iptables"
     : "";
-  const why = `${told || ended.stderr.trim() || ended.end}${hint}`;
-  throw new Error(`the CNI plugin "${plugin.type}" of the network "${attachment.network}" failed: ${why}`);
+  const reason = `${pluginMessage || result.stderr.trim() || result.exitDescription}${hint}`;
+  throw new Error(`the CNI plugin "${plugin.type}" of the network "${attachment.network}" failed: ${reason}`);
 }
 
-function requestOf(
+function buildPluginInput(
   command: "ADD" | "DEL",
   { network, version, capabilities, result }: Attachment,
   plugin: PluginConfiguration,
 ): JsonObject {
-  const { capabilities: _, ...own } = plugin;
-  const wanted = Object.entries(capabilities).filter(([name]) => isAble(plugin, name));
+  const { capabilities: _, ...config } = plugin;
+  const runtimeConfig = Object.entries(capabilities).filter(([name]) => hasCapability(plugin, name));
   // Before CNI 0.4.0, plugins get prevResult only for ADD.
-  const knowsResult = result !== undefined && (command === "ADD" || isAtLeast(version, "0.4.0"));
+  const passesPrevResult = result !== undefined && (command === "ADD" || isAtLeast(version, "0.4.0"));
   return {
-    ...own,
+    ...config,
     cniVersion: version,
     name: network,
-    ...(wanted.length === 0 ? {} : { runtimeConfig: Object.fromEntries(wanted) }),
-    ...(knowsResult ? { prevResult: result } : {}),
+    ...(runtimeConfig.length === 0 ? {} : { runtimeConfig: Object.fromEntries(runtimeConfig) }),
+    ...(passesPrevResult ? { prevResult: result } : {}),
   };
 }
 
-function jsonOf(text: string): JsonObject | undefined {
+function parseJsonObject(text: string): JsonObject | undefined {
   try {
     const value: unknown = JSON.parse(text);
     return isObject(value) ? value : undefined;

@@ -24,30 +24,30 @@ const OLDEST_VERSION = "0.1.0";
 /** Versions from 2.0 on may be incompatible. */
 const KNOWN_VERSION = /^[01]\.\d+\.\d+$/;
 
-export interface Configured {
+export interface LoadedConfigurations {
   /** By name. If several files use the same name, the first one wins. */
   readonly networks: ReadonlyMap<string, NetworkConfiguration>;
   /** One message per invalid file. */
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
 }
 
-export async function readConfigurations(folder: string): Promise<Configured> {
+export async function readConfigurations(dir: string): Promise<LoadedConfigurations> {
   const networks = new Map<string, NetworkConfiguration>();
-  const faults: string[] = [];
-  for (const file of await filesIn(folder)) {
+  const errors: string[] = [];
+  for (const file of await filesIn(dir)) {
     try {
-      const network = readConfiguration(await readFile(join(folder, file), "utf8"));
+      const network = parseConfiguration(await readFile(join(dir, file), "utf8"));
       if (!networks.has(network.name)) networks.set(network.name, network);
     } catch (error) {
-      faults.push(`${join(folder, file)}: ${error instanceof Error ? error.message : String(error)}`);
+      errors.push(`${join(dir, file)}: ${error instanceof Error ? error.message : String(error)}`);
     }
   }
-  return { networks, faults };
+  return { networks, errors };
 }
 
-async function filesIn(folder: string): Promise<readonly string[]> {
+async function filesIn(dir: string): Promise<readonly string[]> {
   try {
-    return (await readdir(folder)).filter((name) => FILE.test(name)).sort();
+    return (await readdir(dir)).filter((name) => FILE.test(name)).sort();
   } catch (error) {
     if (hasCode(error, "ENOENT")) return [];
     throw error;
@@ -58,19 +58,19 @@ async function filesIn(folder: string): Promise<readonly string[]> {
  * Parses a single-plugin configuration or a configuration list.
  * @throws Error if it is invalid
  */
-export function readConfiguration(text: string): NetworkConfiguration {
-  const whole: unknown = JSON.parse(text.replace(/^\uFEFF/, ""));
-  if (!isObject(whole)) throw new Error("expected a JSON object");
-  const { name, cniVersion = OLDEST_VERSION, cniVersions = [], plugins = [whole] } = whole;
+export function parseConfiguration(text: string): NetworkConfiguration {
+  const document: unknown = JSON.parse(text.replace(/^\uFEFF/, ""));
+  if (!isObject(document)) throw new Error("expected a JSON object");
+  const { name, cniVersion = OLDEST_VERSION, cniVersions = [], plugins = [document] } = document;
   if (typeof name !== "string" || !/^[A-Za-z0-9][\w.-]*$/.test(name))
     throw new Error('"name" is missing or invalid');
   const versions = [cniVersion, ...(Array.isArray(cniVersions) ? cniVersions : [])].filter(isKnownVersion);
   if (versions.length === 0) throw new Error(`unsupported "cniVersion" ${JSON.stringify(cniVersion)}`);
   if (!Array.isArray(plugins) || plugins.length === 0) throw new Error('"plugins" must be a non-empty list');
-  return { name, versions: [...new Set(versions)].sort(newestFirst), plugins: plugins.map(asPlugin) };
+  return { name, versions: [...new Set(versions)].sort(newestFirst), plugins: plugins.map(validatePlugin) };
 }
 
-function asPlugin(plugin: unknown): PluginConfiguration {
+function validatePlugin(plugin: unknown): PluginConfiguration {
   const type = isObject(plugin) ? plugin.type : undefined;
   if (!isObject(plugin) || typeof type !== "string" || !/^[\w.-]+$/.test(type) || /^\.+$/.test(type)) {
     throw new Error('the "type" of a plugin is missing or is not a valid executable name');
@@ -91,8 +91,8 @@ function newestFirst(a: string, b: string): number {
   return isAtLeast(a, b) ? -1 : 1;
 }
 
-export function isAtLeast(version: string, least: string): boolean {
-  return version.localeCompare(least, "en", { numeric: true }) >= 0;
+export function isAtLeast(version: string, minimum: string): boolean {
+  return version.localeCompare(minimum, "en", { numeric: true }) >= 0;
 }
 
 export function isObject(value: unknown): value is JsonObject {

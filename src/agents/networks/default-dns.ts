@@ -1,9 +1,9 @@
 // Parses `--default-container-dns` in Mesos' format: DNS settings per network, used unless the CNI result has its own.
 import { isObject } from "./configurations.ts";
 import { type Dns, readDns } from "./results.ts";
-import type { NetworkWish } from "./types.ts";
+import type { NetworkRequest } from "./types.ts";
 
-interface Row {
+interface DnsEntry {
   readonly list: "mesos" | "docker";
   readonly mode: string;
   /** Undefined for the fallback entry, which applies to networks without their own. */
@@ -11,25 +11,26 @@ interface Row {
   readonly dns: Dns;
 }
 
-export type DefaultDns = readonly Row[];
+export type DefaultDns = readonly DnsEntry[];
 
 const MODES = { mesos: ["CNI"], docker: ["BRIDGE", "USER"] } as const;
 
 /** @throws Error if the value is invalid */
 export function parseDefaultDns(text: string): DefaultDns {
-  const whole: unknown = JSON.parse(text);
-  if (!isObject(whole)) throw new Error('expected an object with the lists "mesos" and "docker"');
-  const strange = Object.keys(whole).find((key) => key !== "mesos" && key !== "docker");
-  if (strange !== undefined) throw new Error(`unknown key "${strange}"; expected only "mesos" and "docker"`);
+  const document: unknown = JSON.parse(text);
+  if (!isObject(document)) throw new Error('expected an object with the lists "mesos" and "docker"');
+  const unknownKey = Object.keys(document).find((key) => key !== "mesos" && key !== "docker");
+  if (unknownKey !== undefined)
+    throw new Error(`unknown key "${unknownKey}"; expected only "mesos" and "docker"`);
   return (["mesos", "docker"] as const).flatMap((list) => {
-    const rows = whole[list] ?? [];
-    if (!Array.isArray(rows)) throw new Error(`"${list}" must be a list`);
-    return rows.map((row: unknown) => readRow(list, row));
+    const entries = document[list] ?? [];
+    if (!Array.isArray(entries)) throw new Error(`"${list}" must be a list`);
+    return entries.map((entry: unknown) => parseEntry(list, entry));
   });
 }
 
-function readRow(list: Row["list"], row: unknown): Row {
-  const { network_mode: mode, network_name: network, dns } = isObject(row) ? row : {};
+function parseEntry(list: DnsEntry["list"], entry: unknown): DnsEntry {
+  const { network_mode: mode, network_name: network, dns } = isObject(entry) ? entry : {};
   const modes: readonly unknown[] = MODES[list];
   if (typeof mode !== "string" || !modes.includes(mode))
     throw new Error(`"network_mode" in "${list}" must be ${modes.join(" or ")}`);
@@ -46,11 +47,11 @@ function readRow(list: Row["list"], row: unknown): Row {
   };
 }
 
-export function defaultDnsOf(rows: DefaultDns, { name, docker }: NetworkWish): Dns | null {
-  const fitting = rows.filter(({ list, mode }) =>
+export function defaultDnsOf(entries: DefaultDns, { name, docker }: NetworkRequest): Dns | null {
+  const matching = entries.filter(({ list, mode }) =>
     docker === undefined ? list === "mesos" : list === "docker" && mode === docker,
   );
-  const row =
-    fitting.find(({ network }) => network === name) ?? fitting.find(({ network }) => network === undefined);
-  return row?.dns ?? null;
+  const entry =
+    matching.find(({ network }) => network === name) ?? matching.find(({ network }) => network === undefined);
+  return entry?.dns ?? null;
 }

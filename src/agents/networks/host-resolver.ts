@@ -3,8 +3,8 @@
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { readFile, rename, writeFile } from "node:fs/promises";
-import type { NameServers } from "../ports.ts";
-import { dnsOfLines, overrideResolvConf } from "./resolv-conf.ts";
+import type { DnsServers } from "../ports.ts";
+import { overrideResolvConf, parseResolvConfLines } from "./resolv-conf.ts";
 
 /**
  * External names must still resolve while the agent is down. Masters that serve DNS on port 53 ensure that; without
@@ -12,19 +12,19 @@ import { dnsOfLines, overrideResolvConf } from "./resolv-conf.ts";
  * parallel and accepts the first NXDOMAIN.
  * @param servers the agent's address, followed by the masters'
  */
-export function hostNetworkResolvConf(ofHost: string, servers: readonly string[]): string {
-  const fallbacks = servers.length > 1 ? [] : (dnsOfLines(ofHost.split("\n")).nameservers ?? []);
-  return overrideResolvConf(ofHost, { nameservers: [...servers, ...fallbacks] });
+export function hostNetworkResolvConf(hostFile: string, servers: readonly string[]): string {
+  const fallbacks = servers.length > 1 ? [] : (parseResolvConfLines(hostFile.split("\n")).nameservers ?? []);
+  return overrideResolvConf(hostFile, { nameservers: [...servers, ...fallbacks] });
 }
 
 export class HostResolver {
   readonly #file: string;
-  readonly #servers: NameServers;
+  readonly #servers: DnsServers;
   /** Derived from the file's path: stable across restarts, and different for each agent on a host. */
   readonly #address: string;
   #writing: Promise<unknown> = Promise.resolve();
 
-  constructor(file: string, servers: NameServers) {
+  constructor(file: string, servers: DnsServers) {
     const [high = 0, low = 0] = createHash("sha256").update(file).digest();
     this.#file = file;
     this.#servers = servers;

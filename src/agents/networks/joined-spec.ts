@@ -1,14 +1,14 @@
 // Adds a joined network to a container spec, and lets a nested container share its parent's network.
 import type { ContainerSpec } from "../runtime.ts";
-import type { JoinedNetwork, NetworkWishes } from "./types.ts";
+import type { JoinedNetwork, NetworkSpec } from "./types.ts";
 
 export function withNetwork(spec: ContainerSpec, joined: JoinedNetwork): ContainerSpec {
   const address = joined.networks[0]?.ip_addresses?.[0]?.ip_address;
-  const own = address === undefined ? {} : { MESOS_CONTAINER_IP: address };
-  return { ...spec, joined, environment: { ...own, ...spec.environment } };
+  const variables = address === undefined ? {} : { MESOS_CONTAINER_IP: address };
+  return { ...spec, joined, environment: { ...variables, ...spec.environment } };
 }
 
 /** The network spec with which another container shares this container's network. */
-export function sharedNetwork({ id, network }: ContainerSpec): NetworkWishes | undefined {
+export function sharedNetwork({ id, network }: ContainerSpec): NetworkSpec | undefined {
   return network === undefined ? undefined : { ...network, owner: network.owner ?? id };
 }

@@ -10,8 +10,8 @@ const HOST_RESOLVER = "/etc/resolv.conf";
 const RESOLVED_RESOLVER = "/run/systemd/resolve/resolv.conf";
 
 /** @param dns overrides the host's settings field by field */
-export async function writeNameFiles(
-  folder: string,
+export async function writeEtcFiles(
+  dir: string,
   hostname: string,
   addresses: readonly string[],
   dns: Dns,
@@ -25,20 +25,20 @@ export async function writeNameFiles(
   const texts = {
     hosts: hosts.join("\n"),
     hostname,
-    "resolv.conf": overrideResolvConf(await hostResolver(dns), dns),
+    "resolv.conf": overrideResolvConf(await readHostResolvConf(dns), dns),
   };
   const names = Object.entries(texts);
-  await Promise.all(names.map(([name, text]) => writeFile(join(folder, name), `${text.trimEnd()}\n`)));
-  return names.map(([name]) => ({ source: join(folder, name), target: `/etc/${name}` }));
+  await Promise.all(names.map(([name, text]) => writeFile(join(dir, name), `${text.trimEnd()}\n`)));
+  return names.map(([name]) => ({ source: join(dir, name), target: `/etc/${name}` }));
 }
 
 /** Avoids name servers on the host's loopback interface, which other network namespaces cannot reach. */
-async function hostResolver({ nameservers = [] }: Dns): Promise<string> {
-  const [own, resolved] = await Promise.all(
+async function readHostResolvConf({ nameservers = [] }: Dns): Promise<string> {
+  const [hostFile, resolved] = await Promise.all(
     [HOST_RESOLVER, RESOLVED_RESOLVER].map((path) => readFile(path, "utf8").catch(() => "")),
   );
-  const isWithin = (line: string) => /^\s*nameserver\s+(127\.|::1\s*$)/.test(line);
-  const lines = (own ?? "").split("\n");
-  if (nameservers.length > 0 || !lines.some(isWithin)) return own ?? "";
-  return resolved || lines.filter((line) => !isWithin(line)).join("\n");
+  const isLoopbackServer = (line: string) => /^\s*nameserver\s+(127\.|::1\s*$)/.test(line);
+  const lines = (hostFile ?? "").split("\n");
+  if (nameservers.length > 0 || !lines.some(isLoopbackServer)) return hostFile ?? "";
+  return resolved || lines.filter((line) => !isLoopbackServer(line)).join("\n");
 }

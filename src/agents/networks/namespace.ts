@@ -4,12 +4,12 @@ import { isMountPoint } from "../runtimes/mount-points.ts";
 import { runProgram } from "./programs.ts";
 
 /** @param path absolute path of the file to create */
-export async function makeNamespace(
+export async function createNamespace(
   path: string,
   environment: Readonly<Record<string, string>>,
 ): Promise<void> {
   await writeFile(path, "", { flag: "a" });
-  await mustSucceed(["unshare", `--net=${path}`, "true"], environment);
+  await runOrThrow(["unshare", `--net=${path}`, "true"], environment);
 }
 
 export async function isNamespace(path: string): Promise<boolean> {
@@ -22,13 +22,13 @@ export async function releaseNamespace(
   path: string,
   environment: Readonly<Record<string, string>>,
 ): Promise<void> {
-  while (await isNamespace(path)) await mustSucceed(["umount", "-l", path], environment);
+  while (await isNamespace(path)) await runOrThrow(["umount", "-l", path], environment);
 }
 
-async function mustSucceed(
-  words: readonly string[],
+async function runOrThrow(
+  argv: readonly string[],
   environment: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { isWell, stderr, end } = await runProgram(words, environment);
-  if (!isWell) throw new Error(stderr.trim() || `${words.join(" ")}: ${end}`);
+  const { succeeded: isWell, stderr, exitDescription: end } = await runProgram(argv, environment);
+  if (!isWell) throw new Error(stderr.trim() || `${argv.join(" ")}: ${end}`);
 }

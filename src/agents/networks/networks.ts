@@ -2,31 +2,31 @@
 // directory with its network namespace, its attachment record and its name resolution files.
 import { join, resolve } from "node:path";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
-import type { Tracer } from "../../kernel/ports.ts";
-import type { NameServers, Networks } from "../ports.ts";
-import { Slots } from "../runtimes/slots.ts";
-import { type Attachment, attach, detach, type Place, planAttachment } from "./attachment.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import type { DnsServers, Networks } from "../ports.ts";
+import { Semaphore } from "../runtimes/slots.ts";
+import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
 import { type NetworkConfiguration, readConfigurations } from "./configurations.ts";
 import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
 import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
-import { writeNameFiles } from "./name-files.ts";
-import { isNamespace, makeNamespace, releaseNamespace } from "./namespace.ts";
-import { endOrphanedPlugins, MARK } from "./orphaned-plugins.ts";
-import { ownBridge, type Subnet } from "./own-bridge.ts";
+import { writeEtcFiles } from "./name-files.ts";
+import { createNamespace, isNamespace, releaseNamespace } from "./namespace.ts";
+import { MARKER_VARIABLE, stopOrphanedPlugins } from "./orphaned-plugins.ts";
+import { defaultBridge, type Subnet } from "./own-bridge.ts";
 import { type NetworkRecord, readRecord, recordedOwners, removeRecord, writeRecord } from "./records.ts";
 import { addressesIn, type Dns, dnsIn, gatewaysIn } from "./results.ts";
-import type { JoinedNetwork, NetworkWish, NetworkWishes } from "./types.ts";
+import type { JoinedNetwork, NetworkRequest, NetworkSpec } from "./types.ts";
 import { BRIDGE, hasPorts } from "./wishes.ts";
 
 export interface NetworksOptions {
   /** Under the work directory. Must survive restarts and must not be shared with another agent. */
-  readonly folder: string;
+  readonly dir: string;
   readonly settings: NetworkSettings;
   /** Used unless the CNI result or `defaultDns` sets name servers. Defaults to the host's name servers. */
-  readonly nameServers?: NameServers;
+  readonly nameServers?: DnsServers;
   readonly hostResolver?: HostResolver;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
 }
 
 export interface NetworkSettings {
@@ -55,36 +55,36 @@ const LOOPBACK: NetworkConfiguration = {
 };
 
 class CniNetworks implements Networks {
-  readonly #folder: string;
+  readonly #dir: string;
   readonly #settings: NetworkSettings;
-  readonly #nameServers: NameServers | null;
+  readonly #nameServers: DnsServers | null;
   readonly #hostResolver: HostResolver | undefined;
-  readonly #tracer: Tracer;
-  readonly #slots = new Slots(NETWORK_CHANGES_IN_FLIGHT_MAX);
+  readonly #logger: Logger;
+  readonly #slots = new Semaphore(NETWORK_CHANGES_IN_FLIGHT_MAX);
   /** The latest operation on each owner's network. Operations are serialized per owner. */
   readonly #changes = new Map<ContainerId, Promise<unknown>>();
-  readonly #firsts = new Map<string, Promise<void>>();
+  readonly #firstAdds = new Map<string, Promise<void>>();
   #orphans: Promise<void> | undefined;
 
-  constructor({ folder, settings, nameServers, hostResolver, tracer }: NetworksOptions) {
+  constructor({ dir, settings, nameServers, hostResolver, logger }: NetworksOptions) {
     this.#hostResolver = hostResolver;
     this.#nameServers = nameServers ?? null;
-    this.#folder = resolve(folder);
+    this.#dir = resolve(dir);
     this.#settings = settings;
-    this.#tracer = tracer;
+    this.#logger = logger;
   }
 
-  join(owner: ContainerId, wishes: NetworkWishes): Promise<JoinedNetwork> {
+  join(owner: ContainerId, spec: NetworkSpec): Promise<JoinedNetwork> {
     return this.#change(owner, async () => {
       const found = await this.#find(owner);
       if (found !== null) return found;
       // Clean up a partial setup left by a crashed agent.
       await this.#remove(owner);
       try {
-        return await this.#make(owner, wishes);
+        return await this.#create(owner, spec);
       } catch (error) {
-        await this.#remove(owner).catch((left: unknown) =>
-          this.#tracer.warn("network.not-removed", { owner, left }),
+        await this.#remove(owner).catch((cleanupError: unknown) =>
+          this.#logger.warn("network.not-removed", { owner, left: cleanupError }),
         );
         throw error;
       }
@@ -100,7 +100,7 @@ class CniNetworks implements Networks {
   }
 
   async owners(): Promise<readonly ContainerId[]> {
-    return (await recordedOwners(this.#folder)).map((name) => asId<ContainerId>(name));
+    return (await recordedOwners(this.#dir)).map((name) => asId<ContainerId>(name));
   }
 
   async hostResolvConf(): Promise<string | null> {
@@ -109,7 +109,7 @@ class CniNetworks implements Networks {
 
   #change<T>(owner: ContainerId, work: () => Promise<T>): Promise<T> {
     const before = this.#changes.get(owner) ?? Promise.resolve();
-    this.#orphans ??= this.#endOrphans();
+    this.#orphans ??= this.#killOrphans();
     const change = Promise.all([before, this.#orphans]).then(() => this.#slots.run(work));
     const settled = change
       .catch(() => undefined)
@@ -120,33 +120,33 @@ class CniNetworks implements Networks {
     return change;
   }
 
-  async #endOrphans(): Promise<void> {
-    if ((await this.owners()).length > 0) await endOrphanedPlugins(this.#folder);
+  async #killOrphans(): Promise<void> {
+    if ((await this.owners()).length > 0) await stopOrphanedPlugins(this.#dir);
   }
 
   async #find(owner: ContainerId): Promise<JoinedNetwork | null> {
-    const record = await readRecord(this.#folderOf(owner));
-    const isThere = record?.joined !== undefined && (await isNamespace(record.joined.namespace));
-    if (isThere && record !== null) await this.#nameServers?.resume(answeredGateways(record));
-    return isThere ? (record.joined ?? null) : null;
+    const record = await readRecord(this.#dirOf(owner));
+    const exists = record?.joined !== undefined && (await isNamespace(record.joined.namespace));
+    if (exists && record !== null) await this.#nameServers?.resume(dnsGateways(record));
+    return exists ? (record.joined ?? null) : null;
   }
 
-  async #make(owner: ContainerId, { networks, hostname = owner }: NetworkWishes): Promise<JoinedNetwork> {
+  async #create(owner: ContainerId, { networks, hostname = owner }: NetworkSpec): Promise<JoinedNetwork> {
     if (process.getuid?.() !== 0) throw new Error("container networking requires an agent that runs as root");
-    const folder = this.#folderOf(owner);
+    const dir = this.#dirOf(owner);
     const record: NetworkRecord = { version: 1, attachments: await this.#plan(networks) };
-    await writeRecord(folder, record);
-    const place = this.#placeOf(owner);
-    await makeNamespace(place.namespace, place.environment);
+    await writeRecord(dir, record);
+    const target = this.#targetOf(owner);
+    await createNamespace(target.namespace, target.environment);
     // The loopback interface is destroyed with the namespace, so it is not recorded.
-    const loopback = await planAttachment(0, { name: "lo", info: {} }, LOOPBACK, this.#ownPlugins());
-    await attach({ ...loopback, interface: "lo" }, place, async () => undefined);
+    const loopback = await planAttachment(0, { name: "lo", info: {} }, LOOPBACK, this.#pluginSearchPath());
+    await attach({ ...loopback, interface: "lo" }, target, async () => undefined);
     for (const attachment of record.attachments) {
-      await this.#attach(attachment, place, () => writeRecord(folder, record));
+      await this.#attach(attachment, target, () => writeRecord(dir, record));
     }
     const joined = await this.#describe(owner, hostname, networks, record);
     record.joined = joined;
-    await writeRecord(folder, record);
+    await writeRecord(dir, record);
     return joined;
   }
 
@@ -154,114 +154,118 @@ class CniNetworks implements Networks {
    * The first ADD on a network runs alone. It creates shared state such as iptables chains, which concurrent ADDs could
    * create twice.
    */
-  async #attach(attachment: Attachment, place: Place, save: () => Promise<void>): Promise<void> {
-    const first = this.#firsts.get(attachment.network);
+  async #attach(attachment: Attachment, target: AttachTarget, save: () => Promise<void>): Promise<void> {
+    const first = this.#firstAdds.get(attachment.network);
     if (first !== undefined) {
       await first;
-      return attach(attachment, place, save);
+      return attach(attachment, target, save);
     }
-    const adding = attach(attachment, place, save);
-    this.#firsts.set(
+    const adding = attach(attachment, target, save);
+    this.#firstAdds.set(
       attachment.network,
       adding.catch(() => undefined),
     );
     return adding;
   }
 
-  async #plan(wishes: readonly NetworkWish[]): Promise<readonly Attachment[]> {
-    if (wishes.length === 0) return [];
-    const { networks, faults } = await readConfigurations(this.#settings.configurations);
+  async #plan(requests: readonly NetworkRequest[]): Promise<readonly Attachment[]> {
+    if (requests.length === 0) return [];
+    const { networks, errors } = await readConfigurations(this.#settings.configurations);
     return Promise.all(
-      wishes.map(async (wish, index) => {
-        const configured = networks.get(wish.name);
-        if (configured !== undefined) return planAttachment(index, wish, configured, this.#settings.plugins);
-        if (wish.name !== BRIDGE) throw new Error(this.#unknown(wish.name, [...networks.keys()], faults));
+      requests.map(async (request, index) => {
+        const configured = networks.get(request.name);
+        if (configured !== undefined)
+          return planAttachment(index, request, configured, this.#settings.plugins);
+        if (request.name !== BRIDGE)
+          throw new Error(this.#unknownNetworkMessage(request.name, [...networks.keys()], errors));
         return planAttachment(
           index,
-          wish,
-          await ownBridge(this.#settings.bridgeSubnet, hasPorts(wish.info)),
-          this.#ownPlugins(),
+          request,
+          await defaultBridge(this.#settings.bridgeSubnet, hasPorts(request.info)),
+          this.#pluginSearchPath(),
         );
       }),
     );
   }
 
   /** Adds the default directories, because the configured ones may contain only custom plugins. */
-  #ownPlugins(): readonly string[] {
+  #pluginSearchPath(): readonly string[] {
     return [...new Set([...this.#settings.plugins, ...DEFAULT_PLUGINS])];
   }
 
-  #unknown(name: string, names: readonly string[], faults: readonly string[]): string {
+  #unknownNetworkMessage(name: string, names: readonly string[], errors: readonly string[]): string {
     const others =
       names.length === 0 ? "" : `; available networks: ${names.map((each) => `"${each}"`).join(", ")}`;
-    const broken = faults.length === 0 ? "" : `; invalid files: ${faults.join("; ")}`;
+    const broken = errors.length === 0 ? "" : `; invalid files: ${errors.join("; ")}`;
     return `CNI network "${name}" not found in ${this.#settings.configurations}${others}${broken}`;
   }
 
   async #describe(
     owner: ContainerId,
     hostname: string,
-    wishes: readonly NetworkWish[],
+    requests: readonly NetworkRequest[],
     record: NetworkRecord,
   ): Promise<JoinedNetwork> {
     const { attachments } = record;
-    const networks = wishes.map(({ info }, i) => ({
+    const networks = requests.map(({ info }, i) => ({
       ...info,
       ip_addresses: addressesIn(attachments[i]?.result),
     }));
     const addresses = networks.flatMap(({ ip_addresses }) =>
       ip_addresses.map(({ ip_address = "" }) => ip_address),
     );
-    const dns = mergedDns(
-      wishes.map((wish, i) => dnsIn(attachments[i]?.result, defaultDnsOf(this.#settings.defaultDns, wish))),
+    const dns = mergeDns(
+      requests.map((request, i) =>
+        dnsIn(attachments[i]?.result, defaultDnsOf(this.#settings.defaultDns, request)),
+      ),
     );
     const gateways = attachments.flatMap(({ result }) => gatewaysIn(result));
     const needsServers = dns.nameservers?.length === 0 && gateways.length > 0;
     const nameservers = (needsServers ? await this.#nameServers?.serve(gateways) : undefined) ?? [];
     if (nameservers.length > 0) record.nameServers = nameservers;
     const settings = needsServers ? { ...dns, nameservers } : dns;
-    const files = await writeNameFiles(this.#folderOf(owner), hostname, addresses, settings);
-    return { namespace: this.#placeOf(owner).namespace, hostname, files, networks };
+    const files = await writeEtcFiles(this.#dirOf(owner), hostname, addresses, settings);
+    return { namespace: this.#targetOf(owner).namespace, hostname, files, networks };
   }
 
   async #remove(owner: ContainerId): Promise<void> {
-    const folder = this.#folderOf(owner);
-    const record = await readRecord(folder);
-    const place = this.#placeOf(owner);
-    const namespace = (await isNamespace(place.namespace)) ? place.namespace : "";
-    const faults: unknown[] = [];
+    const dir = this.#dirOf(owner);
+    const record = await readRecord(dir);
+    const target = this.#targetOf(owner);
+    const namespace = (await isNamespace(target.namespace)) ? target.namespace : "";
+    const errors: unknown[] = [];
     for (const attached of record?.attachments.toReversed() ?? []) {
-      const folders = new Set([...attached.pluginFolders, ...this.#ownPlugins()]);
-      const attachment = { ...attached, pluginFolders: [...folders] };
-      await detach(attachment, { ...place, namespace }).catch((error: unknown) => faults.push(error));
+      const dirs = new Set([...attached.pluginFolders, ...this.#pluginSearchPath()]);
+      const attachment = { ...attached, pluginFolders: [...dirs] };
+      await detach(attachment, { ...target, namespace }).catch((error: unknown) => errors.push(error));
     }
-    await releaseNamespace(place.namespace, place.environment);
+    await releaseNamespace(target.namespace, target.environment);
     // Keep the record after a failed DEL, so that the next agent start retries it.
-    if (faults.length > 0) throw faults[0];
-    await removeRecord(folder);
+    if (errors.length > 0) throw errors[0];
+    await removeRecord(dir);
   }
 
-  #folderOf(owner: ContainerId): string {
-    return join(this.#folder, owner);
+  #dirOf(owner: ContainerId): string {
+    return join(this.#dir, owner);
   }
 
-  #placeOf(owner: ContainerId): Place {
+  #targetOf(owner: ContainerId): AttachTarget {
     return {
       containerId: owner,
-      namespace: join(this.#folderOf(owner), "namespace"),
-      environment: { [MARK]: this.#folder },
+      namespace: join(this.#dirOf(owner), "namespace"),
+      environment: { [MARKER_VARIABLE]: this.#dir },
     };
   }
 }
 
 /** The gateway addresses on which this agent, or another agent on this host, serves DNS. */
-function answeredGateways({ attachments, nameServers = [] }: NetworkRecord): readonly string[] {
+function dnsGateways({ attachments, nameServers = [] }: NetworkRecord): readonly string[] {
   const gateways = attachments.flatMap(({ result }) => gatewaysIn(result));
   return gateways.filter((gateway) => nameServers.includes(gateway));
 }
 
 /** Concatenates the lists of several networks. For `domain`, the last network wins. */
-function mergedDns(all: readonly Dns[]): Dns {
+function mergeDns(all: readonly Dns[]): Dns {
   const list = (name: "nameservers" | "search" | "options") => [
     ...new Set(all.flatMap((dns) => dns[name] ?? [])),
   ];

@@ -7,21 +7,21 @@ import { ORPHANED_PLUGINS_MS_MAX, ORPHANED_PLUGINS_POLL_MS } from "./limits.ts";
  * Environment variable that marks this agent's network commands and their children. Its value is the networks
  * directory.
  */
-export const MARK = "TEPUI_NETWORKS";
+export const MARKER_VARIABLE = "TEPUI_NETWORKS";
 
 /** Waits for orphaned plugins to exit and kills them after a timeout. Call it before this process starts any plugin. */
-export async function endOrphanedPlugins(mark: string): Promise<void> {
+export async function stopOrphanedPlugins(marker: string): Promise<void> {
   const deadline = Date.now() + ORPHANED_PLUGINS_MS_MAX;
   for (;;) {
-    const orphans = await marked(mark);
+    const orphans = await findMarkedProcesses(marker);
     if (orphans.length === 0) return;
     if (Date.now() > deadline) for (const pid of orphans) process.kill(pid, "SIGKILL");
     await pause(ORPHANED_PLUGINS_POLL_MS);
   }
 }
 
-async function marked(mark: string): Promise<readonly number[]> {
-  const variable = `${MARK}=${mark}`;
+async function findMarkedProcesses(marker: string): Promise<readonly number[]> {
+  const variable = `${MARKER_VARIABLE}=${marker}`;
   const pids = (await readdir("/proc"))
     .map(Number)
     .filter((pid) => Number.isInteger(pid) && pid !== process.pid);

@@ -48,7 +48,7 @@ function networkOf(address: number, prefix: number): number {
   return Math.floor(address / size) * size;
 }
 
-function subnetText({ address, prefix }: Subnet): string {
+function formatSubnet({ address, prefix }: Subnet): string {
   return `${[24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join(".")}/${prefix}`;
 }
 
@@ -57,21 +57,26 @@ function subnetText({ address, prefix }: Subnet): string {
  * @param subnet null to use the first candidate without a conflict
  * @param publishes whether the container has port mappings
  */
-export async function ownBridge(subnet: Subnet | null, publishes: boolean): Promise<NetworkConfiguration> {
-  const routes = readRoutes(await readFile(ROUTES_FILE, "latin1"));
-  const free = (subnet === null ? CANDIDATES : [subnet]).find((each) => rivalOf(each, routes) === undefined);
+export async function defaultBridge(
+  subnet: Subnet | null,
+  publishes: boolean,
+): Promise<NetworkConfiguration> {
+  const routes = parseRoutes(await readFile(ROUTES_FILE, "latin1"));
+  const free = (subnet === null ? CANDIDATES : [subnet]).find(
+    (each) => findConflictingRoute(each, routes) === undefined,
+  );
   if (free !== undefined) return configurationOf(free, publishes);
   if (subnet === null)
     throw new Error("all default bridge subnets overlap with routes of this host: set --bridge-subnet");
-  const rival = rivalOf(subnet, routes);
-  const where = rival === undefined ? "" : `${subnetText(rival)} on ${rival.device}`;
-  throw new Error(`--bridge-subnet ${subnetText(subnet)} overlaps with ${where}`);
+  const conflict = findConflictingRoute(subnet, routes);
+  const where = conflict === undefined ? "" : `${formatSubnet(conflict)} on ${conflict.device}`;
+  throw new Error(`--bridge-subnet ${formatSubnet(subnet)} overlaps with ${where}`);
 }
 
 /** Ignores the default route and the bridge's own route, which exists once a container has been attached. */
-function rivalOf(subnet: Subnet, routes: readonly Route[]): Route | undefined {
+function findConflictingRoute(subnet: Subnet, routes: readonly Route[]): Route | undefined {
   return routes.find((route) => {
-    if (route.prefix === 0 || route.device === deviceOf(subnet)) return false;
+    if (route.prefix === 0 || route.device === bridgeName(subnet)) return false;
     const prefix = Math.min(route.prefix, subnet.prefix);
     return networkOf(route.address, prefix) === networkOf(subnet.address, prefix);
   });
@@ -80,7 +85,7 @@ function rivalOf(subnet: Subnet, routes: readonly Route[]): Route | undefined {
 /**
  * Parses /proc/net/route. Columns: device, destination, gateway, flags, …, mask. Numbers are little-endian hexadecimal.
  */
-export function readRoutes(table: string): readonly Route[] {
+export function parseRoutes(table: string): readonly Route[] {
   return table
     .trim()
     .split("\n")
@@ -98,15 +103,15 @@ function littleEndian(hex: string): number {
 }
 
 /** Linux limits interface names to 15 characters. */
-function deviceOf(subnet: Subnet): string {
-  return `tepui-${createHash("sha256").update(subnetText(subnet)).digest("hex").slice(0, 8)}`;
+function bridgeName(subnet: Subnet): string {
+  return `tepui-${createHash("sha256").update(formatSubnet(subnet)).digest("hex").slice(0, 8)}`;
 }
 
 function configurationOf(subnet: Subnet, publishes: boolean): NetworkConfiguration {
-  const device = deviceOf(subnet);
+  const device = bridgeName(subnet);
   const ipam = {
     type: "host-local",
-    ranges: [[{ subnet: subnetText(subnet) }]],
+    ranges: [[{ subnet: formatSubnet(subnet) }]],
     routes: [{ dst: "0.0.0.0/0" }],
   };
   return {

@@ -7,12 +7,12 @@ import { hasCode } from "../edge/empty-folder.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import { PLUGIN_MS_MAX, PLUGIN_OUTPUT_BYTES_MAX } from "./limits.ts";
 
-export interface ProgramEnd {
-  readonly isWell: boolean;
+export interface ProgramResult {
+  readonly succeeded: boolean;
   readonly stdout: string;
   readonly stderr: string;
   /** The exit code or signal, formatted for error messages. */
-  readonly end: string;
+  readonly exitDescription: string;
 }
 
 /**
@@ -20,11 +20,11 @@ export interface ProgramEnd {
  * @param environment added to the agent's PATH variable
  */
 export async function runProgram(
-  words: readonly string[],
+  argv: readonly string[],
   environment: Readonly<Record<string, string>>,
   input = "",
-): Promise<ProgramEnd> {
-  const [program = "", ...rest] = words;
+): Promise<ProgramResult> {
+  const [program = "", ...rest] = argv;
   const child = spawn(program, rest, {
     env: { PATH: process.env.PATH ?? DEFAULT_PATH, LC_ALL: "C", ...environment },
     stdio: ["pipe", "pipe", "pipe"],
@@ -33,18 +33,18 @@ export async function runProgram(
   });
   // Ignore EPIPE: if the program exits without reading its input, the exit status decides.
   child.stdin.on("error", () => undefined).end(input);
-  const printed = { stdout: "", stderr: "" };
+  const output = { stdout: "", stderr: "" };
   for (const name of ["stdout", "stderr"] as const) {
     child[name].setEncoding("utf8").on("data", (text: string) => {
-      printed[name] += text;
-      if (printed[name].length > PLUGIN_OUTPUT_BYTES_MAX) child.kill("SIGKILL");
+      output[name] += text;
+      if (output[name].length > PLUGIN_OUTPUT_BYTES_MAX) child.kill("SIGKILL");
     });
   }
   try {
     const [code, signal] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
     const end =
       signal === null ? `exit code ${code}` : `killed by ${signal} (the timeout is ${PLUGIN_MS_MAX} ms)`;
-    return { ...printed, isWell: code === 0, end };
+    return { ...output, succeeded: code === 0, exitDescription: end };
   } catch (error) {
     if (hasCode(error, "ENOENT")) throw new Error(`the program "${program}" was not found on the agent`);
     throw error;
@@ -52,17 +52,17 @@ export async function runProgram(
 }
 
 /** Returns the absolute path of a plugin's executable. Rejects with an error that lists the paths tried. */
-export async function findPlugin(type: string, folders: readonly string[]): Promise<string> {
-  for (const folder of folders) {
-    const path = join(folder, type);
+export async function findPlugin(type: string, dirs: readonly string[]): Promise<string> {
+  for (const dir of dirs) {
+    const path = join(dir, type);
     if (await isExecutable(path)) return path;
   }
   throw new Error(
-    `CNI plugin not found at ${folders.map((folder) => join(folder, type)).join(" or ")}; ${whereFrom(type)}`,
+    `CNI plugin not found at ${dirs.map((dir) => join(dir, type)).join(" or ")}; ${installHint(type)}`,
   );
 }
 
-function whereFrom(type: string): string {
+function installHint(type: string): string {
   return type === "mesos-cni-port-mapper"
     ? 'it ships with Mesos, in libexec/mesos; the standard plugin "portmap" also maps ports'
     : "the standard plugins are in the Debian package containernetworking-plugins";

@@ -16,9 +16,9 @@ export interface NetworkRecord {
 
 const FILE = "network.json";
 
-export async function readRecord(folder: string): Promise<NetworkRecord | null> {
+export async function readRecord(dir: string): Promise<NetworkRecord | null> {
   try {
-    return JSON.parse(await readFile(join(folder, FILE), "utf8")) as NetworkRecord;
+    return JSON.parse(await readFile(join(dir, FILE), "utf8")) as NetworkRecord;
   } catch (error) {
     if (hasCode(error, "ENOENT")) return null;
     throw error;
@@ -26,9 +26,9 @@ export async function readRecord(folder: string): Promise<NetworkRecord | null> 
 }
 
 /** Atomic and durable, because IPAM plugins also persist their address leases. */
-export async function writeRecord(folder: string, record: NetworkRecord): Promise<void> {
-  await mkdir(folder, { recursive: true, mode: 0o755 });
-  const path = join(folder, FILE);
+export async function writeRecord(dir: string, record: NetworkRecord): Promise<void> {
+  await mkdir(dir, { recursive: true, mode: 0o755 });
+  const path = join(dir, FILE);
   const file = await open(`${path}.new`, "w", 0o600);
   try {
     await file.writeFile(JSON.stringify(record));
@@ -39,12 +39,12 @@ export async function writeRecord(folder: string, record: NetworkRecord): Promis
   await rename(`${path}.new`, path);
 }
 
-export async function removeRecord(folder: string): Promise<void> {
-  await rm(folder, { recursive: true, force: true });
+export async function removeRecord(dir: string): Promise<void> {
+  await rm(dir, { recursive: true, force: true });
 }
 
-export async function recordedOwners(folder: string): Promise<readonly string[]> {
-  return readdir(folder).catch((error: unknown) => {
+export async function recordedOwners(dir: string): Promise<readonly string[]> {
+  return readdir(dir).catch((error: unknown) => {
     if (hasCode(error, "ENOENT")) return [];
     throw error;
   });

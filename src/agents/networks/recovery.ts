@@ -1,7 +1,7 @@
 // Recovers container networks after an agent restart: keeps those of running containers and removes the rest.
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
-import type { Tracer } from "../../kernel/ports.ts";
+import type { Logger } from "../../kernel/ports.ts";
 import { type Core, saveContainer } from "../core.ts";
 import type { Input } from "../effects.ts";
 import type { Networks } from "../ports.ts";
@@ -16,7 +16,7 @@ export function networkJoined(core: Core, id: ContainerId, networks: readonly Ne
 }
 
 /** Recovers the addresses of a running container, in case the agent crashed before it checkpointed them. */
-export async function networkFound(
+export async function recoverNetwork(
   networks: Networks,
   container: ContainerRecord,
 ): Promise<readonly Input[]> {
@@ -30,12 +30,12 @@ export async function networkFound(
  * Removes the networks of unknown containers in the background. Resolves once they have been listed; call it before
  * launching any container.
  */
-export async function leaveForgotten(
-  { networks, tracer }: { readonly networks: Networks; readonly tracer: Tracer },
+export async function removeOrphanedNetworks(
+  { networks, logger }: { readonly networks: Networks; readonly logger: Logger },
   known: readonly ContainerId[],
 ): Promise<void> {
   const ids = new Set(known);
-  const warn = (error: unknown) => tracer.warn("network.not-removed", { error });
+  const warn = (error: unknown) => logger.warn("network.not-removed", { error });
   const owners = await networks.owners().catch((error: unknown) => {
     warn(error);
     return [];

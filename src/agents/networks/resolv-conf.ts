@@ -25,7 +25,7 @@ export function overrideResolvConf(
 }
 
 /** Merges repeated keywords, because the resolver would use only the last `search` line. */
-export function dnsOfLines(lines: readonly string[]): Dns {
+export function parseResolvConfLines(lines: readonly string[]): Dns {
   const values = (keyword: string) =>
     lines.map(fieldsOf).flatMap(([first, ...rest]) => (first === keyword ? rest : []));
   return { nameservers: values("nameserver"), search: values("search"), options: values("options") };

@@ -28,8 +28,8 @@ export interface Dns {
 
 /** The result's DNS settings, with missing ones taken from `defaults`. */
 export function dnsIn({ dns }: JsonObject = {}, defaults: Dns | null = null): Dns {
-  const given = Object.entries(readDns(dns)).filter(([, value]) => value.length > 0);
-  return { ...defaults, ...Object.fromEntries(given) };
+  const fromResult = Object.entries(readDns(dns)).filter(([, value]) => value.length > 0);
+  return { ...defaults, ...Object.fromEntries(fromResult) };
 }
 
 /** Ignores values that are not strings. */

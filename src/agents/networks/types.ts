@@ -4,16 +4,16 @@ import type { NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 
 /** Requests a separate network namespace. */
-export interface NetworkWishes {
+export interface NetworkSpec {
   /** The container whose namespace is shared. Defaults to the container itself. */
   readonly owner?: ContainerId;
   /** One entry per interface (eth0, eth1, …). If empty, the container has only a loopback interface. */
-  readonly networks: readonly NetworkWish[];
+  readonly networks: readonly NetworkRequest[];
   /** Defaults to the container ID. */
   readonly hostname?: string;
 }
 
-export interface NetworkWish {
+export interface NetworkRequest {
   readonly name: string;
   /** The framework's NetworkInfo, including port mappings. Passed to plugins and reported in task statuses. */
   readonly info: NetworkInfo;

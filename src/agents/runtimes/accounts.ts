@@ -17,11 +17,11 @@ const MAX_ID = 0xffff_fffe;
  * entry; its group then defaults to 0. Returns undefined for an unknown name.
  */
 export function findAccount(user: string, passwd: string, group: string): Account | undefined {
-  const [who = "", whichGroup] = user.split(":", 2);
-  const base = findUser(who, passwd);
+  const [userPart = "", groupPart] = user.split(":", 2);
+  const base = findUser(userPart, passwd);
   if (base === undefined) return undefined;
-  if (whichGroup !== undefined) {
-    const gid = findGroup(whichGroup, group);
+  if (groupPart !== undefined) {
+    const gid = findGroup(groupPart, group);
     return gid === undefined ? undefined : { uid: base.uid, gid, groups: [gid] };
   }
   const supplementary = base.name === undefined ? [] : groupsOf(base.name, group);
@@ -30,7 +30,7 @@ export function findAccount(user: string, passwd: string, group: string): Accoun
 }
 
 /** The name of the current user; undefined if the user has no passwd entry. */
-export function ownName(): string | undefined {
+export function currentUserName(): string | undefined {
   try {
     return userInfo().username;
   } catch {
@@ -44,11 +44,11 @@ interface PasswdEntry {
   readonly gid: number;
 }
 
-function findUser(who: string, passwd: string): PasswdEntry | undefined {
-  if (who === "") return undefined;
+function findUser(userPart: string, passwd: string): PasswdEntry | undefined {
+  if (userPart === "") return undefined;
   const rows = entries(passwd, 4).flatMap(([name, , uid, gid]) => passwdEntry(name, uid, gid));
-  const number = parseId(who);
-  const found = rows.find((row) => row.name === who) ?? rows.find((row) => row.uid === number);
+  const number = parseId(userPart);
+  const found = rows.find((row) => row.name === userPart) ?? rows.find((row) => row.uid === number);
   if (found !== undefined) return found;
   return number === undefined ? undefined : { name: undefined, uid: number, gid: 0 };
 }
@@ -62,9 +62,9 @@ function passwdEntry(
   return user === undefined || primary === undefined ? [] : [{ name, uid: user, gid: primary }];
 }
 
-function findGroup(which: string, group: string): number | undefined {
-  const row = entries(group, 3).find(([name]) => name === which);
-  return row === undefined ? parseId(which) : parseId(row[2]);
+function findGroup(nameOrId: string, group: string): number | undefined {
+  const row = entries(group, 3).find(([name]) => name === nameOrId);
+  return row === undefined ? parseId(nameOrId) : parseId(row[2]);
 }
 
 function groupsOf(user: string, group: string): number[] {

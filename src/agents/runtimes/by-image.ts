@@ -2,14 +2,14 @@
 // processes, as in the Mesos containerizer.
 import type { ContainerId } from "../../kernel/ids.ts";
 import {
-  type Aside,
   CANNOT_ATTACH,
   type ContainerExit,
-  type ContainerSight,
+  type ContainerPresence,
   type ContainerSpec,
   type Runtime,
   RuntimeFailure,
   type VolumeMount,
+  type WithoutSlot,
 } from "../runtime.ts";
 import { resizeContainer } from "./resize.ts";
 import { containerStatistics } from "./statistics.ts";
@@ -18,13 +18,13 @@ import { containerStatistics } from "./statistics.ts";
  * @param images runs specs with an image, and gives the composite its name
  * @param plain runs all other specs
  */
-export function runtimeByImage(images: Runtime, plain: Runtime): Runtime {
+export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime {
   const both = [images, plain] as const;
-  const of = (spec: ContainerSpec) => (spec.image === undefined ? plain : images);
+  const runtimeFor = (spec: ContainerSpec) => (spec.image === undefined ? plain : images);
   /** The runtime of each container launched or recovered since startup. Other containers may be in either runtime. */
-  const known = new Map<ContainerId, Runtime>();
-  const whoHas = (id: ContainerId) => {
-    const found = known.get(id);
+  const owners = new Map<ContainerId, Runtime>();
+  const candidatesFor = (id: ContainerId) => {
+    const found = owners.get(id);
     return found === undefined ? both : [found];
   };
   return {
@@ -32,33 +32,33 @@ export function runtimeByImage(images: Runtime, plain: Runtime): Runtime {
     async start(handler: (exit: ContainerExit) => void) {
       for (const runtime of both) await runtime.start(handler);
     },
-    launch: (spec: ContainerSpec, aside?: Aside) => {
-      known.set(spec.id, of(spec));
-      return of(spec).launch(spec, aside);
+    launch: (spec: ContainerSpec, aside?: WithoutSlot) => {
+      owners.set(spec.id, runtimeFor(spec));
+      return runtimeFor(spec).launch(spec, aside);
     },
     preparePod: async (spec) => await plain.preparePod?.(spec),
-    showGpus: async (spec, pid) => await images.showGpus?.(spec, pid),
-    attach: (spec, volumes) => attach(of(spec), spec, volumes),
+    updateGpus: async (spec, pid) => await images.updateGpus?.(spec, pid),
+    attach: (spec, volumes) => attach(runtimeFor(spec), spec, volumes),
     async recover(id, inside) {
       for (const runtime of both) {
         const found = await runtime.recover(id, inside);
         if (found === "gone") continue;
-        known.set(id, runtime);
+        owners.set(id, runtime);
         return found;
       }
       return "gone";
     },
     streams: (id) => images.streams?.(id) ?? plain.streams?.(id),
-    keyboard: (id, pid) => images.keyboard?.(id, pid) ?? plain.keyboard?.(id, pid),
-    look: (id, pid) => look(both, id, pid),
+    terminalInput: (id, pid) => images.terminalInput?.(id, pid) ?? plain.terminalInput?.(id, pid),
+    inspect: (id, pid) => inspect(both, id, pid),
     statistics: containerStatistics(),
     resize: resizeContainer,
-    signal: (id, signal) => onAll(whoHas(id), (runtime) => runtime.signal(id, signal)),
-    diskUsage: async (spec) => (await of(spec).diskUsage?.(spec)) ?? 0,
+    signal: (id, signal) => onAll(candidatesFor(id), (runtime) => runtime.signal(id, signal)),
+    diskUsage: async (spec) => (await runtimeFor(spec).diskUsage?.(spec)) ?? 0,
     remove: async (id) => {
-      const has = whoHas(id);
-      known.delete(id);
-      await onAll(has, (runtime) => runtime.remove(id));
+      const candidates = candidatesFor(id);
+      owners.delete(id);
+      await onAll(candidates, (runtime) => runtime.remove(id));
     },
     pruneImages: async (excluded) => (await images.pruneImages?.(excluded)) ?? [],
     async list() {
@@ -75,17 +75,20 @@ async function attach(runtime: Runtime, spec: ContainerSpec, volumes: readonly V
 }
 
 /** A runtime reports "elsewhere" for a container that belongs to the other runtime. */
-async function look(both: readonly Runtime[], id: ContainerId, pid: number): Promise<ContainerSight> {
-  const sights = new Set<ContainerSight>();
+async function inspect(both: readonly Runtime[], id: ContainerId, pid: number): Promise<ContainerPresence> {
+  const states = new Set<ContainerPresence>();
   for (const runtime of both) {
-    const sight = await runtime.look(id, pid);
-    if (sight === "running") return sight;
-    sights.add(sight);
+    const state = await runtime.inspect(id, pid);
+    if (state === "running") return state;
+    states.add(state);
   }
-  return sights.has("ended") ? "ended" : "elsewhere";
+  return states.has("ended") ? "ended" : "elsewhere";
 }
 
 /** `signal` and `remove` are no-ops in the runtime that does not have the container. */
-async function onAll(runtimes: readonly Runtime[], act: (runtime: Runtime) => Promise<void>): Promise<void> {
-  await Promise.all(runtimes.map(act));
+async function onAll(
+  runtimes: readonly Runtime[],
+  action: (runtime: Runtime) => Promise<void>,
+): Promise<void> {
+  await Promise.all(runtimes.map(action));
 }

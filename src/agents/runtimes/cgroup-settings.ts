@@ -49,12 +49,15 @@ export function settingsFor(hierarchy: Hierarchy, limits: ContainerLimits): read
 }
 
 /** Like `settingsFor`, but for an existing cgroup: also resets limits that no longer apply. */
-export function changesFor({ version, controllers }: Hierarchy, limits: ContainerLimits): readonly Setting[] {
+export function updateSettingsFor(
+  { version, controllers }: Hierarchy,
+  limits: ContainerLimits,
+): readonly Setting[] {
   const { cpuHard, memoryBytes, softMemoryBytes = 0 } = limits;
-  const first = version === 1;
-  const cpu = [optional(first ? "cpu.cfs_quota_us" : "cpu.max", first ? "-1" : `max ${CFS_PERIOD_US}`)];
-  const soft = [optional(first ? "memory.soft_limit_in_bytes" : "memory.low", first ? "-1" : "0")];
-  const hard = first
+  const isV1 = version === 1;
+  const cpu = [optional(isV1 ? "cpu.cfs_quota_us" : "cpu.max", isV1 ? "-1" : `max ${CFS_PERIOD_US}`)];
+  const soft = [optional(isV1 ? "memory.soft_limit_in_bytes" : "memory.low", isV1 ? "-1" : "0")];
+  const hard = isV1
     ? [optional("memory.memsw.limit_in_bytes", "-1"), required("memory.limit_in_bytes", "-1")]
     : [required("memory.max", "max")];
   return [

@@ -15,7 +15,7 @@ import type { ContainerLimits } from "../runtime.ts";
 import { findHierarchies, type Hierarchy, parseCgroupMounts } from "./cgroup-mounts.ts";
 import { type Setting, settingsFor } from "./cgroup-settings.ts";
 
-const LINKS_OF_EMPTY_FOLDER = 2;
+const LINKS_OF_EMPTY_DIR = 2;
 
 /** The host's hierarchies that have a supported controller; empty without cgroups. */
 export async function detectHierarchies(): Promise<readonly Hierarchy[]> {
@@ -32,25 +32,25 @@ export async function detectHierarchies(): Promise<readonly Hierarchy[]> {
  * @param parent relative path, such as `tepui/1f00`
  */
 export async function prepareParent(hierarchy: Hierarchy, parent: string): Promise<void> {
-  let folder = hierarchy.mount;
+  let dir = hierarchy.mount;
   for (const part of parent.split("/")) {
-    if (hierarchy.version === 2) await delegate(folder, hierarchy);
-    folder = join(folder, part);
-    if (!existsSync(folder)) await mkdir(folder, { recursive: true });
+    if (hierarchy.version === 2) await delegate(dir, hierarchy);
+    dir = join(dir, part);
+    if (!existsSync(dir)) await mkdir(dir, { recursive: true });
   }
-  if (hierarchy.version === 2) await delegate(folder, hierarchy);
+  if (hierarchy.version === 2) await delegate(dir, hierarchy);
 }
 
 /** In cgroup v2, a child gets only the controllers enabled in its parent's cgroup.subtree_control. */
-async function delegate(folder: string, hierarchy: Hierarchy): Promise<void> {
-  const enabled = readText(join(folder, "cgroup.subtree_control")).trim().split(" ");
+async function delegate(dir: string, hierarchy: Hierarchy): Promise<void> {
+  const enabled = readText(join(dir, "cgroup.subtree_control")).trim().split(" ");
   const missing = hierarchy.controllers.filter((name) => !enabled.includes(name));
   if (missing.length === 0) return;
-  await writeFile(join(folder, "cgroup.subtree_control"), missing.map((name) => `+${name}`).join(" "));
+  await writeFile(join(dir, "cgroup.subtree_control"), missing.map((name) => `+${name}`).join(" "));
 }
 
 /** The cgroup's directory in each hierarchy. */
-export function cgroupFolders(hierarchies: readonly Hierarchy[], path: string): readonly string[] {
+export function cgroupDirs(hierarchies: readonly Hierarchy[], path: string): readonly string[] {
   return hierarchies.map((hierarchy) => join(hierarchy.mount, path));
 }
 
@@ -63,16 +63,16 @@ export async function createCgroups(
   for (const hierarchy of hierarchies) await createCgroup(hierarchy, join(hierarchy.mount, path), limits);
 }
 
-async function createCgroup(hierarchy: Hierarchy, folder: string, limits: ContainerLimits): Promise<void> {
-  mkdirSync(folder, { recursive: true });
-  await writeSettings(folder, settingsFor(hierarchy, limits));
+async function createCgroup(hierarchy: Hierarchy, dir: string, limits: ContainerLimits): Promise<void> {
+  mkdirSync(dir, { recursive: true });
+  await writeSettings(dir, settingsFor(hierarchy, limits));
 }
 
 /** Writes synchronously, since writes to a new cgroup do not block. See `readText`. */
-export async function writeSettings(folder: string, settings: readonly Setting[]): Promise<void> {
+export async function writeSettings(dir: string, settings: readonly Setting[]): Promise<void> {
   for (const { file, value, optional } of settings) {
     try {
-      writeFileSync(join(folder, file), value, { flag: "r+" });
+      writeFileSync(join(dir, file), value, { flag: "r+" });
     } catch (error) {
       if (!optional) throw error;
     }
@@ -80,10 +80,10 @@ export async function writeSettings(folder: string, settings: readonly Setting[]
 }
 
 /** PIDs in the cgroups and their descendants. Skips processes outside this PID namespace, which are listed as 0. */
-export async function cgroupMembers(folders: readonly string[]): Promise<readonly number[]> {
+export async function cgroupPids(dirs: readonly string[]): Promise<readonly number[]> {
   const members = new Set<number>();
-  for (const folder of folders) {
-    for (const path of withChildren(folder)) {
+  for (const dir of dirs) {
+    for (const path of withChildren(dir)) {
       const text = readText(join(path, "cgroup.procs"));
       for (const line of text.split("\n")) if (line !== "" && line !== "0") members.add(Number(line));
     }
@@ -92,10 +92,10 @@ export async function cgroupMembers(folders: readonly string[]): Promise<readonl
 }
 
 /** The number of OOM kills in the cgroups; 0 if the kernel does not report it. */
-export async function outOfMemoryKills(folders: readonly string[]): Promise<number> {
+export async function outOfMemoryKills(dirs: readonly string[]): Promise<number> {
   let kills = 0;
-  for (const folder of folders) {
-    for (const file of ["memory.events", "memory.oom_control"].map((name) => join(folder, name))) {
+  for (const dir of dirs) {
+    for (const file of ["memory.events", "memory.oom_control"].map((name) => join(dir, name))) {
       // Most cgroups have neither file, and an existence check is cheaper than an exception.
       const match = existsSync(file) ? /^oom_kill (\d+)$/m.exec(readText(file)) : null;
       kills += match === null ? 0 : Number(match[1]);
@@ -108,10 +108,10 @@ export async function outOfMemoryKills(folders: readonly string[]): Promise<numb
  * Removes the empty cgroups.
  * @returns the rest, which may have processes or child cgroups
  */
-export function removeIdleCgroups(folders: readonly string[]): readonly string[] {
-  return folders.filter((folder) => {
+export function removeEmptyCgroups(dirs: readonly string[]): readonly string[] {
+  return dirs.filter((dir) => {
     try {
-      rmdirSync(folder);
+      rmdirSync(dir);
       return false;
     } catch (error) {
       return (error as NodeJS.ErrnoException).code !== "ENOENT";
@@ -120,13 +120,13 @@ export function removeIdleCgroups(folders: readonly string[]): readonly string[]
 }
 
 /** Removes the cgroups and their descendants. Idempotent. Rejects with EBUSY if one still has a process. */
-export async function removeCgroups(folders: readonly string[]): Promise<void> {
-  for (const folder of folders) {
-    for (const path of withChildren(folder).reverse()) await removeFolder(path);
+export async function removeCgroups(dirs: readonly string[]): Promise<void> {
+  for (const dir of dirs) {
+    for (const path of withChildren(dir).reverse()) await removeDir(path);
   }
 }
 
-async function removeFolder(path: string): Promise<void> {
+async function removeDir(path: string): Promise<void> {
   try {
     await rmdir(path);
   } catch (error) {
@@ -135,17 +135,17 @@ async function removeFolder(path: string): Promise<void> {
 }
 
 /** The directory and all its descendants, parents first. */
-function withChildren(folder: string): string[] {
-  const entries = foldersIn(folder).map((name) => join(folder, name));
-  return [folder, ...entries.flatMap(withChildren)];
+function withChildren(dir: string): string[] {
+  const entries = dirsIn(dir).map((name) => join(dir, name));
+  return [dir, ...entries.flatMap(withChildren)];
 }
 
-function foldersIn(folder: string): readonly string[] {
+function dirsIn(dir: string): readonly string[] {
   try {
     // The link count is 2 plus the number of subdirectories, which avoids listing dozens of files. Some file systems do
     // not track it.
-    if (statSync(folder).nlink === LINKS_OF_EMPTY_FOLDER) return [];
-    const entries = readdirSync(folder, { withFileTypes: true });
+    if (statSync(dir).nlink === LINKS_OF_EMPTY_DIR) return [];
+    const entries = readdirSync(dir, { withFileTypes: true });
     return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
   } catch {
     return [];
@@ -158,9 +158,9 @@ function foldersIn(folder: string): readonly string[] {
  */
 export async function removeEmptyParents(parent: string): Promise<void> {
   for (const mount of parseCgroupMounts(readText("/proc/self/mountinfo"))) {
-    const folder = join(mount.path, parent);
-    await rmdir(folder).catch(() => undefined);
-    await rmdir(dirname(folder)).catch(() => undefined);
+    const dir = join(mount.path, parent);
+    await rmdir(dir).catch(() => undefined);
+    await rmdir(dirname(dir)).catch(() => undefined);
   }
 }
 

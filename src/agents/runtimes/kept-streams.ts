@@ -3,9 +3,9 @@
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { ContainerStreams } from "../runtime.ts";
-import { STREAMS_KEPT_MS } from "./limits.ts";
+import { STREAM_RETENTION_MS } from "./limits.ts";
 
-export class KeptStreams {
+export class RetainedStreams {
   readonly #streams = new Map<ContainerId, ContainerStreams>();
   readonly #clock: Clock;
 
@@ -23,6 +23,6 @@ export class KeptStreams {
 
   /** Call when the container is removed. */
   release(id: ContainerId): void {
-    if (this.#streams.has(id)) this.#clock.after(STREAMS_KEPT_MS, () => this.#streams.delete(id));
+    if (this.#streams.has(id)) this.#clock.after(STREAM_RETENTION_MS, () => this.#streams.delete(id));
   }
 }

@@ -16,7 +16,7 @@ export const SHIM_RECOVERY_GRACE_MS = 2_000;
 /** Poll interval for recovered processes, in addition to file system notifications. */
 export const ADOPTED_POLL_MS = 1_000;
 /** Number of cheap checks of a recovered shim's PID between two full inspections of its task. */
-export const SHIM_CHECKS_PER_LOOK = 60;
+export const SHIM_POLLS_PER_INSPECTION = 60;
 /** Poll interval for imminent events, such as a cgroup becoming empty or a shim exiting. */
 export const SETTLE_POLL_MS = 10;
 /** Maximum number of such polls. */
@@ -59,11 +59,11 @@ export const RECONCILE_FIRST_MS = 500;
  * While containerd is unresponsive, the delay and interval for polling the shims of containers whose init process has
  * exited.
  */
-export const SHIMS_ASKED_MS = 200;
+export const SHIM_POLL_MS = 200;
 /** Timeout for a request to a shim. */
-export const SHIM_ANSWER_MS_MAX = 5_000;
+export const SHIM_REQUEST_TIMEOUT_MS = 5_000;
 /** Maximum size of a shim's response. */
-export const SHIM_ANSWER_BYTES_MAX = 4 * 1024 * 1024;
+export const SHIM_RESPONSE_BYTES_MAX = 4 * 1024 * 1024;
 /** Chunk size for writes to the content store. */
 export const BLOB_CHUNK_BYTES = 1024 * 1024;
 /** Maximum size of a manifest, index or image config. */
@@ -79,9 +79,9 @@ export const IMPORT_LEASE_MS = 3_600_000;
 /** containerd expires the lease of an interrupted pull after this time. */
 export const PULL_LEASE_MS = 24 * 3_600_000;
 /** Maximum number of concurrent pulls per agent. */
-export const PULLS_AT_ONCE_MAX = 16;
+export const CONCURRENT_PULLS_MAX = 16;
 /** Maximum number of concurrent layer downloads per image. */
-export const LAYERS_AT_ONCE_MAX = 3;
+export const CONCURRENT_LAYERS_MAX = 3;
 /** Idle timeout after which a registry request is retried. */
 export const REGISTRY_STALL_MS = 30_000;
 /** Maximum attempts per image document, and per BLOB_CHUNK_BYTES of a layer. */
@@ -102,9 +102,9 @@ export const DAEMON_STOP_TIMEOUT_MS = 10_000;
 export const DAEMON_POLL_MS = 50;
 
 /** How long an exit report waits for the terminal's output to be flushed. */
-export const TERMINAL_SHOWN_MS_MAX = 2_000;
+export const TERMINAL_FLUSH_TIMEOUT_MS = 2_000;
 /** How long the streams of a removed container remain available. */
-export const STREAMS_KEPT_MS = 10_000;
+export const STREAM_RETENTION_MS = 10_000;
 
 /** An image used within this period is not pruned, because a container may be about to be created from it. */
 export const IMAGE_IN_USE_MS = 60_000;

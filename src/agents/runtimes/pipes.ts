@@ -20,23 +20,23 @@ export interface NamedPipes {
  * Uses mkfifo(1) from coreutils, because Node cannot create FIFOs.
  * @param dir created if missing
  */
-export async function makePipes(folder: string, hasTerminal: boolean): Promise<NamedPipes> {
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+export async function createPipes(dir: string, hasTerminal: boolean): Promise<NamedPipes> {
+  await mkdir(dir, { recursive: true, mode: 0o700 });
   const names = hasTerminal ? ["stdin", "stdout"] : ["stdin", "stdout", "stderr"];
-  const paths = names.map((name) => join(folder, name));
+  const paths = names.map((name) => join(dir, name));
   await run("mkfifo", ["-m", "600", ...paths]);
   const [stdin = "", stdout = "", stderr = ""] = paths;
   return { stdin, stdout, stderr };
 }
 
 /** Creates the parent directory if it is missing. */
-export async function makePipe(path: string): Promise<void> {
+export async function createPipe(path: string): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o700 });
   await run("mkfifo", ["-m", "600", path]);
 }
 
-export async function removePipes(folder: string): Promise<void> {
-  await rm(folder, { recursive: true, force: true });
+export async function removePipes(dir: string): Promise<void> {
+  await rm(dir, { recursive: true, force: true });
 }
 
 /** The stream waits for the first writer and ends when the last writer closes the pipe. */

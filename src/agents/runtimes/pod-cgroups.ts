@@ -14,7 +14,7 @@ export function podCgroup(pod: ContainerId): string {
 }
 
 /** The pod's directory in every hierarchy, because runc also creates it in unused ones. */
-export async function podFolders(pod: ContainerId): Promise<readonly string[]> {
+export async function podDirs(pod: ContainerId): Promise<readonly string[]> {
   const mounts = parseCgroupMounts(await readFile("/proc/self/mountinfo", "latin1"));
   return mounts.map(({ path }) => join(path, podCgroup(pod)));
 }
@@ -26,12 +26,12 @@ export async function createPodCgroup(
 ): Promise<void> {
   for (const hierarchy of hierarchies) {
     await prepareParent(hierarchy, podCgroup(pod));
-    const folder = join(hierarchy.mount, podCgroup(pod));
-    await writeSettings(folder, settingsFor(hierarchy, limits).filter(isOfPods));
+    const dir = join(hierarchy.mount, podCgroup(pod));
+    await writeSettings(dir, settingsFor(hierarchy, limits).filter(appliesToPods));
   }
 }
 
 /** Excludes memory.oom.group, so that an OOM kill in one container does not kill the whole pod. */
-export function isOfPods({ file }: Setting): boolean {
+export function appliesToPods({ file }: Setting): boolean {
   return file !== "memory.oom.group";
 }

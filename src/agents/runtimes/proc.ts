@@ -5,11 +5,11 @@ import { readFile } from "node:fs/promises";
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises";
 
 /** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
-const TABLE_REST_MS = 100;
+const SCAN_INTERVAL_MS_MIN = 100;
 /** The interval is also at least this multiple of the previous scan's duration. */
-const TABLE_REST_FACTOR = 2;
+const SCAN_INTERVAL_FACTOR = 2;
 /** Processes read per event-loop tick, which takes a few milliseconds. */
-const STATS_AT_ONCE = 200;
+const STATS_PER_TICK = 200;
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -60,7 +60,7 @@ function statOf(pid: number): ProcessStat | undefined {
 }
 
 /** Whether a process with this PID exists, including a zombie. Costs one system call. */
-export function isTaken(pid: number): boolean {
+export function pidExists(pid: number): boolean {
   try {
     return process.kill(pid, 0);
   } catch (error) {
@@ -82,11 +82,11 @@ export function sendSignal(pids: readonly number[], signal: "SIGTERM" | "SIGKILL
 /** Whether this exact process is still running. A zombie counts as exited. */
 export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
   const found = await readStat(identity.pid);
-  return found !== undefined && found.startTicks === identity.startTicks && !hasEnded(found);
+  return found !== undefined && found.startTicks === identity.startTicks && !hasExited(found);
 }
 
 /** Whether the process belongs to the container, in either runtime, judging by its environment and cgroup. */
-export async function isOfContainer(pid: number, id: string): Promise<boolean> {
+export async function belongsToContainer(pid: number, id: string): Promise<boolean> {
   if (pid <= 0) return false;
   const texts = ["environ", "cgroup"].map((name) =>
     readFile(`/proc/${pid}/${name}`, "latin1").catch(() => ""),
@@ -102,29 +102,29 @@ export class ProcessTable {
   /** The next scan's result, by session ID. */
   #next: Promise<ReadonlyMap<number, readonly ProcessStat[]>> | null = null;
   #last: Promise<unknown> = Promise.resolve();
-  readonly #isKnown: (pid: number) => boolean;
+  readonly #canSkip: (pid: number) => boolean;
 
   /** @param canSkip whether a process is known not to be in any queried session */
-  constructor(isKnown: (pid: number) => boolean = () => false) {
-    this.#isKnown = isKnown;
+  constructor(canSkip: (pid: number) => boolean = () => false) {
+    this.#canSkip = canSkip;
   }
 
   /** Returns the session's live processes from a scan that starts after this call. */
   async sessionMembers(session: number): Promise<readonly ProcessStat[]> {
-    this.#next ??= this.#last.then(() => this.#look());
+    this.#next ??= this.#last.then(() => this.#scan());
     return (await this.#next).get(session) ?? [];
   }
 
-  #look(): Promise<ReadonlyMap<number, readonly ProcessStat[]>> {
+  #scan(): Promise<ReadonlyMap<number, readonly ProcessStat[]>> {
     this.#next = null;
-    const begunMs = performance.now();
-    const look = liveProcesses(this.#isKnown).then(bySession);
+    const startedMs = performance.now();
+    const scan = liveProcesses(this.#canSkip).then(bySession);
     // Callers that arrive in the meantime share the next scan.
-    this.#last = look
+    this.#last = scan
       .catch(() => undefined)
-      .then(() => Math.max(TABLE_REST_MS, TABLE_REST_FACTOR * (performance.now() - begunMs)))
-      .then((restMs) => pause(restMs, undefined, { ref: false }));
-    return look;
+      .then(() => Math.max(SCAN_INTERVAL_MS_MIN, SCAN_INTERVAL_FACTOR * (performance.now() - startedMs)))
+      .then((delayMs) => pause(delayMs, undefined, { ref: false }));
+    return scan;
   }
 }
 
@@ -148,19 +148,19 @@ export async function processIds(): Promise<readonly number[]> {
  * All command line arguments of all running processes. A script's path appears in those of its interpreter and its
  * launcher.
  */
-export async function runningWords(): Promise<ReadonlySet<string>> {
+export async function runningArguments(): Promise<ReadonlySet<string>> {
   const read = (pid: number) => readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
   const lines = await Promise.all((await processIds()).map(read));
   return new Set(lines.flatMap((line) => line.split("\0")));
 }
 
-async function liveProcesses(isKnown: (pid: number) => boolean): Promise<readonly ProcessStat[]> {
+async function liveProcesses(canSkip: (pid: number) => boolean): Promise<readonly ProcessStat[]> {
   const live: ProcessStat[] = [];
-  const ids = (await processIds()).filter((pid) => !isKnown(pid));
+  const ids = (await processIds()).filter((pid) => !canSkip(pid));
   for (const [index, pid] of ids.entries()) {
-    if (index % STATS_AT_ONCE === 0) await nextTurn();
+    if (index % STATS_PER_TICK === 0) await nextTurn();
     const stat = statOf(pid);
-    if (stat !== undefined && !hasEnded(stat)) live.push(stat);
+    if (stat !== undefined && !hasExited(stat)) live.push(stat);
   }
   return live;
 }
@@ -170,6 +170,6 @@ export async function readBootId(): Promise<string> {
   return (await readFile("/proc/sys/kernel/random/boot_id", "latin1")).trim();
 }
 
-function hasEnded(stat: ProcessStat): boolean {
+function hasExited(stat: ProcessStat): boolean {
   return stat.state === "Z" || stat.state === "X";
 }

@@ -14,13 +14,13 @@ export const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/
 export async function findProgram(
   name: string,
   path: string | undefined,
-  folder: string,
+  dir: string,
   account: Account | undefined,
 ): Promise<string | undefined> {
   if (name === "") return undefined;
   const candidates = name.includes("/")
-    ? [resolve(folder, name)]
-    : (path ?? DEFAULT_PATH).split(":").map((entry) => resolve(folder, join(entry, name)));
+    ? [resolve(dir, name)]
+    : (path ?? DEFAULT_PATH).split(":").map((entry) => resolve(dir, join(entry, name)));
   for (const candidate of candidates) {
     if (await isExecutable(candidate, account)) return candidate;
   }

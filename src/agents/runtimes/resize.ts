@@ -3,9 +3,9 @@ import { access, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { ContainerLimits } from "../runtime.ts";
-import { changesFor } from "./cgroup-settings.ts";
+import { updateSettingsFor } from "./cgroup-settings.ts";
 import { detectHierarchies } from "./cgroups.ts";
-import { isOfPods, podCgroup } from "./pod-cgroups.ts";
+import { appliesToPods, podCgroup } from "./pod-cgroups.ts";
 import { cgroupsOf } from "./statistics.ts";
 
 /**
@@ -15,25 +15,25 @@ import { cgroupsOf } from "./statistics.ts";
 export async function resizeContainer(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void> {
   const cgroups = pid === 0 ? null : await cgroupsOf(id, pid);
   for (const hierarchy of await detectHierarchies()) {
-    const folder =
+    const dir =
       cgroups === null
         ? join(hierarchy.mount, podCgroup(id))
         : cgroups.get(hierarchy.version === 2 ? "" : (hierarchy.controllers[0] ?? ""));
-    if (folder === undefined || !(await isThere(folder))) continue;
-    const changes = changesFor(hierarchy, limits);
-    const settings = cgroups === null ? changes.filter(isOfPods) : changes;
+    if (dir === undefined || !(await exists(dir))) continue;
+    const changes = updateSettingsFor(hierarchy, limits);
+    const settings = cgroups === null ? changes.filter(appliesToPods) : changes;
     const write = ({ file, value }: (typeof settings)[number]) =>
-      writeFile(join(folder, file), value, { flag: "r+" });
+      writeFile(join(dir, file), value, { flag: "r+" });
     // cgroup v1 requires the memory+swap limit to be raised first and lowered last. Writing twice handles both cases.
     for (const setting of settings) await write(setting).catch(() => undefined);
     for (const setting of settings) {
-      const isWritten = !setting.optional || (await isThere(join(folder, setting.file)));
+      const isWritten = !setting.optional || (await exists(join(dir, setting.file)));
       if (isWritten) await write(setting);
     }
   }
 }
 
-function isThere(path: string): Promise<boolean> {
+function exists(path: string): Promise<boolean> {
   return access(path).then(
     () => true,
     () => false,

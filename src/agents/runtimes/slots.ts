@@ -1,6 +1,6 @@
 // A counting semaphore that limits concurrency. Waiters run in FIFO order.
 
-export class Slots {
+export class Semaphore {
   readonly #waiting: (() => void)[] = [];
   #free: number;
 

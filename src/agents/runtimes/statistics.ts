@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ResourceStatistics } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { type CgroupMount, parseCgroupMounts } from "./cgroup-mounts.ts";
-import { cgroupMembers } from "./cgroups.ts";
+import { cgroupPids } from "./cgroups.ts";
 import { ProcessTable } from "./proc.ts";
 
 /** USER_HZ: the time unit of /proc and cgroup v1 on every architecture that Node supports. */
@@ -15,26 +15,26 @@ const MS_PER_SECOND = 1_000;
 /** Values at or above this mean no limit: cgroup v1 reports the maximum page count in bytes. */
 const UNLIMITED_BYTES = 2 ** 60;
 /** Both runtimes create a container's cgroup under this directory, named by the container ID. */
-const OWN_FOLDER = "/tepui/";
+const CGROUP_ROOT = "/tepui/";
 
 type Statistics = (id: ContainerId, pid: number) => Promise<ResourceStatistics | null>;
 
 /** Host state shared by all containers. */
-interface Machine {
+interface HostInfo {
   readonly mounts: readonly CgroupMount[];
   readonly table: ProcessTable;
 }
 
 /** Creates a runtime's statistics reader. It reads the mounts once, and concurrent calls share one /proc scan. */
 export function containerStatistics(): Statistics {
-  let machine: Promise<Machine> | null = null;
+  let host: Promise<HostInfo> | null = null;
   return async (id, pid) => {
-    machine ??= lookAround();
-    return pid <= 0 ? null : await statisticsOf(await machine, id, pid);
+    host ??= readHostInfo();
+    return pid <= 0 ? null : await statisticsOf(await host, id, pid);
   };
 }
 
-async function lookAround(): Promise<Machine> {
+async function readHostInfo(): Promise<HostInfo> {
   return { mounts: parseCgroupMounts(await textOf("/proc/self/mountinfo")), table: new ProcessTable() };
 }
 
@@ -43,14 +43,14 @@ async function lookAround(): Promise<Machine> {
  * @param pid any of its processes
  */
 async function statisticsOf(
-  { mounts, table }: Machine,
+  { mounts, table }: HostInfo,
   id: ContainerId,
   pid: number,
 ): Promise<ResourceStatistics | null> {
   const cgroups = cgroupsIn(await textOf(`/proc/${pid}/cgroup`), mounts, id);
   // Each of the container's cgroups lists all its processes.
   const [anyCgroup] = cgroups.values();
-  const members = anyCgroup === undefined ? [] : await cgroupMembers([anyCgroup]);
+  const members = anyCgroup === undefined ? [] : await cgroupPids([anyCgroup]);
   const pids = members.length > 0 ? members : (await table.sessionMembers(pid)).map((each) => each.pid);
   const processes = await timesOf(pids);
   if (processes.length === 0) return null;
@@ -67,7 +67,7 @@ async function statisticsOf(
 type Cgroups = ReadonlyMap<string, string>;
 
 export async function cgroupsOf(id: ContainerId, pid: number): Promise<Cgroups> {
-  const { mounts } = await lookAround();
+  const { mounts } = await readHostInfo();
   return cgroupsIn(await textOf(`/proc/${pid}/cgroup`), mounts, id);
 }
 
@@ -79,7 +79,7 @@ export function cgroupsIn(text: string, mounts: readonly CgroupMount[], id: stri
   const found = new Map<string, string>();
   for (const line of text.split("\n")) {
     const [, controllers = "", ...rest] = line.split(":");
-    const path = ownPart(rest.join(":"), id);
+    const path = containerPath(rest.join(":"), id);
     if (path === null) continue;
     for (const controller of controllers.split(",")) {
       const mount = mounts.find(({ type, options }) =>
@@ -92,8 +92,8 @@ export function cgroupsIn(text: string, mounts: readonly CgroupMount[], id: stri
 }
 
 /** Cuts the path after the container's own cgroup, which may have children that the container created. */
-function ownPart(path: string, id: string): string | null {
-  const start = path.indexOf(OWN_FOLDER);
+function containerPath(path: string, id: string): string | null {
+  const start = path.indexOf(CGROUP_ROOT);
   const parts = path.slice(start).split("/");
   const end = parts.lastIndexOf(id);
   return start < 0 || end < 0 ? null : parts.slice(0, end + 1).join("/");
@@ -144,9 +144,9 @@ async function cpuStatistics(
   return {
     cpus_user_time_secs: seconds(stat.get("user_usec"), US_PER_SECOND) ?? user / TICKS_PER_SECOND,
     cpus_system_time_secs: seconds(stat.get("system_usec"), US_PER_SECOND) ?? system / TICKS_PER_SECOND,
-    ...known("cpus_nr_periods", stat.get("nr_periods")),
-    ...known("cpus_nr_throttled", stat.get("nr_throttled")),
-    ...known(
+    ...ifDefined("cpus_nr_periods", stat.get("nr_periods")),
+    ...ifDefined("cpus_nr_throttled", stat.get("nr_throttled")),
+    ...ifDefined(
       "cpus_throttled_time_secs",
       seconds(throttled, US_PER_SECOND) ?? seconds(stat.get("throttled_time"), NS_PER_SECOND),
     ),
@@ -158,32 +158,34 @@ async function memoryStatistics(
   cgroups: Cgroups,
   processes: readonly ProcessTimes[],
 ): Promise<Partial<ResourceStatistics>> {
-  const old = cgroups.get("memory");
-  const folder = old ?? cgroups.get("");
-  const stat = await numbersIn(folder, "memory.stat");
-  const of = (before: string, now: string) => stat.get(old === undefined ? now : before);
-  const anonymous = of("total_rss", "anon");
+  const v1Dir = cgroups.get("memory");
+  const dir = v1Dir ?? cgroups.get("");
+  const stat = await numbersIn(dir, "memory.stat");
+  const statValue = (v1Key: string, v2Key: string) => stat.get(v1Dir === undefined ? v2Key : v1Key);
+  const anonymous = statValue("total_rss", "anon");
   if (anonymous === undefined) {
     return { mem_rss_bytes: processes.reduce((sum, { rssBytes }) => sum + rssBytes, 0) };
   }
   const [all, limit, withSwap] = await Promise.all(
-    old === undefined
-      ? ["memory.current", "memory.max", "memory.swap.current"].map((file) => numberIn(folder, file))
+    v1Dir === undefined
+      ? ["memory.current", "memory.max", "memory.swap.current"].map((file) => numberIn(dir, file))
       : ["memory.usage_in_bytes", "memory.limit_in_bytes", "memory.memsw.usage_in_bytes"].map((file) =>
-          numberIn(folder, file),
+          numberIn(dir, file),
         ),
   );
-  const files = of("total_cache", "file");
+  const files = statValue("total_cache", "file");
   return {
     mem_rss_bytes: anonymous,
     mem_anon_bytes: anonymous,
-    ...known("mem_total_bytes", all),
-    ...known("mem_limit_bytes", limit !== undefined && limit < UNLIMITED_BYTES ? limit : undefined),
-    ...(old === undefined ? known("mem_swap_bytes", withSwap) : known("mem_total_memsw_bytes", withSwap)),
-    ...known("mem_file_bytes", files),
-    ...known("mem_cache_bytes", files),
-    ...known("mem_mapped_file_bytes", of("total_mapped_file", "file_mapped")),
-    ...known("mem_unevictable_bytes", of("total_unevictable", "unevictable")),
+    ...ifDefined("mem_total_bytes", all),
+    ...ifDefined("mem_limit_bytes", limit !== undefined && limit < UNLIMITED_BYTES ? limit : undefined),
+    ...(v1Dir === undefined
+      ? ifDefined("mem_swap_bytes", withSwap)
+      : ifDefined("mem_total_memsw_bytes", withSwap)),
+    ...ifDefined("mem_file_bytes", files),
+    ...ifDefined("mem_cache_bytes", files),
+    ...ifDefined("mem_mapped_file_bytes", statValue("total_mapped_file", "file_mapped")),
+    ...ifDefined("mem_unevictable_bytes", statValue("total_unevictable", "unevictable")),
   };
 }
 
@@ -191,7 +193,7 @@ function seconds(value: number | undefined, perSecond: number): number | undefin
   return value === undefined ? undefined : value / perSecond;
 }
 
-function known<Name extends keyof ResourceStatistics>(
+function ifDefined<Name extends keyof ResourceStatistics>(
   name: Name,
   value: number | undefined,
 ): Partial<ResourceStatistics> {
@@ -199,16 +201,16 @@ function known<Name extends keyof ResourceStatistics>(
 }
 
 /** Parses a flat-keyed cgroup file: one name and number per line. */
-async function numbersIn(folder: string | undefined, file: string): Promise<ReadonlyMap<string, number>> {
-  if (folder === undefined) return new Map();
-  const lines = (await textOf(join(folder, file))).split("\n").map((line) => line.split(" "));
+async function numbersIn(dir: string | undefined, file: string): Promise<ReadonlyMap<string, number>> {
+  if (dir === undefined) return new Map();
+  const lines = (await textOf(join(dir, file))).split("\n").map((line) => line.split(" "));
   return new Map(
     lines.filter(([, value]) => value !== undefined).map(([name = "", value]) => [name, Number(value)]),
   );
 }
 
-async function numberIn(folder: string | undefined, file: string): Promise<number | undefined> {
-  const text = folder === undefined ? "" : (await textOf(join(folder, file))).trim();
+async function numberIn(dir: string | undefined, file: string): Promise<number | undefined> {
+  const text = dir === undefined ? "" : (await textOf(join(dir, file))).trim();
   return /^\d+$/.test(text) ? Number(text) : undefined;
 }
 

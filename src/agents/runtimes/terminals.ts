@@ -7,35 +7,35 @@ import { Socket } from "node:net";
 import { join } from "node:path";
 import type { Writable } from "node:stream";
 import type { Clock } from "../../kernel/ports.ts";
-import { SETTLE_POLL_MS, TERMINAL_SHOWN_MS_MAX } from "./limits.ts";
+import { SETTLE_POLL_MS, TERMINAL_FLUSH_TIMEOUT_MS } from "./limits.ts";
 import { pause } from "./pause.ts";
-import { makePipe } from "./pipes.ts";
+import { createPipe } from "./pipes.ts";
 
 export interface TerminalFiles {
   readonly keyboard: string;
-  readonly shown: string;
+  readonly flushed: string;
 }
 
-export function terminalFiles(folder: string): TerminalFiles {
-  return { keyboard: join(folder, "keyboard"), shown: join(folder, "shown") };
+export function terminalFiles(dir: string): TerminalFiles {
+  return { keyboard: join(dir, "keyboard"), flushed: join(dir, "shown") };
 }
 
 /** @param dir absolute path; created if missing */
-export async function makeTerminalFiles(folder: string): Promise<TerminalFiles> {
-  const files = terminalFiles(folder);
-  await makePipe(files.keyboard);
+export async function createTerminalFiles(dir: string): Promise<TerminalFiles> {
+  const files = terminalFiles(dir);
+  await createPipe(files.keyboard);
   return files;
 }
 
-export async function removeTerminalFiles(folder: string): Promise<void> {
-  await rm(folder, { recursive: true, force: true });
+export async function removeTerminalFiles(dir: string): Promise<void> {
+  await rm(dir, { recursive: true, force: true });
 }
 
 /** Returns undefined if there is no open terminal. Closing the stream does not close the terminal. */
-export function openKeyboard(folder: string): Writable | undefined {
+export function openKeyboard(dir: string): Writable | undefined {
   try {
     // Fails with ENXIO if the FIFO has no reader.
-    const fd = openSync(terminalFiles(folder).keyboard, constants.O_WRONLY | constants.O_NONBLOCK);
+    const fd = openSync(terminalFiles(dir).keyboard, constants.O_WRONLY | constants.O_NONBLOCK);
     const keyboard = new Socket({ fd, readable: false, writable: true });
     // The terminal may close before all input is read.
     keyboard.on("error", () => undefined);
@@ -47,11 +47,11 @@ export function openKeyboard(folder: string): Writable | undefined {
 }
 
 /** Resolves when an exited container's terminal output has been flushed to its sandbox, or after a timeout. */
-export async function untilShown(folder: string, clock: Clock): Promise<void> {
-  const { keyboard, shown } = terminalFiles(folder);
+export async function waitUntilFlushed(dir: string, clock: Clock): Promise<void> {
+  const { keyboard, flushed } = terminalFiles(dir);
   if (!existsSync(keyboard)) return;
-  for (let waitedMs = 0; waitedMs < TERMINAL_SHOWN_MS_MAX; waitedMs += SETTLE_POLL_MS) {
-    if (existsSync(shown)) return;
+  for (let waitedMs = 0; waitedMs < TERMINAL_FLUSH_TIMEOUT_MS; waitedMs += SETTLE_POLL_MS) {
+    if (existsSync(flushed)) return;
     await pause(clock, SETTLE_POLL_MS);
   }
 }

@@ -7,10 +7,10 @@ import type { SandboxMount } from "../wishes/types.ts";
 import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";
 
-const FOLDER_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
+const DIR_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 /** O_NONBLOCK prevents blocking if the file has been replaced with a FIFO. */
 const FILE_FLAGS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-const FOLDER_MODE = 0o755;
+const DIR_MODE = 0o755;
 
 /**
  * Makes the container's user the owner of the volumes, unless that user is root.
@@ -21,14 +21,14 @@ export async function prepareVolumes(
   account: Account | undefined,
 ): Promise<void> {
   for (const volume of volumes ?? []) {
-    await withReason(volume, async () => {
+    await withVolumeError(volume, async () => {
       if (volume.mounted && !(await isMountPoint(volume.source))) throw new Error("no disk is mounted there");
-      const folder = await open(volume.source, FOLDER_FLAGS);
+      const dir = await open(volume.source, DIR_FLAGS);
       try {
         if (volume.owned && account !== undefined && account.uid !== 0)
-          await folder.chown(account.uid, account.gid);
+          await dir.chown(account.uid, account.gid);
       } finally {
-        await folder.close();
+        await dir.close();
       }
     });
   }
@@ -43,12 +43,12 @@ export async function linkVolumes(
   for (const volume of volumes ?? []) {
     const parts = volume.target.split("/");
     const name = parts.pop() ?? "";
-    await withReason(volume, async () => {
-      const folder = await openBelow(sandbox, parts, owner);
+    await withVolumeError(volume, async () => {
+      const dir = await openBelow(sandbox, parts, owner);
       try {
-        await link(volume.source, `${pathOf(folder)}/${name}`);
+        await link(volume.source, `${pathOf(dir)}/${name}`);
       } finally {
-        await folder.close();
+        await dir.close();
       }
     });
   }
@@ -64,14 +64,14 @@ export async function linkMounts(spec: ContainerSpec, owner: Account | undefined
     const source = mount.kind === "host" ? mount.source : `${mount.sandbox}/${mount.path}`;
     const parts = mount.target.split("/");
     const name = parts.pop() ?? "";
-    await withReason({ source, target: mount.target }, async () => {
+    await withVolumeError({ source, target: mount.target }, async () => {
       if (mount.kind === "sandbox") await (await openMount(mount, owner)).close();
       await stat(source);
-      const folder = await openBelow(spec.sandbox, parts, owner);
+      const dir = await openBelow(spec.sandbox, parts, owner);
       try {
-        await link(source, `${pathOf(folder)}/${name}`);
+        await link(source, `${pathOf(dir)}/${name}`);
       } finally {
-        await folder.close();
+        await dir.close();
       }
     });
   }
@@ -82,9 +82,9 @@ async function link(source: string, path: string): Promise<void> {
   try {
     await symlink(source, path);
   } catch (error) {
-    const there = await readlink(path).catch(() => null);
-    if (there === source) return;
-    if (there === null) throw error;
+    const existingTarget = await readlink(path).catch(() => null);
+    if (existingTarget === source) return;
+    if (existingTarget === null) throw error;
     await unlink(path);
     await symlink(source, path);
   }
@@ -99,13 +99,13 @@ export async function openMount(
 ): Promise<FileHandle> {
   const parts = path.split("/");
   const name = parts.pop() ?? "";
-  const above = await openBelow(sandbox, parts, owner);
+  const parent = await openBelow(sandbox, parts, owner);
   try {
-    const found = await lstat(`${pathOf(above)}/${name}`).catch(() => undefined);
-    if (found?.isFile() !== true) return await openOrMake(`${pathOf(above)}/${name}`, owner);
-    return await open(`${pathOf(above)}/${name}`, FILE_FLAGS);
+    const found = await lstat(`${pathOf(parent)}/${name}`).catch(() => undefined);
+    if (found?.isFile() !== true) return await openOrCreate(`${pathOf(parent)}/${name}`, owner);
+    return await open(`${pathOf(parent)}/${name}`, FILE_FLAGS);
   } finally {
-    await above.close();
+    await parent.close();
   }
 }
 
@@ -115,36 +115,36 @@ export async function openBelow(
   parts: readonly string[],
   owner: Account | undefined,
 ): Promise<FileHandle> {
-  let folder = await open(root, constants.O_RDONLY | constants.O_DIRECTORY);
+  let dir = await open(root, constants.O_RDONLY | constants.O_DIRECTORY);
   for (const part of parts) {
-    const above = folder;
+    const parent = dir;
     try {
-      folder = await openOrMake(`${pathOf(above)}/${part}`, owner);
+      dir = await openOrCreate(`${pathOf(parent)}/${part}`, owner);
     } finally {
-      await above.close();
+      await parent.close();
     }
   }
-  return folder;
+  return dir;
 }
 
-async function openOrMake(path: string, owner: Account | undefined): Promise<FileHandle> {
-  const isNew = await mkdir(path, { mode: FOLDER_MODE }).then(
+async function openOrCreate(path: string, owner: Account | undefined): Promise<FileHandle> {
+  const isNew = await mkdir(path, { mode: DIR_MODE }).then(
     () => true,
     (error: NodeJS.ErrnoException) => {
       if (error.code !== "EEXIST") throw error;
       return false;
     },
   );
-  const folder = await open(path, FOLDER_FLAGS);
-  if (isNew && owner !== undefined) await folder.chown(owner.uid, owner.gid);
-  return folder;
+  const dir = await open(path, DIR_FLAGS);
+  if (isNew && owner !== undefined) await dir.chown(owner.uid, owner.gid);
+  return dir;
 }
 
-function pathOf(folder: FileHandle): string {
-  return `/proc/self/fd/${folder.fd}`;
+function pathOf(dir: FileHandle): string {
+  return `/proc/self/fd/${dir.fd}`;
 }
 
-async function withReason(
+async function withVolumeError(
   { source, target }: Pick<VolumeMount, "source" | "target">,
   work: () => Promise<void>,
 ): Promise<void> {

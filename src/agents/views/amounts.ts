@@ -3,25 +3,28 @@ import type { Resource } from "../../contract/types.ts";
 
 export type Json = { readonly [field: string]: unknown };
 
-const ALWAYS_SHOWN = ["disk", "mem", "gpus", "cpus"] as const;
+const ALWAYS_INCLUDED = ["disk", "mem", "gpus", "cpus"] as const;
 /** Amounts are exact to three decimals. */
-const PARTS = 1_000;
+const PRECISION = 1_000;
 
-export function amounts(resources: readonly Resource[]): Json {
-  const names = new Set([...ALWAYS_SHOWN, ...resources.map(({ name }) => name)]);
-  return Object.fromEntries([...names].map((name) => [name, amountOf(resources, name)]));
+export function renderResources(resources: readonly Resource[]): Json {
+  const names = new Set([...ALWAYS_INCLUDED, ...resources.map(({ name }) => name)]);
+  return Object.fromEntries([...names].map((name) => [name, renderAmount(resources, name)]));
 }
 
-function amountOf(resources: readonly Resource[], name: string): number | string {
-  const own = resources.filter((resource) => resource.name === name);
-  if (own.some(({ type }) => type === "RANGES")) return `[${rangesIn(own).join(", ")}]`;
-  if (own.some(({ type }) => type === "SET")) return `{${[...new Set(own.flatMap(itemsOf))].join(", ")}}`;
-  return scalarOf(own, name);
+function renderAmount(resources: readonly Resource[], name: string): number | string {
+  const matching = resources.filter((resource) => resource.name === name);
+  if (matching.some(({ type }) => type === "RANGES")) return `[${mergedRanges(matching).join(", ")}]`;
+  if (matching.some(({ type }) => type === "SET"))
+    return `{${[...new Set(matching.flatMap(itemsOf))].join(", ")}}`;
+  return sumScalar(matching, name);
 }
 
-export function scalarOf(resources: readonly Resource[], name: string): number {
-  const own = resources.filter((resource) => resource.name === name);
-  return own.reduce((sum, { scalar }) => sum + Math.round((scalar?.value ?? 0) * PARTS), 0) / PARTS;
+export function sumScalar(resources: readonly Resource[], name: string): number {
+  const matching = resources.filter((resource) => resource.name === name);
+  return (
+    matching.reduce((sum, { scalar }) => sum + Math.round((scalar?.value ?? 0) * PRECISION), 0) / PRECISION
+  );
 }
 
 function itemsOf({ set }: Resource): readonly string[] {
@@ -29,7 +32,7 @@ function itemsOf({ set }: Resource): readonly string[] {
 }
 
 /** Merges adjacent ranges. */
-function rangesIn(resources: readonly Resource[]): readonly string[] {
+function mergedRanges(resources: readonly Resource[]): readonly string[] {
   const ranges = resources.flatMap(({ ranges }) => ranges?.range ?? []).sort((a, b) => a.begin - b.begin);
   const merged: { begin: number; end: number }[] = [];
   for (const { begin, end } of ranges) {
@@ -41,7 +44,7 @@ function rangesIn(resources: readonly Resource[]): readonly string[] {
 }
 
 /** Converts to the v1 API's format, with a `reservations` list. */
-export function refined({ role, ...resource }: Resource): Resource {
+export function toRefinedFormat({ role, ...resource }: Resource): Resource {
   if (role === undefined || role === "*" || resource.reservations !== undefined) return resource;
   return { ...resource, reservations: [{ type: "STATIC", role }] };
 }

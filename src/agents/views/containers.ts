@@ -8,83 +8,92 @@ import type {
 } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { MEASURED_AT_ONCE_MAX } from "../limits.ts";
+import { MEASUREMENTS_IN_FLIGHT_MAX } from "../limits.ts";
 import { type ContainerRecord, isTerminal } from "../records.ts";
 import { containerStatus } from "../statuses.ts";
-import { scalarOf } from "./amounts.ts";
+import { sumScalar } from "./amounts.ts";
 import { executorInfoOf } from "./executor-info.ts";
-import { type AgentFacts, isStandalone, tasksWithin } from "./facts.ts";
+import { type AgentState, isStandalone, tasksWithin } from "./facts.ts";
 import { tasksOf } from "./lists.ts";
 
 const BYTES_PER_MB = 1024 * 1024;
 
 export type Usage = (id: ContainerId) => Promise<ResourceStatistics | null>;
 
-export interface ShownContainer extends AgentResponseGetContainersContainer {
+export interface ContainerView extends AgentResponseGetContainersContainer {
   readonly source: string;
 }
 
 export async function getContainers(
-  facts: AgentFacts,
-  asked: AgentCallGetContainers,
+  agentState: AgentState,
+  request: AgentCallGetContainers,
   usage: Usage,
 ): Promise<AgentResponseGetContainers> {
-  const containers = await shownContainers(facts, asked, usage);
-  return { containers: containers.map(({ source: _source, ...shown }) => shown) };
+  const containers = await containerViews(agentState, request, usage);
+  return { containers: containers.map(({ source: _source, ...view }) => view) };
 }
 
 /** Lists the running executors, and nested and standalone containers if requested. */
-export async function shownContainers(
-  facts: AgentFacts,
+export async function containerViews(
+  agentState: AgentState,
   { show_nested, show_standalone }: AgentCallGetContainers,
   usage: Usage,
-): Promise<readonly ShownContainer[]> {
-  const isAsked = (container: ContainerRecord): boolean => {
+): Promise<readonly ContainerView[]> {
+  const isRequested = (container: ContainerRecord): boolean => {
     if (container.parent !== undefined) return show_nested === true;
     return !isStandalone(container) || show_standalone === true;
   };
-  const running = [...facts.containers.values()].filter((each) => each.phase === "running" && isAsked(each));
-  const shown: ShownContainer[] = [];
-  for (let i = 0; i < running.length; i += MEASURED_AT_ONCE_MAX) {
-    const some = running.slice(i, i + MEASURED_AT_ONCE_MAX);
-    pushAll(shown, await Promise.all(some.map((container) => shownContainer(facts, container, usage))));
+  const running = [...agentState.containers.values()].filter(
+    (candidate) => candidate.phase === "running" && isRequested(candidate),
+  );
+  const views: ContainerView[] = [];
+  for (let i = 0; i < running.length; i += MEASUREMENTS_IN_FLIGHT_MAX) {
+    const batch = running.slice(i, i + MEASUREMENTS_IN_FLIGHT_MAX);
+    pushAll(views, await Promise.all(batch.map((container) => containerView(agentState, container, usage))));
   }
-  return shown;
+  return views;
 }
 
-async function shownContainer(
-  facts: AgentFacts,
+async function containerView(
+  agentState: AgentState,
   container: ContainerRecord,
   usage: Usage,
-): Promise<ShownContainer> {
+): Promise<ContainerView> {
   const { containerId, name } = container;
-  const measured = await usageWithin(facts, container, usage);
+  const measured = await usageWithin(agentState, container, usage);
   return {
-    ...executorFields(facts, container),
+    ...executorFields(agentState, container),
     container_id: { value: name ?? containerId },
-    container_status: containerStatus(facts, container, undefined),
+    container_status: containerStatus(agentState, container, undefined),
     ...(measured === null
       ? {}
-      : { resource_statistics: { ...measured, ...limitsOf(container, heldBy(facts, container)) } }),
+      : {
+          resource_statistics: {
+            ...measured,
+            ...limitsOf(container, allocatedResources(agentState, container)),
+          },
+        }),
   };
 }
 
 /** A pod has no process, so its usage is the sum over its containers. */
 async function usageWithin(
-  facts: AgentFacts,
+  agentState: AgentState,
   { containerId, pid }: ContainerRecord,
   usage: Usage,
 ): Promise<ResourceStatistics | null> {
   if (pid > 0) return usage(containerId).catch(() => null);
-  const inner = [...(facts.childrenOf.get(containerId) ?? [])].flatMap(
-    (id) => facts.containers.get(id) ?? [],
+  const inner = [...(agentState.childrenOf.get(containerId) ?? [])].flatMap(
+    (id) => agentState.containers.get(id) ?? [],
   );
-  const measured = await Promise.all(inner.map((each) => usageWithin(facts, each, usage)));
-  return measured.filter((each) => each !== null).reduce<ResourceStatistics | null>(sumOf, null);
+  const measured = await Promise.all(inner.map((candidate) => usageWithin(agentState, candidate, usage)));
+  return measured
+    .filter((candidate) => candidate !== null)
+    .reduce<ResourceStatistics | null>(addStatistics, null);
 }
 
 /** Adds all numeric fields except the timestamp. */
-function sumOf(sum: ResourceStatistics | null, other: ResourceStatistics): ResourceStatistics {
+function addStatistics(sum: ResourceStatistics | null, other: ResourceStatistics): ResourceStatistics {
   const before = new Map<string, unknown>(Object.entries(sum ?? {}));
   const fields = Object.entries(other).map(([name, value]) => {
     const own = before.get(name);
@@ -95,11 +104,11 @@ function sumOf(sum: ResourceStatistics | null, other: ResourceStatistics): Resou
 
 /** Only top-level framework containers have these fields. A nested container is identified by its parent. */
 function executorFields(
-  facts: AgentFacts,
+  agentState: AgentState,
   container: ContainerRecord,
-): Pick<ShownContainer, "framework_id" | "executor_id" | "executor_name" | "source"> {
+): Pick<ContainerView, "framework_id" | "executor_id" | "executor_name" | "source"> {
   if (container.parent !== undefined || isStandalone(container)) return { source: "" };
-  const info = executorInfoOf(container, tasksOf(facts, container.containerId));
+  const info = executorInfoOf(container, tasksOf(agentState, container.containerId));
   return {
     framework_id: { value: container.frameworkId },
     executor_id: { value: container.executorId },
@@ -108,18 +117,24 @@ function executorFields(
   };
 }
 
-function heldBy(facts: AgentFacts, { containerId, executor }: ContainerRecord): readonly Resource[] {
-  const live = tasksWithin(facts, containerId).filter(({ state }) => !isTerminal(state));
+function allocatedResources(
+  agentState: AgentState,
+  { containerId, executor }: ContainerRecord,
+): readonly Resource[] {
+  const live = tasksWithin(agentState, containerId).filter(({ state }) => !isTerminal(state));
   return [...(executor?.resources ?? []), ...live.flatMap(({ info }) => info.resources ?? [])];
 }
 
 /** A soft limit is the guaranteed amount. The container may use more if it is available. */
-function limitsOf({ spec, limits }: ContainerRecord, held: readonly Resource[]): Partial<ResourceStatistics> {
+function limitsOf(
+  { spec, limits }: ContainerRecord,
+  allocated: readonly Resource[],
+): Partial<ResourceStatistics> {
   const { cpuHard, cpuMillis, memoryBytes } = limits ?? spec.limits;
   return {
-    cpus_soft_limit: scalarOf(held, "cpus"),
+    cpus_soft_limit: sumScalar(allocated, "cpus"),
     ...(cpuHard ? { cpus_limit: cpuMillis / 1_000 } : {}),
     ...(memoryBytes === 0 ? {} : { mem_limit_bytes: memoryBytes }),
-    mem_soft_limit_bytes: Math.round(scalarOf(held, "mem") * BYTES_PER_MB),
+    mem_soft_limit_bytes: Math.round(sumScalar(allocated, "mem") * BYTES_PER_MB),
   };
 }

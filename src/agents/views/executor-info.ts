@@ -7,7 +7,7 @@ import type { ContainerSpec } from "../runtime.ts";
 
 /** A command that is longer than this is truncated to TRUNCATED_CHARACTERS in the executor's name. */
 const COMMAND_CHARACTERS_MAX = 15;
-const CUT_CHARACTERS = 12;
+const TRUNCATED_CHARACTERS = 12;
 const NANOSECONDS_PER_MS = 1_000_000n;
 
 /** @param tasks the container's tasks; a command task provides the labels and discovery info */
@@ -33,10 +33,10 @@ export function executorInfoOf(container: ContainerRecord, tasks: readonly Task[
 /** Truncates the command, so that it is recognizable but unlikely to expose passwords. */
 function commandText({ argv }: ContainerSpec): string {
   const [program, flag, script = ""] = argv;
-  if (program === "/bin/sh" && flag === "-c") return `sh -c '${cut(script)}'`;
-  return `[${cut(argv.join(", "))}]`;
+  if (program === "/bin/sh" && flag === "-c") return `sh -c '${truncate(script)}'`;
+  return `[${truncate(argv.join(", "))}]`;
 }
 
-function cut(text: string): string {
-  return text.length > COMMAND_CHARACTERS_MAX ? `${text.slice(0, CUT_CHARACTERS)}...` : text;
+function truncate(text: string): string {
+  return text.length > COMMAND_CHARACTERS_MAX ? `${text.slice(0, TRUNCATED_CHARACTERS)}...` : text;
 }

@@ -4,7 +4,7 @@ import type { ContainerId } from "../../kernel/ids.ts";
 import type { Core } from "../core.ts";
 import { type ContainerRecord, kindOf, type TaskRecord } from "../records.ts";
 
-export type AgentFacts = Readonly<
+export type AgentState = Readonly<
   Pick<
     Core,
     | "agentId"
@@ -20,23 +20,25 @@ export type AgentFacts = Readonly<
     | "streamOf"
     | "tasks"
     | "tasksOf"
-    | "traffic"
+    | "counters"
   >
 >;
 
 /** Returns a framework's top-level containers, each of which represents an executor. */
-export function executorsIn(facts: AgentFacts, frameworkId: string): readonly ContainerRecord[] {
-  const all = [...(facts.containersOf.get(frameworkId) ?? [])].flatMap(
-    (id) => facts.containers.get(id) ?? [],
+export function executorContainers(agentState: AgentState, frameworkId: string): readonly ContainerRecord[] {
+  const all = [...(agentState.containersOf.get(frameworkId) ?? [])].flatMap(
+    (id) => agentState.containers.get(id) ?? [],
   );
   return all.filter(({ parent }) => parent === undefined);
 }
 
 /** Returns the tasks of a container and of its nested containers. */
-export function tasksWithin(facts: AgentFacts, id: ContainerId): readonly TaskRecord[] {
-  const own = [...(facts.tasksOf.get(id) ?? [])].flatMap((key) => facts.tasks.get(key) ?? []);
-  const inner = [...(facts.childrenOf.get(id) ?? [])].flatMap((child) => tasksWithin(facts, child));
-  return [...own, ...inner];
+export function tasksWithin(agentState: AgentState, id: ContainerId): readonly TaskRecord[] {
+  const own = [...(agentState.tasksOf.get(id) ?? [])].flatMap((key) => agentState.tasks.get(key) ?? []);
+  const nested = [...(agentState.childrenOf.get(id) ?? [])].flatMap((child) =>
+    tasksWithin(agentState, child),
+  );
+  return [...own, ...nested];
 }
 
 export function isStandalone(container: ContainerRecord): boolean {

@@ -1,8 +1,8 @@
 // The agent's Prometheus metrics.
-import { counter, type Family, gauge, type Labels } from "../../contract/metrics/families.ts";
-import { scalarOf } from "./amounts.ts";
-import type { AgentFacts } from "./facts.ts";
-import { containerSums, taskSums } from "./metrics.ts";
+import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/families.ts";
+import { sumScalar } from "./amounts.ts";
+import type { AgentState } from "./facts.ts";
+import { countContainers, countTasks } from "./metrics.ts";
 import { usedResources } from "./state.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -15,43 +15,39 @@ const UNITS = [
   ["disk", "disk_bytes", MEBIBYTE],
 ] as const;
 
-export function agentFamilies(
-  facts: AgentFacts,
-  about: { readonly version: string; readonly isRegistered: boolean },
-): readonly Family[] {
-  const { traffic, agentId, settings, sandboxes, frameworks } = facts;
-  const { live, ended } = taskSums(facts);
-  const { registering, running, terminated } = containerSums(facts);
+export function agentMetrics(
+  agentState: AgentState,
+  info: { readonly version: string; readonly isRegistered: boolean },
+): readonly MetricFamily[] {
+  const { counters: traffic, agentId, settings, sandboxes, frameworks } = agentState;
+  const { live, ended } = countTasks(agentState);
+  const { registering, running, terminated } = countContainers(agentState);
   return [
     gauge("tepui_agent_info", "Always 1; the labels identify the agent.", [
-      [{ agent: agentId ?? "", hostname: settings.info.hostname, version: about.version }, 1],
+      [{ agent: agentId ?? "", hostname: settings.info.hostname, version: info.version }, 1],
     ]),
-    gauge(
-      "tepui_agent_registered",
-      "1 if the agent is registered with a master.",
-      about.isRegistered ? 1 : 0,
-    ),
-    gauge("tepui_agent_draining", "1 if the agent is draining.", facts.drain === null ? 0 : 1),
-    ...resourceFamilies(facts),
+    gauge("tepui_agent_registered", "1 if the agent is registered with a master.", info.isRegistered ? 1 : 0),
+    gauge("tepui_agent_draining", "1 if the agent is draining.", agentState.drain === null ? 0 : 1),
+    ...resourceMetrics(agentState),
     gauge("tepui_agent_frameworks", "Frameworks with tasks or executors on this agent.", frameworks.size),
-    gauge("tepui_agent_tasks", "Non-terminal tasks, by state.", by("state", live)),
+    gauge("tepui_agent_tasks", "Non-terminal tasks, by state.", byLabel("state", live)),
     counter(
       "tepui_agent_tasks_ended_total",
       "Tasks that reached a terminal state, by state.",
-      by("state", ended),
+      byLabel("state", ended),
     ),
-    gauge("tepui_agent_containers", "Live containers, by state.", by("state", { registering, running })),
+    gauge("tepui_agent_containers", "Live containers, by state.", byLabel("state", { registering, running })),
     counter("tepui_agent_containers_ended_total", "Containers that terminated.", terminated),
     counter("tepui_agent_launch_failures_total", "Containers that failed to launch.", traffic.launchFailures),
     counter(
       "tepui_agent_status_updates_total",
       "Task status updates; invalid means that the update was dropped.",
-      by("outcome", { ...traffic.statusUpdates }),
+      byLabel("outcome", { ...traffic.statusUpdates }),
     ),
     counter(
       "tepui_agent_messages_total",
       "Messages between frameworks and executors; invalid means that the executor was not connected.",
-      by("outcome", { ...traffic.messages }),
+      byLabel("outcome", { ...traffic.messages }),
     ),
     gauge(
       "tepui_agent_sandboxes_kept",
@@ -61,17 +57,20 @@ export function agentFamilies(
   ];
 }
 
-function resourceFamilies(facts: AgentFacts): readonly Family[] {
-  const used = usedResources(facts);
-  const total = facts.settings.info.resources ?? [];
+function resourceMetrics(agentState: AgentState): readonly MetricFamily[] {
+  const used = usedResources(agentState);
+  const total = agentState.settings.info.resources ?? [];
   return UNITS.map(([scalar, name, unit]) =>
     gauge(`tepui_agent_${name}`, "The agent's total amount of the resource, and the amount that tasks use.", [
-      [{ kind: "total" }, scalarOf(total, scalar) * unit],
-      [{ kind: "used" }, scalarOf(used, scalar) * unit],
+      [{ kind: "total" }, sumScalar(total, scalar) * unit],
+      [{ kind: "used" }, sumScalar(used, scalar) * unit],
     ]),
   );
 }
 
-function by(label: string, values: Readonly<Record<string, number>>): readonly (readonly [Labels, number])[] {
+function byLabel(
+  label: string,
+  values: Readonly<Record<string, number>>,
+): readonly (readonly [Labels, number])[] {
   return Object.entries(values).map(([name, value]) => [{ [label]: name }, value]);
 }

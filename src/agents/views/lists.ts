@@ -10,35 +10,35 @@ import type {
 } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { isTerminal, type TaskRecord } from "../records.ts";
-import { refined } from "./amounts.ts";
+import { toRefinedFormat } from "./amounts.ts";
 import { executorInfoOf } from "./executor-info.ts";
-import { type AgentFacts, executorsIn, tasksWithin } from "./facts.ts";
-import { taskOf } from "./tasks.ts";
+import { type AgentState, executorContainers, tasksWithin } from "./facts.ts";
+import { toTask } from "./tasks.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000n;
 
-export function getState(facts: AgentFacts): AgentResponseGetState {
+export function getState(agentState: AgentState): AgentResponseGetState {
   return {
-    get_tasks: getTasks(facts),
-    get_executors: getExecutors(facts),
-    get_frameworks: getFrameworks(facts),
+    get_tasks: getTasks(agentState),
+    get_executors: getExecutors(agentState),
+    get_frameworks: getFrameworks(agentState),
   };
 }
 
 /** `terminated_tasks` are terminal but not yet acknowledged by their framework. */
-export function getTasks(facts: AgentFacts): AgentResponseGetTasks {
-  const { history } = facts;
-  const tasks = [...facts.tasks.values()];
-  const shown = (isIn: (task: TaskRecord) => boolean) =>
-    tasks.filter(isIn).map((task) => shownTask(facts, task));
+export function getTasks(agentState: AgentState): AgentResponseGetTasks {
+  const { history } = agentState;
+  const tasks = [...agentState.tasks.values()];
+  const render = (predicate: (task: TaskRecord) => boolean) =>
+    tasks.filter(predicate).map((task) => taskView(agentState, task));
   return {
     pending_tasks: [],
-    queued_tasks: shown(isQueued),
-    launched_tasks: shown((task) => !isQueued(task) && !isTerminal(task.state)),
-    terminated_tasks: shown(({ state }) => isTerminal(state)),
+    queued_tasks: render(isQueued),
+    launched_tasks: render((task) => !isQueued(task) && !isTerminal(task.state)),
+    terminated_tasks: render(({ state }) => isTerminal(state)),
     completed_tasks: [
-      ...[...facts.containers.keys()].flatMap((id) => history.tasksOf(id)),
-      ...allPastExecutors(facts).flatMap((executor) => executor.tasks),
+      ...[...agentState.containers.keys()].flatMap((id) => history.tasksOf(id)),
+      ...allCompletedExecutors(agentState).flatMap((executor) => executor.tasks),
     ],
   };
 }
@@ -48,52 +48,55 @@ export function isQueued({ state, delivered }: TaskRecord): boolean {
   return state === "TASK_STAGING" && !delivered;
 }
 
-export function shownTask(facts: AgentFacts, task: TaskRecord): Task {
-  return taskOf(task, facts.agentId ?? "");
+export function taskView(agentState: AgentState, task: TaskRecord): Task {
+  return toTask(task, agentState.agentId ?? "");
 }
 
-export function getExecutors(facts: AgentFacts): AgentResponseGetExecutors {
-  const live = [...facts.frameworks.keys()].flatMap((id) => executorsIn(facts, id));
+export function getExecutors(agentState: AgentState): AgentResponseGetExecutors {
+  const live = [...agentState.frameworks.keys()].flatMap((id) => executorContainers(agentState, id));
   return {
     executors: live.map((container) => ({
-      executor_info: executorInfoOf(container, tasksOf(facts, container.containerId)),
+      executor_info: executorInfoOf(container, tasksOf(agentState, container.containerId)),
     })),
-    completed_executors: allPastExecutors(facts).map(({ info }) => ({ executor_info: info })),
+    completed_executors: allCompletedExecutors(agentState).map(({ info }) => ({ executor_info: info })),
   };
 }
 
 /** Returns a container's live and completed tasks. */
-export function tasksOf(facts: AgentFacts, id: ContainerId): readonly Task[] {
-  return [...tasksWithin(facts, id).map((task) => shownTask(facts, task)), ...facts.history.tasksOf(id)];
+export function tasksOf(agentState: AgentState, id: ContainerId): readonly Task[] {
+  return [
+    ...tasksWithin(agentState, id).map((task) => taskView(agentState, task)),
+    ...agentState.history.tasksOf(id),
+  ];
 }
 
-function allPastExecutors({ frameworks, history }: AgentFacts) {
+function allCompletedExecutors({ frameworks, history }: AgentState) {
   return [
     ...[...frameworks.keys()].flatMap((id) => history.executorsOf(id)),
     ...history.frameworks().flatMap(({ executors }) => executors),
   ];
 }
 
-export function getFrameworks({ frameworks, history }: AgentFacts): AgentResponseGetFrameworks {
+export function getFrameworks({ frameworks, history }: AgentState): AgentResponseGetFrameworks {
   return {
     frameworks: [...frameworks.values()].map((framework_info) => ({ framework_info })),
     completed_frameworks: history.frameworks().map(({ info }) => ({ framework_info: info })),
   };
 }
 
-export function getAgent(facts: AgentFacts): AgentResponseGetAgent {
-  return { agent_info: agentInfo(facts), ...drainFields(facts) };
+export function getAgent(agentState: AgentState): AgentResponseGetAgent {
+  return { agent_info: agentInfo(agentState), ...drainFields(agentState) };
 }
 
-export function agentInfo({ settings, agentId }: AgentFacts): AgentInfo {
-  const resources = (settings.info.resources ?? []).map(refined);
+export function agentInfo({ settings, agentId }: AgentState): AgentInfo {
+  const resources = (settings.info.resources ?? []).map(toRefinedFormat);
   return { ...settings.info, resources, ...(agentId === null ? {} : { id: { value: agentId } }) };
 }
 
 export function drainFields({
   drain,
   drainSinceMs,
-}: AgentFacts): Pick<AgentResponseGetAgent, "drain_config" | "estimated_drain_start_time"> {
+}: AgentState): Pick<AgentResponseGetAgent, "drain_config" | "estimated_drain_start_time"> {
   if (drain === null) return {};
   const { maxGracePeriod, markGone } = drain;
   const nanoseconds = BigInt(Math.round(drainSinceMs)) * NANOSECONDS_PER_MS;

@@ -1,31 +1,31 @@
 // The agent's metrics under Mesos' names.
 import { type MachineLoad, machineMetrics } from "../../contract/metrics/machine.ts";
 import type { TaskState } from "../../contract/types.ts";
-import { scalarOf } from "./amounts.ts";
-import type { AgentFacts } from "./facts.ts";
+import { sumScalar } from "./amounts.ts";
+import type { AgentState } from "./facts.ts";
 import { usedResources } from "./state.ts";
 
 const SCALARS = ["cpus", "gpus", "mem", "disk"] as const;
 const LIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
-const END_STATES = ["TASK_FINISHED", "TASK_FAILED", "TASK_KILLED", "TASK_LOST", "TASK_GONE"] as const;
+const TERMINAL_STATES = ["TASK_FINISHED", "TASK_FAILED", "TASK_KILLED", "TASK_LOST", "TASK_GONE"] as const;
 
 /** Returns the metrics sorted by name. */
-export function metricsOf(
-  facts: AgentFacts,
-  about: { readonly uptimeMs: number; readonly isRegistered: boolean; readonly machine: MachineLoad },
+export function mesosMetrics(
+  agentState: AgentState,
+  info: { readonly uptimeMs: number; readonly isRegistered: boolean; readonly machine: MachineLoad },
 ): readonly (readonly [name: string, value: number])[] {
   const metrics: Readonly<Record<string, number>> = {
-    ...resourceGauges(facts),
-    ...taskMetrics(facts),
-    ...executorMetrics(facts),
-    ...trafficMetrics(facts),
+    ...resourceGauges(agentState),
+    ...taskMetrics(agentState),
+    ...executorMetrics(agentState),
+    ...counterMetrics(agentState),
     ...Object.fromEntries(ALWAYS_ZERO.map((name) => [name, 0])),
-    "gc/path_removals_pending": facts.sandboxes.size,
-    "slave/executor_directory_max_allowed_age_secs": facts.settings.sandboxKeptMs / 1_000,
-    "slave/frameworks_active": facts.frameworks.size,
-    "slave/registered": about.isRegistered ? 1 : 0,
-    "slave/uptime_secs": about.uptimeMs / 1_000,
-    ...machineMetrics(about.machine),
+    "gc/path_removals_pending": agentState.sandboxes.size,
+    "slave/executor_directory_max_allowed_age_secs": agentState.settings.sandboxKeptMs / 1_000,
+    "slave/frameworks_active": agentState.frameworks.size,
+    "slave/registered": info.isRegistered ? 1 : 0,
+    "slave/uptime_secs": info.uptimeMs / 1_000,
+    ...machineMetrics(info.machine),
   };
   return Object.entries(metrics).sort(([a], [b]) => (a < b ? -1 : 1));
 }
@@ -40,7 +40,7 @@ const ALWAYS_ZERO = [
   "slave/recovery_errors",
 ] as const;
 
-function trafficMetrics({ traffic }: AgentFacts): Readonly<Record<string, number>> {
+function counterMetrics({ counters: traffic }: AgentState): Readonly<Record<string, number>> {
   const { statusUpdates, messages, launchFailures } = traffic;
   return {
     "slave/container_launch_errors": launchFailures,
@@ -52,41 +52,41 @@ function trafficMetrics({ traffic }: AgentFacts): Readonly<Record<string, number
 }
 
 /** The agent has no revocable resources. */
-function resourceGauges(facts: AgentFacts): Readonly<Record<string, number>> {
-  const used = usedResources(facts);
+function resourceGauges(agentState: AgentState): Readonly<Record<string, number>> {
+  const used = usedResources(agentState);
   const gauges = SCALARS.flatMap((name) => {
-    const total = scalarOf(facts.settings.info.resources ?? [], name);
-    const taken = scalarOf(used, name);
+    const total = sumScalar(agentState.settings.info.resources ?? [], name);
+    const allocated = sumScalar(used, name);
     return [
       [`slave/${name}_total`, total],
-      [`slave/${name}_used`, taken],
-      [`slave/${name}_percent`, total === 0 ? 0 : taken / total],
-      ...["total", "used", "percent"].map((what) => [`slave/${name}_revocable_${what}`, 0]),
+      [`slave/${name}_used`, allocated],
+      [`slave/${name}_percent`, total === 0 ? 0 : allocated / total],
+      ...["total", "used", "percent"].map((suffix) => [`slave/${name}_revocable_${suffix}`, 0]),
     ];
   });
   return Object.fromEntries(gauges);
 }
 
 /** Task counts by state name without the prefix, such as `running`. */
-interface TaskSums {
+interface TaskCounts {
   readonly live: Readonly<Record<string, number>>;
   /** Includes terminal tasks that are not yet acknowledged. */
   readonly ended: Readonly<Record<string, number>>;
 }
 
-export function taskSums({ tasks, history }: AgentFacts): TaskSums {
+export function countTasks({ tasks, history }: AgentState): TaskCounts {
   const states = [...tasks.values()].map(({ state }) => state);
-  const now = (state: TaskState) => states.filter((each) => each === state).length;
+  const countIn = (state: TaskState) => states.filter((candidate) => candidate === state).length;
   return {
-    live: Object.fromEntries(LIVE_STATES.map((state) => [shortName(state), now(state)])),
+    live: Object.fromEntries(LIVE_STATES.map((state) => [shortName(state), countIn(state)])),
     ended: Object.fromEntries(
-      END_STATES.map((state) => [shortName(state), now(state) + history.endsOf(state)]),
+      TERMINAL_STATES.map((state) => [shortName(state), countIn(state) + history.completedTaskCount(state)]),
     ),
   };
 }
 
-function taskMetrics(facts: AgentFacts): Readonly<Record<string, number>> {
-  const { live, ended } = taskSums(facts);
+function taskMetrics(agentState: AgentState): Readonly<Record<string, number>> {
+  const { live, ended } = countTasks(agentState);
   const all = Object.entries({ ...live, ...ended });
   return Object.fromEntries(all.map(([state, count]) => [`slave/tasks_${state}`, count]));
 }
@@ -96,22 +96,25 @@ function shortName(state: TaskState): string {
 }
 
 /** A terminating container also counts as running until it exits. */
-export function containerSums({ containers, history }: AgentFacts): Readonly<Record<ContainerState, number>> {
+export function countContainers({
+  containers,
+  history,
+}: AgentState): Readonly<Record<ContainerState, number>> {
   const all = [...containers.values()];
   const live = all.filter(({ phase }) => phase !== "ended");
-  const ending = live.filter((container) => container.ending !== null);
+  const terminating = live.filter((container) => container.ending !== null);
   const registering = live.filter(({ phase }) => phase === "launching");
   return {
     registering: registering.length,
     running: live.length - registering.length,
-    terminating: ending.length,
-    terminated: all.length - live.length + history.executorsEnded,
+    terminating: terminating.length,
+    terminated: all.length - live.length + history.completedExecutorCount,
   };
 }
 
 type ContainerState = "registering" | "running" | "terminating" | "terminated";
 
-function executorMetrics(facts: AgentFacts): Readonly<Record<string, number>> {
-  const all = Object.entries(containerSums(facts));
+function executorMetrics(agentState: AgentState): Readonly<Record<string, number>> {
+  const all = Object.entries(countContainers(agentState));
   return Object.fromEntries(all.map(([state, count]) => [`slave/executors_${state}`, count]));
 }

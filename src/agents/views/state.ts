@@ -13,20 +13,20 @@ import type {
   Task,
   TaskStatus,
 } from "../../contract/types.ts";
-import { addressText, readAddress } from "../../kernel/address.ts";
+import { formatAddress, parseAddress } from "../../kernel/address.ts";
 import { isTerminal, type TaskRecord } from "../records.ts";
-import { amounts, type Json, reservedRole } from "./amounts.ts";
+import { type Json, renderResources, reservedRole } from "./amounts.ts";
 import { executorInfoOf } from "./executor-info.ts";
-import { type AgentFacts, executorsIn, tasksWithin } from "./facts.ts";
-import type { PastExecutor } from "./history.ts";
-import { drainFields, isQueued, shownTask } from "./lists.ts";
+import { type AgentState, executorContainers, tasksWithin } from "./facts.ts";
+import type { CompletedExecutor } from "./history.ts";
+import { drainFields, isQueued, taskView } from "./lists.ts";
 
 const MS_PER_SECOND = 1_000;
 const NANOSECONDS_PER_SECOND = 1_000_000_000n;
 /** The agent capabilities that are advertised. */
 const CAPABILITIES = ["MULTI_ROLE", "HIERARCHICAL_ROLE", "RESERVATION_REFINEMENT", "AGENT_DRAINING"];
 
-export interface AboutAgent {
+export interface AgentProcessInfo {
   readonly flags: Readonly<Record<string, string>>;
   /** Wall clock. */
   readonly startedMs: number;
@@ -34,81 +34,81 @@ export interface AboutAgent {
   readonly master: string | null;
 }
 
-export function legacyState(facts: AgentFacts, about: AboutAgent): Json {
-  const { settings, agentId, history } = facts;
+export function legacyState(agentState: AgentState, processInfo: AgentProcessInfo): Json {
+  const { settings, agentId, history } = agentState;
   const { info, ip, port } = settings;
   const resources = info.resources ?? [];
-  const used = usedResources(facts);
-  const free = resources.filter((each) => reservedRole(each) === null);
+  const used = usedResources(agentState);
+  const unreserved = resources.filter((each) => reservedRole(each) === null);
   return {
     version: MESOS_VERSION,
-    start_time: about.startedMs / MS_PER_SECOND,
+    start_time: processInfo.startedMs / MS_PER_SECOND,
     id: agentId ?? "",
-    pid: `slave(1)@${addressText({ host: ip, port })}`,
+    pid: `slave(1)@${formatAddress({ host: ip, port })}`,
     hostname: info.hostname,
     capabilities: CAPABILITIES,
-    ...(info.domain === undefined ? {} : part("domain", messageTypes.DomainInfo, info.domain)),
-    ...drainJson(facts),
-    resources: amounts(resources),
-    reserved_resources: byRole(resources, amounts),
-    unreserved_resources: amounts(free),
-    reserved_resources_full: byRole(resources, (own) => own.map(fullResource)),
-    unreserved_resources_full: free.map(fullResource),
-    reserved_resources_allocated: byRole(used, amounts),
-    unreserved_resources_allocated: amounts(used.filter((each) => reservedRole(each) === null)),
+    ...(info.domain === undefined ? {} : optionalField("domain", messageTypes.DomainInfo, info.domain)),
+    ...drainJson(agentState),
+    resources: renderResources(resources),
+    reserved_resources: byRole(resources, renderResources),
+    unreserved_resources: renderResources(unreserved),
+    reserved_resources_full: byRole(resources, (roleResources) => roleResources.map(fullResource)),
+    unreserved_resources_full: unreserved.map(fullResource),
+    reserved_resources_allocated: byRole(used, renderResources),
+    unreserved_resources_allocated: renderResources(used.filter((each) => reservedRole(each) === null)),
     resource_providers: [],
     attributes: Object.fromEntries((info.attributes ?? []).map((each) => [each.name, attributeValue(each)])),
-    ...masterName(about.master),
-    flags: about.flags,
-    frameworks: [...facts.frameworks].map(([id, framework]) => liveFramework(facts, id, framework)),
-    completed_frameworks: history.frameworks().map(({ info: past, executors }) =>
-      frameworkOf(
-        past,
+    ...masterName(processInfo.master),
+    flags: processInfo.flags,
+    frameworks: [...agentState.frameworks].map(([id, framework]) => liveFramework(agentState, id, framework)),
+    completed_frameworks: history.frameworks().map(({ info: framework, executors }) =>
+      frameworkJson(
+        framework,
         [],
-        executors.map((each) => pastExecutor(facts, each)),
+        executors.map((each) => completedExecutorJson(agentState, each)),
       ),
     ),
   };
 }
 
 function masterName(master: string | null): Json {
-  const address = master === null ? null : readAddress(master, 0);
+  const address = master === null ? null : parseAddress(master, 0);
   return address?.ok ? { master_hostname: address.value.host } : {};
 }
 
 /** Returns the resources allocated to live executors and tasks, regardless of actual usage. */
-export function usedResources(facts: AgentFacts): readonly Resource[] {
-  const live = [...facts.containers.values()].filter(({ phase }) => phase !== "ended");
-  const tasks = [...facts.tasks.values()].filter(({ state }) => !isTerminal(state));
+export function usedResources(agentState: AgentState): readonly Resource[] {
+  const live = [...agentState.containers.values()].filter(({ phase }) => phase !== "ended");
+  const tasks = [...agentState.tasks.values()].filter(({ state }) => !isTerminal(state));
   return [
     ...live.flatMap(({ executor }) => executor?.resources ?? []),
     ...tasks.flatMap(({ info }) => info.resources ?? []),
   ];
 }
 
-function drainJson(facts: AgentFacts): Json {
-  const { drain_config, estimated_drain_start_time } = drainFields(facts);
+function drainJson(agentState: AgentState): Json {
+  const { drain_config, estimated_drain_start_time } = drainFields(agentState);
   if (drain_config === undefined) return {};
   const since = (estimated_drain_start_time?.nanoseconds ?? 0n) / NANOSECONDS_PER_SECOND;
   return {
-    ...part("drain_config", messageTypes.DrainConfig, drain_config),
+    ...optionalField("drain_config", messageTypes.DrainConfig, drain_config),
     estimated_drain_start_time_seconds: Number(since),
   };
 }
 
-function liveFramework(facts: AgentFacts, id: string, info: FrameworkInfo): Json {
-  const executors = executorsIn(facts, id).map((container) => {
-    const tasks = tasksWithin(facts, container.containerId);
-    const over = facts.history.tasksOf(container.containerId);
-    const all = [...tasks.map((task) => shownTask(facts, task)), ...over];
-    const past = { ...container, info: executorInfoOf(container, all), tasks: over };
-    return executorOf(facts, past, tasks);
+function liveFramework(agentState: AgentState, id: string, info: FrameworkInfo): Json {
+  const executors = executorContainers(agentState, id).map((container) => {
+    const tasks = tasksWithin(agentState, container.containerId);
+    const completedTasks = agentState.history.tasksOf(container.containerId);
+    const all = [...tasks.map((task) => taskView(agentState, task)), ...completedTasks];
+    const executorView = { ...container, info: executorInfoOf(container, all), tasks: completedTasks };
+    return executorJson(agentState, executorView, tasks);
   });
-  const completed = facts.history.executorsOf(id).map((each) => pastExecutor(facts, each));
-  return frameworkOf(info, executors, completed);
+  const completed = agentState.history.executorsOf(id).map((each) => completedExecutorJson(agentState, each));
+  return frameworkJson(info, executors, completed);
 }
 
-function frameworkOf(info: FrameworkInfo, executors: readonly Json[], completed: readonly Json[]): Json {
+function frameworkJson(info: FrameworkInfo, executors: readonly Json[], completed: readonly Json[]): Json {
   return {
     id: info.id?.value ?? "",
     name: info.name,
@@ -123,29 +123,33 @@ function frameworkOf(info: FrameworkInfo, executors: readonly Json[], completed:
   };
 }
 
-function pastExecutor(facts: AgentFacts, executor: PastExecutor): Json {
-  return executorOf(facts, executor, []);
+function completedExecutorJson(agentState: AgentState, executor: CompletedExecutor): Json {
+  return executorJson(agentState, executor, []);
 }
 
 /** @param tasks the executor's tasks that have not completed */
-function executorOf(facts: AgentFacts, executor: PastExecutor, tasks: readonly TaskRecord[]): Json {
+function executorJson(
+  agentState: AgentState,
+  executor: CompletedExecutor,
+  tasks: readonly TaskRecord[],
+): Json {
   const { containerId, info, sandbox } = executor;
   const live = tasks.filter(({ state }) => !isTerminal(state));
-  const held = [...(info.resources ?? []), ...live.flatMap((task) => task.info.resources ?? [])];
-  const shown = (isIn: (task: TaskRecord) => boolean) =>
-    tasks.filter(isIn).map((task) => taskJson(shownTask(facts, task)));
+  const allocated = [...(info.resources ?? []), ...live.flatMap((task) => task.info.resources ?? [])];
+  const render = (predicate: (task: TaskRecord) => boolean) =>
+    tasks.filter(predicate).map((task) => taskJson(taskView(agentState, task)));
   return {
     id: info.executor_id.value,
     name: info.name ?? "",
     source: info.source ?? "",
     container: containerId,
-    directory: facts.settings.absoluteSandbox(sandbox),
-    resources: amounts(held),
-    ...roleOf([...held, ...executor.tasks.flatMap((task) => task.resources ?? [])]),
+    directory: agentState.settings.absoluteSandbox(sandbox),
+    resources: renderResources(allocated),
+    ...roleOf([...allocated, ...executor.tasks.flatMap((task) => task.resources ?? [])]),
     ...labelsOf(info),
     ...(info.type === undefined ? {} : { type: info.type }),
-    tasks: shown((task) => !isQueued(task)),
-    queued_tasks: shown(isQueued),
+    tasks: render((task) => !isQueued(task)),
+    queued_tasks: render(isQueued),
     completed_tasks: executor.tasks.map(taskJson),
   };
 }
@@ -167,13 +171,13 @@ function taskJson(task: Task): Json {
     executor_id: task.executor_id?.value ?? "",
     slave_id: task.agent_id.value,
     state: task.state,
-    resources: amounts(task.resources ?? []),
+    resources: renderResources(task.resources ?? []),
     ...roleOf(task.resources ?? []),
     statuses: (task.statuses ?? []).map(statusJson),
     ...labelsOf(task),
-    ...part("discovery", messageTypes.DiscoveryInfo, task.discovery),
-    ...part("container", messageTypes.ContainerInfo, task.container),
-    ...part("health_check", messageTypes.HealthCheck, task.health_check),
+    ...optionalField("discovery", messageTypes.DiscoveryInfo, task.discovery),
+    ...optionalField("container", messageTypes.ContainerInfo, task.container),
+    ...optionalField("health_check", messageTypes.HealthCheck, task.health_check),
     ...(task.limits === undefined ? {} : { limits: limitsJson(task.limits) }),
   };
 }
@@ -187,7 +191,7 @@ function statusJson(status: TaskStatus): Json {
     ...labelsOf(status),
     ...(status.container_status === undefined
       ? {}
-      : part("container_status", messageTypes.ContainerStatus, container)),
+      : optionalField("container_status", messageTypes.ContainerStatus, container)),
     ...(healthy === undefined ? {} : { healthy }),
   };
 }
@@ -198,13 +202,13 @@ function limitsJson(limits: NonNullable<Task["limits"]>): Json {
   );
 }
 
-function byRole<Shown>(
+function byRole<Rendered>(
   resources: readonly Resource[],
-  show: (own: readonly Resource[]) => Shown,
-): Readonly<Record<string, Shown>> {
+  render: (roleResources: readonly Resource[]) => Rendered,
+): Readonly<Record<string, Rendered>> {
   const roles = new Set(resources.flatMap((each) => reservedRole(each) ?? []));
   return Object.fromEntries(
-    [...roles].map((role) => [role, show(resources.filter((each) => reservedRole(each) === role))]),
+    [...roles].map((role) => [role, render(resources.filter((each) => reservedRole(each) === role))]),
   );
 }
 
@@ -212,9 +216,9 @@ function byRole<Shown>(
 function fullResource(resource: Resource): Json {
   const { reservations = [] } = resource;
   const [only] = reservations;
-  const shown = JSON.parse(encodeJson(messageTypes.Resource, resource)) as Json;
-  if (reservations.length > 1) return shown;
-  return { ...shown, role: only?.role ?? resource.role ?? "*" };
+  const json = JSON.parse(encodeJson(messageTypes.Resource, resource)) as Json;
+  if (reservations.length > 1) return json;
+  return { ...json, role: only?.role ?? resource.role ?? "*" };
 }
 
 function attributeValue({ type, scalar, text, ranges, set }: Attribute): unknown {
@@ -225,6 +229,10 @@ function attributeValue({ type, scalar, text, ranges, set }: Attribute): unknown
 }
 
 /** Renders a message as a JSON field in the v1 API's encoding; an empty object if the message is undefined. */
-function part<Message>(name: string, type: MessageType<Message>, message: Message | undefined): Json {
+function optionalField<Message>(
+  name: string,
+  type: MessageType<Message>,
+  message: Message | undefined,
+): Json {
   return message === undefined ? {} : { [name]: JSON.parse(encodeJson(type, message)) as unknown };
 }

@@ -3,7 +3,7 @@ import type { Task, TaskStatus } from "../../contract/types.ts";
 import { withoutSecrets } from "../../contract/without-secrets.ts";
 import type { TaskRecord } from "../records.ts";
 
-export function taskOf(record: TaskRecord, agentId: string): Task {
+export function toTask(record: TaskRecord, agentId: string): Task {
   const { info, frameworkId, taskId, state } = record;
   const statuses = statusesOf(record);
   const last = statuses.at(-1);
@@ -40,7 +40,7 @@ function statusesOf({ settled = [], updates }: TaskRecord): readonly TaskStatus[
  * same.
  */
 export function withStatus(statuses: readonly TaskStatus[], status: TaskStatus): readonly TaskStatus[] {
-  const { data: _data, ...shown } = status;
+  const { data: _data, ...withoutData } = status;
   const isRepeated = statuses.at(-1)?.state === status.state;
-  return [...(isRepeated ? statuses.slice(0, -1) : statuses), shown];
+  return [...(isRepeated ? statuses.slice(0, -1) : statuses), withoutData];
 }

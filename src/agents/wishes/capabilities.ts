@@ -1,7 +1,7 @@
 // Linux capability names, and the default set for containers.
-import type { Capabilities, LinuxWishes } from "./types.ts";
+import type { Capabilities, LinuxOptions } from "./types.ts";
 
-export const COMMON_CAPABILITIES: readonly string[] = [
+export const DEFAULT_CAPABILITIES: readonly string[] = [
   "CAP_AUDIT_WRITE",
   "CAP_CHOWN",
   "CAP_DAC_OVERRIDE",
@@ -66,7 +66,7 @@ export const ALL_CAPABILITIES: readonly string[] = [
 const ALL = "ALL";
 
 /** Accepts forms such as `net_admin`, `CAP_NET_ADMIN` and `all`. Returns undefined for an unknown name. */
-export function capabilityNamed(text: string): string | undefined {
+export function parseCapability(text: string): string | undefined {
   const name = text.trim().toUpperCase();
   if (name === ALL) return ALL;
   const full = name.startsWith("CAP_") ? name : `CAP_${name}`;
@@ -74,31 +74,34 @@ export function capabilityNamed(text: string): string | undefined {
 }
 
 /** Applies Docker's `cap-add` and `cap-drop` to the default set. Adding takes precedence over dropping. */
-export function changedCapabilities(
+export function applyCapabilityChanges(
   added: readonly string[],
   dropped: readonly string[],
 ): Capabilities | undefined {
   if (added.length === 0 && dropped.length === 0) return undefined;
-  const start = added.includes(ALL) ? ALL_CAPABILITIES : dropped.includes(ALL) ? [] : COMMON_CAPABILITIES;
-  const kept = start.filter((name) => !dropped.includes(name));
-  const bounding = [...new Set([...kept, ...added.filter((name) => name !== ALL)])];
+  const start = added.includes(ALL) ? ALL_CAPABILITIES : dropped.includes(ALL) ? [] : DEFAULT_CAPABILITIES;
+  const remaining = start.filter((name) => !dropped.includes(name));
+  const bounding = [...new Set([...remaining, ...added.filter((name) => name !== ALL)])];
   return { bounding, ...(added.includes(ALL) ? { isAll: true } : {}) };
 }
 
 /** Returns the capabilities that root has in the container. */
-export function capabilitiesOf({ capabilities }: LinuxWishes): readonly string[] {
-  return capabilities?.bounding ?? COMMON_CAPABILITIES;
+export function capabilitiesOf({ capabilities }: LinuxOptions): readonly string[] {
+  return capabilities?.bounding ?? DEFAULT_CAPABILITIES;
 }
 
 /**
  * Expands "all capabilities" to the agent's own bounding set, because the agent cannot grant more.
  * @param status the contents of /proc/self/status
  */
-export function withAllCapabilities(linux: LinuxWishes, status: string): LinuxWishes {
+export function withAllCapabilities(linux: LinuxOptions, status: string): LinuxOptions {
   const { privileged, capabilities } = linux;
   if (privileged !== true && capabilities?.isAll !== true) return linux;
   const mask = BigInt(`0x${/^CapBnd:\s*([\da-f]+)$/m.exec(status)?.[1] ?? "0"}`);
-  const own = ALL_CAPABILITIES.filter((_, number) => ((mask >> BigInt(number)) & 1n) === 1n);
-  const wished = privileged === true ? ALL_CAPABILITIES : (capabilities?.bounding ?? []);
-  return { ...linux, capabilities: { bounding: own.filter((name) => wished.includes(name)) } };
+  const agentCapabilities = ALL_CAPABILITIES.filter((_, number) => ((mask >> BigInt(number)) & 1n) === 1n);
+  const requested = privileged === true ? ALL_CAPABILITIES : (capabilities?.bounding ?? []);
+  return {
+    ...linux,
+    capabilities: { bounding: agentCapabilities.filter((name) => requested.includes(name)) },
+  };
 }

@@ -1,32 +1,36 @@
 // Parses Docker's `--mount` option: `type=bind,source=/data,target=/srv,readonly`.
-import { normalTarget } from "../volume-places.ts";
-import type { Draft } from "./draft.ts";
-import { readTemporary, readVolume } from "./volume-texts.ts";
+import { normalizeTarget } from "../volume-places.ts";
+import type { OptionsDraft } from "./draft.ts";
+import { parseTmpfsOption, parseVolumeOption } from "./volume-texts.ts";
 
 const KEYS: ReadonlySet<string> = new Set(
   "type source src target destination dst readonly ro bind-propagation tmpfs-size tmpfs-mode".split(" "),
 );
 
 /** @returns a description of the expected format if the value is invalid */
-export function readMountOption(value: string, draft: Draft): string | undefined {
+export function parseMountOption(value: string, draft: OptionsDraft): string | undefined {
   const pairs = value.split(",").map((part) => part.trim().split(/=(.*)/s));
-  const given = new Map(pairs.map(([key = "", text]) => [key.toLowerCase(), text]));
-  const path = given.get("target") ?? given.get("destination") ?? given.get("dst") ?? "";
+  const fields = new Map(pairs.map(([key = "", text]) => [key.toLowerCase(), text]));
+  const path = fields.get("target") ?? fields.get("destination") ?? fields.get("dst") ?? "";
   const expected = '"type=bind,source=…,target=…" or "type=tmpfs,target=…"';
-  if ([...given.keys()].some((key) => !KEYS.has(key)) || normalTarget(path) === null || path.includes(":")) {
+  if (
+    [...fields.keys()].some((key) => !KEYS.has(key)) ||
+    normalizeTarget(path) === null ||
+    path.includes(":")
+  ) {
     return expected;
   }
-  const isReadOnly = ["readonly", "ro"].some((key) => given.has(key) && given.get(key) !== "false");
-  if (given.get("type") === "tmpfs") {
+  const isReadOnly = ["readonly", "ro"].some((key) => fields.has(key) && fields.get(key) !== "false");
+  if (fields.get("type") === "tmpfs") {
     const options = [
-      ...(given.has("tmpfs-size") ? [`size=${given.get("tmpfs-size")}`] : []),
-      ...(given.has("tmpfs-mode") ? [`mode=${given.get("tmpfs-mode")}`] : []),
+      ...(fields.has("tmpfs-size") ? [`size=${fields.get("tmpfs-size")}`] : []),
+      ...(fields.has("tmpfs-mode") ? [`mode=${fields.get("tmpfs-mode")}`] : []),
       ...(isReadOnly ? ["ro"] : []),
     ];
-    return readTemporary(`${path}:${options.join(",")}`, draft);
+    return parseTmpfsOption(`${path}:${options.join(",")}`, draft);
   }
-  const source = given.get("source") ?? given.get("src") ?? "";
-  if (given.get("type") !== "bind" || source.includes(":")) return expected;
-  const words = [isReadOnly ? "ro" : "rw", given.get("bind-propagation") ?? "rprivate"];
-  return readVolume(`${source}:${path}:${words.join(",")}`, draft);
+  const source = fields.get("source") ?? fields.get("src") ?? "";
+  if (fields.get("type") !== "bind" || source.includes(":")) return expected;
+  const flags = [isReadOnly ? "ro" : "rw", fields.get("bind-propagation") ?? "rprivate"];
+  return parseVolumeOption(`${source}:${path}:${flags.join(",")}`, draft);
 }

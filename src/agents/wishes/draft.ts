@@ -1,12 +1,12 @@
 // The container options while they are being parsed. Parsers describe unsupported requests in phrases that follow "This
 // agent does not support: ".
-import type { LinuxWishes, Mount } from "./types.ts";
+import type { LinuxOptions, Mount } from "./types.ts";
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-export interface Draft {
+export interface OptionsDraft {
   readonly mounts: Mount[];
-  readonly linux: Mutable<LinuxWishes>;
+  readonly linux: Mutable<LinuxOptions>;
   /** The command's variables and those of Docker's `env` parameters, which override them. */
   readonly environment: Record<string, string>;
   /** Overrides the image's entrypoint. */
@@ -15,14 +15,14 @@ export interface Draft {
   user?: string;
   /** See ContainerSpec. */
   imageLogins?: string;
-  readonly limits: Mutable<LimitWishes>;
+  readonly limits: Mutable<LimitOverrides>;
   readonly addedCapabilities: string[];
   readonly droppedCapabilities: string[];
-  readonly faults: string[];
+  readonly unsupported: string[];
 }
 
 /** Overrides the limits that are derived from the resources. 0 means no limit. */
-export interface LimitWishes {
+export interface LimitOverrides {
   readonly memoryBytes?: number;
   readonly softMemoryBytes?: number;
   /** Hard limit, in thousandths of a CPU. */
@@ -30,7 +30,7 @@ export interface LimitWishes {
   readonly pids?: number;
 }
 
-export function newDraft(): Draft {
+export function newDraft(): OptionsDraft {
   return {
     mounts: [],
     linux: {},
@@ -38,6 +38,6 @@ export function newDraft(): Draft {
     limits: {},
     addedCapabilities: [],
     droppedCapabilities: [],
-    faults: [],
+    unsupported: [],
   };
 }

@@ -2,13 +2,13 @@
 // hold on the host.
 
 import { pushAll, replaceAll } from "../../kernel/lists.ts";
-import type { Draft } from "./draft.ts";
-import type { LinuxWishes, Mount } from "./types.ts";
+import type { OptionsDraft } from "./draft.ts";
+import type { LinuxOptions, Mount } from "./types.ts";
 
-const WHY = "(a task without image runs as a plain process)";
+const REASON = "(a task without image runs as a plain process)";
 
 /** The options that require an image, with their descriptions. */
-const NEEDS_IMAGE: Readonly<Partial<Record<keyof LinuxWishes, string>>> = {
+const NEEDS_IMAGE: Readonly<Partial<Record<keyof LinuxOptions, string>>> = {
   hostname: "a hostname",
   capabilities: "capabilities",
   seccomp: "a seccomp profile",
@@ -17,31 +17,33 @@ const NEEDS_IMAGE: Readonly<Partial<Record<keyof LinuxWishes, string>>> = {
   cdiDevices: "devices",
 };
 
-export function forPlainProcess(draft: Draft): Draft {
+export function forPlainProcess(draft: OptionsDraft): OptionsDraft {
   const { linux } = draft;
   // A plain process is already unconfined.
   if (linux.seccomp === "unconfined") delete linux.seccomp;
-  const wished = Object.entries(NEEDS_IMAGE).filter(([key]) => linux[key as keyof LinuxWishes] !== undefined);
-  pushAll(
-    draft.faults,
-    wished.map(([, name]) => `${name} ${WHY}`),
+  const requested = Object.entries(NEEDS_IMAGE).filter(
+    ([key]) => linux[key as keyof LinuxOptions] !== undefined,
   );
-  const mounts = draft.mounts.filter((mount) => !isThere(mount));
+  pushAll(
+    draft.unsupported,
+    requested.map(([, name]) => `${name} ${REASON}`),
+  );
+  const mounts = draft.mounts.filter((mount) => !isIdentityMount(mount));
   replaceAll(draft.mounts, mounts);
   for (const mount of mounts) {
-    const fault = faultOf(mount);
-    if (fault !== null) draft.faults.push(`${fault} ${WHY}`);
+    const feature = unsupportedMount(mount);
+    if (feature !== null) draft.unsupported.push(`${feature} ${REASON}`);
   }
   return draft;
 }
 
 /** A writable host path that is mounted at the same path needs no mount. */
-function isThere(mount: Mount): boolean {
+function isIdentityMount(mount: Mount): boolean {
   return mount.kind === "host" && mount.source === mount.target && !mount.readOnly;
 }
 
 /** A symlink must be inside the sandbox and cannot be read-only. */
-function faultOf({ kind, target, ...mount }: Mount): string | null {
+function unsupportedMount({ kind, target, ...mount }: Mount): string | null {
   if (kind !== "host" && kind !== "sandbox") return `the ${kind} volume at "${target}"`;
   if (target.startsWith("/")) return `the absolute container_path "${target}"`;
   return "readOnly" in mount && mount.readOnly ? `the read-only volume at "${target}"` : null;

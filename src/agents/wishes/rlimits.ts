@@ -1,6 +1,6 @@
 // Parses resource limits (setrlimit(2)) by Docker's and Mesos' names.
 import type { RLimitInfo } from "../../contract/types.ts";
-import type { Draft } from "./draft.ts";
+import type { OptionsDraft } from "./draft.ts";
 import type { ResourceLimit } from "./types.ts";
 
 const TYPES: ReadonlySet<string> = new Set(
@@ -14,14 +14,14 @@ const TYPES: ReadonlySet<string> = new Set(
 const UNLIMITED = 2n ** 64n - 1n;
 
 /** @param soft decimal; -1 for unlimited */
-export function limitNamed(name: string, soft: string, hard: string): ResourceLimit | undefined {
+export function parseRlimit(name: string, soft: string, hard: string): ResourceLimit | undefined {
   const type = `RLIMIT_${name.toUpperCase()}`;
-  const [low, high] = [readAmount(soft), readAmount(hard)];
+  const [low, high] = [parseAmount(soft), parseAmount(hard)];
   if (!TYPES.has(type) || low === undefined || high === undefined || low > high) return undefined;
   return { type, soft: `${low}`, hard: `${high}` };
 }
 
-function readAmount(text: string): bigint | undefined {
+function parseAmount(text: string): bigint | undefined {
   if (text === "-1") return UNLIMITED;
   if (!/^\d{1,20}$/.test(text)) return undefined;
   const amount = BigInt(text);
@@ -29,13 +29,13 @@ function readAmount(text: string): bigint | undefined {
 }
 
 /** Soft and hard must both be set, or both be omitted for unlimited. */
-export function readLimits(info: RLimitInfo, draft: Draft): void {
+export function parseRlimitInfo(info: RLimitInfo, draft: OptionsDraft): void {
   for (const { type = "UNKNOWN", soft, hard } of info.rlimits ?? []) {
     const name = type.replace(/^RLMT_/, "");
-    const isHalf = (soft === undefined) !== (hard === undefined);
-    const limit = isHalf ? undefined : limitNamed(name, `${soft ?? -1}`, `${hard ?? -1}`);
+    const isIncomplete = (soft === undefined) !== (hard === undefined);
+    const limit = isIncomplete ? undefined : parseRlimit(name, `${soft ?? -1}`, `${hard ?? -1}`);
     if (limit === undefined)
-      draft.faults.push(`the limit ${type} of ContainerInfo.rlimit_info with these values`);
+      draft.unsupported.push(`the limit ${type} of ContainerInfo.rlimit_info with these values`);
     else draft.linux.rlimits = [...(draft.linux.rlimits ?? []), limit];
   }
 }

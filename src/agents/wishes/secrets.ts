@@ -15,18 +15,18 @@ export function secretBytes(secret: Secret | undefined): Buffer | string {
  * Extracts the registry credentials from an image's Docker config, as JSON text; undefined if it has no config. Other
  * settings, such as credential helpers, are ignored because a task must not control them.
  */
-export function loginsOf(image: Image | undefined, faults: string[]): string | undefined {
+export function registryCredentials(image: Image | undefined, unsupported: string[]): string | undefined {
   const config = image?.docker?.config;
   if (config === undefined) return undefined;
   const bytes = secretBytes(config);
-  const document = typeof bytes === "string" ? bytes : parsed(bytes.toString());
+  const document = typeof bytes === "string" ? bytes : parseConfig(bytes.toString());
   if (typeof document !== "string") return JSON.stringify({ auths: document.auths ?? document });
-  faults.push(`${document} (the Docker configuration of the image ${image?.docker?.name})`);
+  unsupported.push(`${document} (the Docker configuration of the image ${image?.docker?.name})`);
   return undefined;
 }
 
 /** The error does not quote the text, which may contain a password. */
-function parsed(text: string): { readonly auths?: unknown } | string {
+function parseConfig(text: string): { readonly auths?: unknown } | string {
   try {
     const document: unknown = JSON.parse(text);
     return typeof document === "object" && document !== null
@@ -38,16 +38,17 @@ function parsed(text: string): { readonly auths?: unknown } | string {
 }
 
 /** Returns the command's environment variables, including secret ones, and the unsupported requests. */
-export function variablesOf(command: CommandInfo): {
+export function commandEnvironment(command: CommandInfo): {
   readonly variables: Record<string, string>;
-  readonly faults: readonly string[];
+  readonly unsupported: readonly string[];
 } {
   const variables: Record<string, string> = {};
-  const faults: string[] = [];
+  const unsupported: string[] = [];
   for (const { name, value = "", type, secret } of command.environment?.variables ?? []) {
     const data = type === "SECRET" ? secretBytes(secret) : value;
-    if (type === "SECRET" && typeof data === "string") faults.push(`${data} (environment variable ${name})`);
+    if (type === "SECRET" && typeof data === "string")
+      unsupported.push(`${data} (environment variable ${name})`);
     else variables[name] = data.toString();
   }
-  return { variables, faults };
+  return { variables, unsupported };
 }

@@ -3,7 +3,7 @@
 const UNITS: Readonly<Record<string, number>> = { "": 0, k: 1, m: 2, g: 3, t: 4, p: 5 };
 
 /** Parses `512m`, `1.5g`, `64kb` or `1000` to bytes, in powers of 1,024. Returns undefined if invalid. */
-export function readBytes(text: string): number | undefined {
+export function parseBytes(text: string): number | undefined {
   const match = /^(\d+(?:\.\d+)?)\s*([kmgtp]?)i?b?$/i.exec(text.trim());
   const power = UNITS[(match?.[2] ?? "").toLowerCase()];
   if (match === null || power === undefined) return undefined;
@@ -12,8 +12,8 @@ export function readBytes(text: string): number | undefined {
 }
 
 /** Accepts `true`, `t`, `1` or an empty string, and `false`, `f` or `0`. Returns undefined otherwise. */
-export function readSwitch(text: string): boolean | undefined {
-  const word = text.trim().toLowerCase();
-  if (["", "true", "1", "t"].includes(word)) return true;
-  return ["false", "0", "f"].includes(word) ? false : undefined;
+export function parseBoolean(text: string): boolean | undefined {
+  const normalized = text.trim().toLowerCase();
+  if (["", "true", "1", "t"].includes(normalized)) return true;
+  return ["false", "0", "f"].includes(normalized) ? false : undefined;
 }

@@ -4,7 +4,7 @@
 import type { ContainerId } from "../../kernel/ids.ts";
 
 /** A mount other than the sandbox and the persistent volumes. */
-export type Mount = HostMount | SandboxMount | TemporaryMount | SecretMount | ImageMount;
+export type Mount = HostMount | SandboxMount | TmpfsMount | SecretMount | ImageMount;
 
 /** A bind mount of a host path. */
 export interface HostMount {
@@ -31,7 +31,7 @@ export interface SandboxMount {
   readonly readOnly: boolean;
 }
 
-export interface TemporaryMount {
+export interface TmpfsMount {
   readonly kind: "tmpfs";
   readonly target: string;
   /** Options as in mount(8). */
@@ -56,7 +56,7 @@ export interface SecretMount {
 }
 
 /** Linux options for an isolated container. */
-export interface LinuxWishes {
+export interface LinuxOptions {
   readonly hostname?: string;
   /** All capabilities and devices, with no masked paths and no seccomp filter. */
   readonly privileged?: boolean;
@@ -70,10 +70,10 @@ export interface LinuxWishes {
   readonly sharesPids?: boolean;
   readonly sharesIpc?: boolean;
   /** Share the pod's IPC namespace instead. */
-  readonly podIpc?: PodIpcWish;
+  readonly podIpc?: PodIpcOptions;
   /** Size of `/dev/shm`. */
   readonly shmBytes?: number;
-  readonly devices?: readonly DeviceWish[];
+  readonly devices?: readonly DeviceMapping[];
   /** Container Device Interface names: `vendor.com/class=name`. */
   readonly cdiDevices?: readonly string[];
   readonly hasReadOnlyRoot?: boolean;
@@ -88,7 +88,7 @@ export interface LinuxWishes {
   readonly dns?: readonly string[];
 }
 
-export interface PodIpcWish {
+export interface PodIpcOptions {
   readonly pod: ContainerId;
   /** Size of the pod's `/dev/shm`. */
   readonly shmBytes?: number;
@@ -111,7 +111,7 @@ export interface ResourceLimit {
   readonly hard: string;
 }
 
-export interface DeviceWish {
+export interface DeviceMapping {
   /** Absolute paths on the host and in the container. */
   readonly source: string;
   readonly target: string;

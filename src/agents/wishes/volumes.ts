@@ -1,13 +1,13 @@
 // Parses ContainerInfo.volumes: host paths, sandbox paths, secrets and images.
 import type { ContainerInfo, Volume } from "../../contract/types.ts";
-import { throughVolumes } from "../volume-parents.ts";
-import { normalTarget } from "../volume-places.ts";
-import type { Draft } from "./draft.ts";
-import { loginsOf, secretBytes } from "./secrets.ts";
+import { resolveSandboxMount } from "../volume-parents.ts";
+import { normalizeTarget } from "../volume-places.ts";
+import type { OptionsDraft } from "./draft.ts";
+import { registryCredentials, secretBytes } from "./secrets.ts";
 import type { Mount, SandboxMount } from "./types.ts";
 
 /** Absolute host paths of the sandboxes that a volume can refer to. */
-export interface Sandboxes {
+export interface SandboxPaths {
   readonly own: string;
   /** The parent container's sandbox. */
   readonly parent?: string;
@@ -15,27 +15,28 @@ export interface Sandboxes {
   readonly parentMounts?: readonly Mount[];
 }
 
-export function readVolumes(container: ContainerInfo, sandboxes: Sandboxes, draft: Draft): void {
+export function parseVolumes(container: ContainerInfo, sandboxes: SandboxPaths, draft: OptionsDraft): void {
   for (const volume of container.volumes ?? []) {
-    const target = normalTarget(volume.container_path);
+    const target = normalizeTarget(volume.container_path);
     const mount =
       target === null
         ? "a container_path that is not a path within the container"
-        : mountOf(volume, target, container, sandboxes);
+        : toMount(volume, target, container, sandboxes);
     if (typeof mount !== "string") draft.mounts.push(mount);
-    else draft.faults.push(`${mount} (ContainerInfo.volumes, container_path "${volume.container_path}")`);
+    else
+      draft.unsupported.push(`${mount} (ContainerInfo.volumes, container_path "${volume.container_path}")`);
   }
 }
 
 /** @returns the mount, or a description of the unsupported request */
-function mountOf(
+function toMount(
   volume: Volume,
   target: string,
   container: ContainerInfo,
-  sandboxes: Sandboxes,
+  sandboxes: SandboxPaths,
 ): Mount | string {
   const { source, host_path, image } = volume;
-  if ([source, host_path, image].filter((each) => each !== undefined).length !== 1) {
+  if ([source, host_path, image].filter((field) => field !== undefined).length !== 1) {
     return "a volume without exactly one of source, host_path and image";
   }
   const readOnly = volume.mode === "RO";
@@ -43,10 +44,10 @@ function mountOf(
   if (image !== undefined) {
     const name = image.docker?.name;
     if (name === undefined) return "a volume of an Appc image";
-    const faults: string[] = [];
-    const logins = loginsOf(image, faults);
+    const unsupported: string[] = [];
+    const logins = registryCredentials(image, unsupported);
     return (
-      faults[0] ?? {
+      unsupported[0] ?? {
         kind: "image",
         target,
         image: name,
@@ -57,17 +58,17 @@ function mountOf(
   }
   if (host_path !== undefined) {
     if (host_path.startsWith("/")) return { kind: "host", source: host_path, target, readOnly, isMade };
-    return inSandbox(sandboxes.own, host_path, target, readOnly);
+    return sandboxMount(sandboxes.own, host_path, target, readOnly);
   }
-  return mountOfSource(source ?? {}, target, readOnly, isMade, sandboxes);
+  return sourceToMount(source ?? {}, target, readOnly, isMade, sandboxes);
 }
 
-function mountOfSource(
+function sourceToMount(
   source: NonNullable<Volume["source"]>,
   target: string,
   readOnly: boolean,
   isMade: boolean,
-  sandboxes: Sandboxes,
+  sandboxes: SandboxPaths,
 ): Mount | string {
   switch (source.type) {
     case "HOST_PATH": {
@@ -82,9 +83,9 @@ function mountOfSource(
       const { type = "UNKNOWN", path = "" } = source.sandbox_path ?? {};
       const sandbox = type === "PARENT" ? sandboxes.parent : sandboxes.own;
       if (sandbox === undefined) return "a path in the parent's sandbox for a container without a parent";
-      const mount = inSandbox(sandbox, path, target, readOnly);
+      const mount = sandboxMount(sandbox, path, target, readOnly);
       if (type !== "PARENT" || typeof mount === "string") return mount;
-      return throughVolumes(mount, sandboxes.parentMounts ?? []);
+      return resolveSandboxMount(mount, sandboxes.parentMounts ?? []);
     }
     case "SECRET": {
       const data = secretBytes(source.secret);
@@ -95,8 +96,14 @@ function mountOfSource(
   }
 }
 
-function inSandbox(sandbox: string, path: string, target: string, readOnly: boolean): SandboxMount | string {
-  const below = normalTarget(path);
-  if (below === null || below.startsWith("/")) return `the path "${path}", which is not inside the sandbox,`;
-  return { kind: "sandbox", sandbox, path: below, target, readOnly };
+function sandboxMount(
+  sandbox: string,
+  path: string,
+  target: string,
+  readOnly: boolean,
+): SandboxMount | string {
+  const relativePath = normalizeTarget(path);
+  if (relativePath === null || relativePath.startsWith("/"))
+    return `the path "${path}", which is not inside the sandbox,`;
+  return { kind: "sandbox", sandbox, path: relativePath, target, readOnly };
 }

@@ -2,56 +2,56 @@
 // ones.
 import type { CommandInfo, ContainerInfo } from "../../contract/types.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { networkAsked } from "../networks/wishes.ts";
-import { changedCapabilities } from "./capabilities.ts";
-import { readParameters } from "./docker-parameters.ts";
-import { type Draft, newDraft } from "./draft.ts";
+import { parseNetworkSpec } from "../networks/wishes.ts";
+import { applyCapabilityChanges } from "./capabilities.ts";
+import { parseDockerParameters } from "./docker-parameters.ts";
+import { newDraft, type OptionsDraft } from "./draft.ts";
 import { HOSTNAME } from "./hostname.ts";
-import { readLinuxInfo } from "./linux-info.ts";
+import { parseLinuxInfo } from "./linux-info.ts";
 import { forPlainProcess } from "./plain.ts";
-import { readLimits } from "./rlimits.ts";
-import { loginsOf, variablesOf } from "./secrets.ts";
-import { readVolumes, type Sandboxes } from "./volumes.ts";
+import { parseRlimitInfo } from "./rlimits.ts";
+import { commandEnvironment, registryCredentials } from "./secrets.ts";
+import { parseVolumes, type SandboxPaths } from "./volumes.ts";
 
 /** The entries of `unsupported` are phrased to follow "This agent does not support: ". */
-export type Wishes = Omit<Draft, "addedCapabilities" | "droppedCapabilities">;
+export type ContainerOptions = Omit<OptionsDraft, "addedCapabilities" | "droppedCapabilities">;
 
 /** @param hasImage false for a plain process */
-export function wishesOf(
+export function parseContainerOptions(
   command: CommandInfo,
   container: ContainerInfo | undefined,
   hasImage: boolean,
-  sandboxes: Sandboxes,
-): Wishes {
+  sandboxes: SandboxPaths,
+): ContainerOptions {
   const draft = newDraft();
-  const { variables, faults } = variablesOf(command);
-  pushAll(draft.faults, faults);
+  const { variables, unsupported: faults } = commandEnvironment(command);
+  pushAll(draft.unsupported, faults);
   Object.assign(draft.environment, variables);
-  if (container !== undefined) readContainer(container, sandboxes, draft);
+  if (container !== undefined) parseContainerInfo(container, sandboxes, draft);
   if (!hasImage) return forPlainProcess(draft);
-  const twice = repeatedTarget(draft);
-  if (twice !== undefined) draft.faults.push(`two volumes at "${twice}"`);
+  const duplicate = findDuplicateTarget(draft);
+  if (duplicate !== undefined) draft.unsupported.push(`two volumes at "${duplicate}"`);
   return draft;
 }
 
-function readContainer(container: ContainerInfo, sandboxes: Sandboxes, draft: Draft): void {
+function parseContainerInfo(container: ContainerInfo, sandboxes: SandboxPaths, draft: OptionsDraft): void {
   const { docker, hostname = "", linux_info, rlimit_info } = container;
   // If the container has its own network, the network sets the hostname.
-  const isNamed = networkAsked(container, null).network !== undefined;
-  if (HOSTNAME.test(hostname)) Object.assign(draft.linux, isNamed ? {} : { hostname });
-  else if (hostname !== "") draft.faults.push(`the host name "${hostname}"`);
+  const hasOwnNetwork = parseNetworkSpec(container, null).network !== undefined;
+  if (HOSTNAME.test(hostname)) Object.assign(draft.linux, hasOwnNetwork ? {} : { hostname });
+  else if (hostname !== "") draft.unsupported.push(`the host name "${hostname}"`);
   if (docker?.privileged === true) draft.linux.privileged = true;
-  const logins = loginsOf(container.mesos?.image, draft.faults);
+  const logins = registryCredentials(container.mesos?.image, draft.unsupported);
   if (logins !== undefined) draft.imageLogins = logins;
-  readVolumes(container, sandboxes, draft);
-  readParameters(docker?.parameters ?? [], draft);
-  const capabilities = changedCapabilities(draft.addedCapabilities, draft.droppedCapabilities);
+  parseVolumes(container, sandboxes, draft);
+  parseDockerParameters(docker?.parameters ?? [], draft);
+  const capabilities = applyCapabilityChanges(draft.addedCapabilities, draft.droppedCapabilities);
   if (capabilities !== undefined) draft.linux.capabilities = capabilities;
-  if (linux_info !== undefined) readLinuxInfo(linux_info, draft);
-  if (rlimit_info !== undefined) readLimits(rlimit_info, draft);
+  if (linux_info !== undefined) parseLinuxInfo(linux_info, draft);
+  if (rlimit_info !== undefined) parseRlimitInfo(rlimit_info, draft);
 }
 
-function repeatedTarget({ mounts }: Draft): string | undefined {
+function findDuplicateTarget({ mounts }: OptionsDraft): string | undefined {
   const targets = mounts.map(({ target }) => target);
   return targets.find((target, index) => targets.indexOf(target) < index);
 }

@@ -1,6 +1,6 @@
 // Evaluates offer constraints against an agent with Mesos' semantics: text predicates hold for non-text attributes, and
 // only negative predicates hold for missing attributes.
-import type { AgentFacts, AttributeConstraint, Predicate, RoleConstraints, Selector } from "./model.ts";
+import type { AgentProperties, AttributeConstraint, Predicate, RoleConstraints, Selector } from "./model.ts";
 
 /** Whether the regex matches the whole text; null if the regex is invalid. */
 export type MatchText = (regex: string, text: string) => boolean | null;
@@ -17,27 +17,31 @@ export interface ConstraintFailure {
   readonly value: SelectedValue;
 }
 
-export function satisfies(constraints: RoleConstraints, facts: AgentFacts, matches: MatchText): boolean {
-  return constraints.some((group) => group.every((constraint) => holds(constraint, facts, matches)));
+export function satisfies(constraints: RoleConstraints, agent: AgentProperties, matches: MatchText): boolean {
+  return constraints.some((group) => group.every((constraint) => holds(constraint, agent, matches)));
 }
 
 /** Returns the first unsatisfied constraint of each group, or an empty list if any group is satisfied. */
-export function failuresOf(
+export function findConstraintFailures(
   constraints: RoleConstraints,
-  facts: AgentFacts,
+  agent: AgentProperties,
   matches: MatchText,
 ): readonly ConstraintFailure[] {
   const failures: ConstraintFailure[] = [];
   for (const group of constraints) {
-    const failed = group.find((constraint) => !holds(constraint, facts, matches));
+    const failed = group.find((constraint) => !holds(constraint, agent, matches));
     if (failed === undefined) return [];
-    failures.push({ constraint: failed, value: selectedValue(failed.selector, facts) });
+    failures.push({ constraint: failed, value: selectedValue(failed.selector, agent) });
   }
   return failures;
 }
 
-function holds({ selector, predicate }: AttributeConstraint, facts: AgentFacts, matches: MatchText): boolean {
-  const value = selectedValue(selector, facts);
+function holds(
+  { selector, predicate }: AttributeConstraint,
+  agent: AgentProperties,
+  matches: MatchText,
+): boolean {
+  const value = selectedValue(selector, agent);
   switch (value.kind) {
     case "missing":
       return HOLDS_WHEN_MISSING.has(predicate.kind);
@@ -72,13 +76,13 @@ function holdsForText(predicate: Predicate, text: string, matches: MatchText): b
   }
 }
 
-function selectedValue(selector: Selector, facts: AgentFacts): SelectedValue {
-  if (selector.kind !== "attribute") return textOr(facts[selector.kind]);
-  const attribute = facts.attributes.find(({ name }) => name === selector.name);
+function selectedValue(selector: Selector, agent: AgentProperties): SelectedValue {
+  if (selector.kind !== "attribute") return textOrMissing(agent[selector.kind]);
+  const attribute = agent.attributes.find(({ name }) => name === selector.name);
   if (attribute === undefined) return { kind: "missing" };
   return attribute.text === null ? { kind: "not-text" } : { kind: "text", text: attribute.text };
 }
 
-function textOr(text: string | null): SelectedValue {
+function textOrMissing(text: string | null): SelectedValue {
   return text === null ? { kind: "missing" } : { kind: "text", text };
 }

@@ -27,7 +27,7 @@ export interface AttributeConstraint {
 export type RoleConstraints = readonly (readonly AttributeConstraint[])[];
 
 /** The agent properties that constraints can select. Immutable: caches detect changes by object identity. */
-export interface AgentFacts {
+export interface AgentProperties {
   readonly hostname: string;
   readonly region: string | null;
   readonly zone: string | null;

@@ -27,14 +27,14 @@ const TOO_LARGE = "pattern too large - compile failed";
 
 /** RE2 gives two thirds of its memory to the forward program: a header, then eight bytes per instruction. */
 const FORWARD_SHARE = 2 / 3;
-const PROGRAM_HEAD_BYTES = 432;
+const PROGRAM_HEADER_BYTES = 432;
 const INSTRUCTION_BYTES = 8;
 
 /** RE2JS opcodes (alternations and jumps) that RE2 does not count in its final program. */
 const UNCOUNTED_OPERATIONS: ReadonlySet<unknown> = new Set([1, 2, 7]);
 
 /** Maps RE2JS's error messages, which come from Go, to RE2's. Unlisted messages are the same in both. */
-const WORDS_OF_RE2: Readonly<Record<string, string>> = {
+const RE2_MESSAGES: Readonly<Record<string, string>> = {
   "missing closing ]": "missing ]",
   "missing closing )": "missing )",
   "trailing backslash at end of expression": "trailing \\",
@@ -47,12 +47,12 @@ const WORDS_OF_RE2: Readonly<Record<string, string>> = {
 };
 
 /** Returns Mesos' validation error for the regex, or null if it is valid. */
-export function problemOfRegex(regex: string, limits: RegexLimits): string | null {
+export function validateRegex(regex: string, limits: RegexLimits): string | null {
   const compiled = compile(regex);
   const instructions = compiled.ok ? compiled.value.programSize() : 0;
-  const problem = compiled.ok ? (instructions > roomOf(limits) ? TOO_LARGE : null) : compiled.error;
-  if (problem !== null) return `Failed to construct regex from pattern '${regex}': ${problem}`;
-  const size = compiled.ok ? finishedSize(compiled.value) : 0;
+  const error = compiled.ok ? (instructions > maxInstructions(limits) ? TOO_LARGE : null) : compiled.error;
+  if (error !== null) return `Failed to construct regex from pattern '${regex}': ${error}`;
+  const size = compiled.ok ? finalProgramSize(compiled.value) : 0;
   if (size <= limits.programSize) return null;
   return (
     `Regex '${regex}' is too complex: program size of ${size} is larger than maximum of ` +
@@ -85,10 +85,10 @@ export class RegexCache {
   }
 
   #entry(regex: string): { readonly regex: RE2JS | null; matches: number } {
-    const known = this.#compiled.get(regex);
-    const compiled = known === undefined ? compile(regex) : null;
+    const cached = this.#compiled.get(regex);
+    const compiled = cached === undefined ? compile(regex) : null;
     if (compiled !== null) this.#work += COMPILATION_COST + Math.min(regex.length, REGEX_CHARACTERS_MAX) ** 2;
-    const entry = known ?? { regex: compiled?.ok === true ? compiled.value : null, matches: 0 };
+    const entry = cached ?? { regex: compiled?.ok === true ? compiled.value : null, matches: 0 };
     this.#compiled.delete(regex);
     this.#compiled.set(regex, entry);
     if (this.#compiled.size > COMPILED_REGEXES_MAX) {
@@ -106,28 +106,28 @@ function compile(regex: string): Result<RE2JS, string> {
   try {
     return ok(RE2JS.compile(regex));
   } catch (cause) {
-    return err(wordsOf(cause));
+    return err(toRe2Message(cause));
   }
 }
 
-function wordsOf(cause: unknown): string {
+function toRe2Message(cause: unknown): string {
   if (!(cause instanceof Error) || !("error" in cause)) return TOO_LARGE;
   const description = String(cause.error);
   if (description.includes("too large") || description.includes("too deeply")) return TOO_LARGE;
   const input = "input" in cause && typeof cause.input === "string" ? `: ${cause.input}` : "";
-  return `${WORDS_OF_RE2[description] ?? description}${input}`;
+  return `${RE2_MESSAGES[description] ?? description}${input}`;
 }
 
 /** Returns how many instructions fit into RE2's memory limit during compilation. */
-function roomOf({ memoryBytes }: RegexLimits): number {
-  return Math.floor((Math.floor(memoryBytes * FORWARD_SHARE) - PROGRAM_HEAD_BYTES) / INSTRUCTION_BYTES);
+function maxInstructions({ memoryBytes }: RegexLimits): number {
+  return Math.floor((Math.floor(memoryBytes * FORWARD_SHARE) - PROGRAM_HEADER_BYTES) / INSTRUCTION_BYTES);
 }
 
 /**
  * Returns a lower bound of RE2's program size, so that every regex that Mesos accepts is accepted. RE2 counts bytes
  * where RE2JS counts characters, and adds instructions for the unanchored prefix.
  */
-function finishedSize(compiled: RE2JS): number {
+function finalProgramSize(compiled: RE2JS): number {
   const program: unknown = compiled.re2().prog;
   const list: unknown =
     typeof program === "object" && program !== null && "inst" in program ? program.inst : null;

@@ -3,8 +3,8 @@ import { decodeStatus, type EncodedStatus, encodeStatus } from "../../contract/e
 import type { TaskStatus } from "../../contract/types.ts";
 import { STATUS_BYTES_MAX, STATUS_TEXT_CHARACTERS_MAX } from "../limits.ts";
 
-export function boundedStatus(status: EncodedStatus): EncodedStatus {
-  return isTooLarge(status) ? cutStatus(status) : status;
+export function limitStatusSize(status: EncodedStatus): EncodedStatus {
+  return isTooLarge(status) ? truncateStatus(status) : status;
 }
 
 function isTooLarge({ bytes, data }: EncodedStatus): boolean {
@@ -12,16 +12,16 @@ function isTooLarge({ bytes, data }: EncodedStatus): boolean {
 }
 
 /** Drops the large optional fields. If the status is still too large, only the essential fields remain. */
-function cutStatus(status: EncodedStatus): EncodedStatus {
+function truncateStatus(status: EncodedStatus): EncodedStatus {
   const decoded = decodeStatus(status);
   if (!decoded.ok) return { ...status, data: null };
   const { data: _data, labels: _labels, limitation: _limitation, ...rest } = decoded.value;
   const message = (rest.message ?? "").slice(0, STATUS_TEXT_CHARACTERS_MAX);
-  const cut = encodeStatus({ ...rest, message });
-  return isTooLarge(cut) ? encodeStatus({ ...bareOf(rest), message }) : cut;
+  const truncated = encodeStatus({ ...rest, message });
+  return isTooLarge(truncated) ? encodeStatus({ ...essentialFields(rest), message }) : truncated;
 }
 
-function bareOf({ task_id, state, source, reason, timestamp, uuid }: TaskStatus): TaskStatus {
+function essentialFields({ task_id, state, source, reason, timestamp, uuid }: TaskStatus): TaskStatus {
   return {
     task_id,
     state,

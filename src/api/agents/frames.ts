@@ -34,14 +34,14 @@ export function encodeFrames(frames: readonly Uint8Array[]): Uint8Array {
  * frame is too long, and must not be called again after that.
  * @param bytesMax the size limit of one frame; a function is evaluated for each frame
  */
-export function frameReader(
+export function createFrameReader(
   bytesMax: number | (() => number),
   onFrame: (frame: Uint8Array) => void,
 ): (bytes: Uint8Array) => boolean {
   let pending: Buffer[] = [];
   let size = 0;
-  let wanted = LENGTH_BYTES;
-  let inLength = true;
+  let bytesNeeded = LENGTH_BYTES;
+  let isReadingLength = true;
 
   function take(count: number): Buffer {
     const first = pending[0];
@@ -51,25 +51,25 @@ export function frameReader(
       size -= count;
       return first.subarray(0, count);
     }
-    const whole = Buffer.concat(pending, size);
-    pending = size === count ? [] : [whole.subarray(count)];
+    const joined = Buffer.concat(pending, size);
+    pending = size === count ? [] : [joined.subarray(count)];
     size -= count;
-    return whole.subarray(0, count);
+    return joined.subarray(0, count);
   }
 
   return (bytes) => {
     pending.push(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength));
     size += bytes.length;
-    while (size >= wanted) {
-      const part = take(wanted);
-      if (inLength) {
-        wanted = part.readUInt32BE();
-        if (wanted > (typeof bytesMax === "number" ? bytesMax : bytesMax())) return false;
+    while (size >= bytesNeeded) {
+      const part = take(bytesNeeded);
+      if (isReadingLength) {
+        bytesNeeded = part.readUInt32BE();
+        if (bytesNeeded > (typeof bytesMax === "number" ? bytesMax : bytesMax())) return false;
       } else {
-        wanted = LENGTH_BYTES;
+        bytesNeeded = LENGTH_BYTES;
         onFrame(part);
       }
-      inLength = !inLength;
+      isReadingLength = !isReadingLength;
     }
     return true;
   };

@@ -1,7 +1,7 @@
 // Decodes and validates frames of the agent protocol, and converts the cluster's messages for agents into that
 // protocol.
 import { Unpackr } from "msgpackr";
-import type { DrainOrder, FromAgent, RegisterAgent, ToAgent } from "../../contract/agent-protocol.ts";
+import type { DrainRequest, FromAgent, RegisterAgent, ToAgent } from "../../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
 import { decodeProtobuf, encodeProtobuf } from "../../contract/codec.ts";
 import { taskInfoOf } from "../../contract/encoded.ts";
@@ -17,7 +17,7 @@ export type RunMessage = Extract<AgentMessage, { readonly kind: "run" }>;
 
 type RunGroupMessage = Extract<AgentMessage, { readonly kind: "run-group" }>;
 
-type Plain = { readonly [field: string]: unknown };
+type PlainObject = { readonly [field: string]: unknown };
 
 /** A message from an agent, with its statuses still in encoded form. */
 export type AgentReport =
@@ -28,15 +28,15 @@ export type AgentReport =
 const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true, copyBuffers: true });
 
 /** Returns null if the frame is not a valid message from an agent. */
-export function messageOfFrame(frame: Uint8Array): AgentReport | null {
-  if (isReportsFrame(frame)) return reportsOfFrame(frame);
-  const value = unpacked(frame);
-  if (!isPlain(value) || !isFromAgent(value)) return null;
-  return value.kind === "register" ? registerOf(value) : value;
+export function decodeAgentFrame(frame: Uint8Array): AgentReport | null {
+  if (isReportsFrame(frame)) return decodeReportsFrame(frame);
+  const value = tryUnpack(frame);
+  if (!isPlainObject(value) || !isFromAgent(value)) return null;
+  return value.kind === "register" ? normalizeRegister(value) : value;
 }
 
 /** Round-trips the AgentInfo through its schema, which guarantees the field types whatever the frame contained. */
-function registerOf(frame: RegisterAgent): RegisterAgent | null {
+function normalizeRegister(frame: RegisterAgent): RegisterAgent | null {
   try {
     const type = messageTypes.AgentInfo;
     const info = decodeProtobuf(type, encodeProtobuf(type, frame.info));
@@ -46,16 +46,16 @@ function registerOf(frame: RegisterAgent): RegisterAgent | null {
   }
 }
 
-function reportsOfFrame(frame: Uint8Array): AgentReport | null {
+function decodeReportsFrame(frame: Uint8Array): AgentReport | null {
   const reports = decodeReports(frame);
   if (reports === null || (reports.length > 1 && frame.byteLength > STATUSES_FRAME_BYTES_MAX)) return null;
   return { kind: "statuses", reports };
 }
 
 /** Converts a message from the cluster to its agent protocol form. */
-export function agentMessage(message: AgentMessage): ToAgent {
+export function toAgentMessage(message: AgentMessage): ToAgent {
   if (message.kind === "volumes") return volumesMessage(message);
-  if (message.kind === "drain") return { kind: "drain", order: drainOrder(message.config) };
+  if (message.kind === "drain") return { kind: "drain", order: toDrainRequest(message.config) };
   const { frameworkId } = message;
   switch (message.kind) {
     case "run": {
@@ -104,9 +104,9 @@ function volumesMessage({
   return { kind: "volumes", registration: `${agentId} ${registeredAt}`, asOf, volumes };
 }
 
-export function drainOrder(config: DrainConfig): DrainOrder;
-export function drainOrder(config: DrainConfig | null): DrainOrder | null;
-export function drainOrder(config: DrainConfig | null): DrainOrder | null {
+export function toDrainRequest(config: DrainConfig): DrainRequest;
+export function toDrainRequest(config: DrainConfig | null): DrainRequest | null;
+export function toDrainRequest(config: DrainConfig | null): DrainRequest | null {
   if (config === null) return null;
   const { maxGraceNanos, markGone } = config;
   return maxGraceNanos === null ? { markGone } : { maxGracePeriod: { nanoseconds: maxGraceNanos }, markGone };
@@ -120,7 +120,7 @@ export function frameworkInfo({
   return { ...(framework.wire as unknown as FrameworkInfo), id: { value: frameworkId } };
 }
 
-function unpacked(frame: Uint8Array): unknown {
+function tryUnpack(frame: Uint8Array): unknown {
   try {
     return unpackr.unpack(frame);
   } catch {
@@ -128,14 +128,24 @@ function unpacked(frame: Uint8Array): unknown {
   }
 }
 
-function isFromAgent(value: Plain): value is Plain & Exclude<AgentReport, { readonly kind: "statuses" }> {
+function isFromAgent(
+  value: PlainObject,
+): value is PlainObject & Exclude<AgentReport, { readonly kind: "statuses" }> {
   switch (value.kind) {
     case "register":
       return isRegister(value);
     case "executor-message":
-      return isText(value.frameworkId) && isText(value.executorId) && value.data instanceof Uint8Array;
+      return (
+        isNonEmptyString(value.frameworkId) &&
+        isNonEmptyString(value.executorId) &&
+        value.data instanceof Uint8Array
+      );
     case "executor-exited":
-      return isText(value.frameworkId) && isText(value.executorId) && Number.isSafeInteger(value.waitStatus);
+      return (
+        isNonEmptyString(value.frameworkId) &&
+        isNonEmptyString(value.executorId) &&
+        Number.isSafeInteger(value.waitStatus)
+      );
     case "pong":
     case "unregister":
       return true;
@@ -144,16 +154,16 @@ function isFromAgent(value: Plain): value is Plain & Exclude<AgentReport, { read
   }
 }
 
-function isRegister(value: Plain): boolean {
+function isRegister(value: PlainObject): boolean {
   return (
     Number.isSafeInteger(value.protocolVersion) &&
-    (value.agentId === undefined || isText(value.agentId)) &&
-    (value.instance === undefined || isText(value.instance)) &&
+    (value.agentId === undefined || isNonEmptyString(value.agentId)) &&
+    (value.instance === undefined || isNonEmptyString(value.instance)) &&
     (value.moved === undefined || typeof value.moved === "boolean") &&
-    isPlain(value.info) &&
-    isText(value.info.hostname) &&
-    isListOf(value.info.resources ?? [], isPlain) &&
-    isListOf(value.info.attributes ?? [], isPlain) &&
+    isPlainObject(value.info) &&
+    isNonEmptyString(value.info.hostname) &&
+    isListOf(value.info.resources ?? [], isPlainObject) &&
+    isListOf(value.info.attributes ?? [], isPlainObject) &&
     typeof value.version === "string" &&
     (value.takesVolumes === undefined || typeof value.takesVolumes === "boolean") &&
     (value.takesRevoked === undefined || typeof value.takesRevoked === "boolean") &&
@@ -166,24 +176,32 @@ function isRegister(value: Plain): boolean {
 }
 
 function isTaskRow(row: unknown): boolean {
-  return isPlain(row) && isText(row.frameworkId) && isText(row.taskId) && isTaskState(row.state);
+  return (
+    isPlainObject(row) &&
+    isNonEmptyString(row.frameworkId) &&
+    isNonEmptyString(row.taskId) &&
+    isTaskState(row.state)
+  );
 }
 
 function isExecutorRow(row: unknown): boolean {
   return (
-    isPlain(row) && isText(row.frameworkId) && isPlain(row.executor) && isIdMessage(row.executor.executor_id)
+    isPlainObject(row) &&
+    isNonEmptyString(row.frameworkId) &&
+    isPlainObject(row.executor) &&
+    isIdMessage(row.executor.executor_id)
   );
 }
 
 function isIdMessage(id: unknown): boolean {
-  return isPlain(id) && isText(id.value);
+  return isPlainObject(id) && isNonEmptyString(id.value);
 }
 
 function isTaskState(state: unknown): boolean {
   return typeof state === "string" && Object.hasOwn(enumNumbers.TaskState, state);
 }
 
-function isText(value: unknown): value is string {
+function isNonEmptyString(value: unknown): value is string {
   return typeof value === "string" && value !== "";
 }
 
@@ -191,7 +209,7 @@ function isListOf(list: unknown, isItem: (item: unknown) => boolean): boolean {
   return Array.isArray(list) && list.every(isItem);
 }
 
-function isPlain(value: unknown): value is Plain {
+function isPlainObject(value: unknown): value is PlainObject {
   return (
     typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
   );

@@ -1,9 +1,9 @@
 // Batches the tasks sent to an agent in one event-loop tick. Tasks of the same framework and role share a frame.
 import { RUN_TASKS_BYTES_MAX, type ToAgent } from "../../contract/agent-protocol.ts";
 import type { EncodedMessage } from "../../kernel/encoded.ts";
-import { agentMessage, frameworkInfo, type RunMessage } from "./messages.ts";
+import { frameworkInfo, type RunMessage, toAgentMessage } from "./messages.ts";
 
-export class RunGatherer {
+export class LaunchBatcher {
   private readonly tasksMax: number;
   private readonly send: (frame: ToAgent) => void;
   private first: RunMessage | null = null;
@@ -22,21 +22,21 @@ export class RunGatherer {
   add(message: RunMessage): void {
     const { task } = message;
     if (typeof task !== "string" || this.tasksMax < 2 || task.length > RUN_TASKS_BYTES_MAX) {
-      this.release();
-      this.send(agentMessage(message));
+      this.flush();
+      this.send(toAgentMessage(message));
       return;
     }
-    if (!this.takes(message, task)) this.release();
+    if (!this.fitsBatch(message, task)) this.flush();
     if (this.first === null) {
       this.first = message;
-      void Promise.resolve().then(() => this.release());
+      void Promise.resolve().then(() => this.flush());
     }
     this.tasks.push(task);
     this.bytes += task.length;
   }
 
   /** Sends the current batch. */
-  release(): void {
+  flush(): void {
     const { first, tasks } = this;
     if (first === null) return;
     this.first = null;
@@ -45,7 +45,7 @@ export class RunGatherer {
     this.send({ kind: "run-tasks", framework: frameworkInfo(first), role: first.role, tasks });
   }
 
-  private takes({ frameworkId, framework, role }: RunMessage, task: EncodedMessage): boolean {
+  private fitsBatch({ frameworkId, framework, role }: RunMessage, task: EncodedMessage): boolean {
     const { first } = this;
     if (first === null) return true;
     return (

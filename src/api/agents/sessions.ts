@@ -10,27 +10,27 @@ import {
 } from "../../contract/agent-protocol.ts";
 import type { AgentId, MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler, Timer } from "../../kernel/ports.ts";
-import { uuidFrom } from "../../kernel/random.ts";
+import { randomUuid } from "../../kernel/random.ts";
 import type { Outcome } from "../../master/types.ts";
 import type { Command, RegisterAgent as RegisterCommand, Rejection } from "../../state/commands.ts";
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
-import type { ApiBasics } from "../basics.ts";
+import type { BaseContext } from "../basics.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import {
   AGENT_COMMANDS_IN_FLIGHT_MAX,
-  AGENT_LAST_LOOK_MS,
   AGENT_PING_INTERVAL_MS,
   AGENT_PINGS_MISSED_MAX,
   AGENT_REGISTER_TIMEOUT_MS,
   AGENT_REGISTERING_PING_MS,
   AGENT_SILENCE_MS_MAX,
+  AGENT_TIMEOUT_GRACE_MS,
   AGENT_UNSENT_BYTES_MAX,
 } from "../limits.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
-import { type AgentReport, agentMessage, drainOrder, messageOfFrame } from "./messages.ts";
-import { Answers } from "./rivals.ts";
-import { RunGatherer } from "./run-gatherer.ts";
+import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
+import { LivenessProbe } from "./rivals.ts";
+import { LaunchBatcher } from "./run-gatherer.ts";
 
 interface Session {
   readonly id: string;
@@ -47,21 +47,21 @@ interface Session {
   agentId: AgentId | null;
   timer: Timer | null;
   pingsUnanswered: number;
-  readonly answers: Answers;
+  readonly liveness: LivenessProbe;
   /** Identifies the agent's process. Null for older agents. */
   instance: string | null;
   /** The id that a reregistering agent claims. */
-  comesAs: AgentId | null;
+  claimedId: AgentId | null;
   commandsInFlight: number;
   /** Batches the launches that have not been sent yet. */
-  runs: RunGatherer | null;
+  launches: LaunchBatcher | null;
   takesVolumes: boolean;
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
 }
 
 export class AgentSessions {
-  private readonly context: ApiBasics;
+  private readonly context: BaseContext;
   private readonly secrets: SecretBox | null;
   private readonly packr = new Packr({ useRecords: false });
   private readonly byConnection = new Map<string, Session>();
@@ -69,7 +69,7 @@ export class AgentSessions {
   /** Sessions whose reregistration is not committed yet, by the id that they claim. */
   private readonly registering = new Map<AgentId, Session>();
 
-  constructor(context: ApiBasics & { readonly secrets?: SecretBox | null }) {
+  constructor(context: BaseContext & { readonly secrets?: SecretBox | null }) {
     this.context = context;
     this.secrets = context.secrets ?? null;
   }
@@ -80,7 +80,7 @@ export class AgentSessions {
    */
   accept(connection: Connection, holder: string | null = null): ConnectionHandler {
     const session: Session = {
-      id: uuidFrom(this.context.random),
+      id: randomUuid(this.context.random),
       connection,
       holder,
       phase: "connected",
@@ -88,34 +88,36 @@ export class AgentSessions {
       agentId: null,
       timer: null,
       pingsUnanswered: 0,
-      answers: new Answers(),
+      liveness: new LivenessProbe(),
       instance: null,
-      comesAs: null,
+      claimedId: null,
       commandsInFlight: 0,
-      runs: null,
+      launches: null,
       takesVolumes: false,
       takesRevoked: false,
     };
     this.byConnection.set(session.id, session);
     session.timer = this.context.clock.after(AGENT_REGISTER_TIMEOUT_MS, () =>
-      this.lookAgain(session, () => this.closeFor(session, "timed out waiting for the register frame")),
+      this.afterPendingReads(session, () =>
+        this.closeWithReason(session, "timed out waiting for the register frame"),
+      ),
     );
     return {
       onFrame: (frame) => this.receive(session, frame),
-      onClose: (reason) => this.ended(session, reason),
+      onClose: (reason) => this.onClosed(session, reason),
     };
   }
 
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
     const session = this.byAgent.get(agentId);
     if (session === undefined || (message.kind === "volumes" && !session.takesVolumes)) return;
-    if (message.kind === "run" && session.runs !== null && !mayHoldSecrets(message))
-      session.runs.add(message);
+    if (message.kind === "run" && session.launches !== null && !mayHoldSecrets(message))
+      session.launches.add(message);
     else this.sendTo(session, this.frameOf(message));
   }
 
   private frameOf(message: AgentMessage): ToAgent {
-    const frame = agentMessage(message);
+    const frame = toAgentMessage(message);
     if (!("framework" in message) || (frame.kind !== "run" && frame.kind !== "run-group")) return frame;
     const { frameworkId, framework } = message;
     const state = this.context.master.state();
@@ -125,16 +127,16 @@ export class AgentSessions {
   deliverToConnection(connectionId: string, message: ConnectionMessage): void {
     const session = this.byConnection.get(connectionId);
     if (session === undefined) {
-      if (message.kind === "registered") this.reportGone(message.agentId, connectionId);
+      if (message.kind === "registered") this.reportDisconnected(message.agentId, connectionId);
       return;
     }
     if (message.kind === "registered") this.bind(session, message);
     else if (message.kind === "shutdown") this.shutDown(session, message.message);
-    else this.closeFor(session, "the agent opened a new connection");
+    else this.closeWithReason(session, "the agent opened a new connection");
   }
 
   deliverRevoked(certificate: string): void {
-    for (const session of this.byAgent.values()) this.tellRevoked(session, [certificate]);
+    for (const session of this.byAgent.values()) this.sendRevoked(session, [certificate]);
   }
 
   /** Redirects all agents to the new leader after this master loses leadership. */
@@ -150,50 +152,52 @@ export class AgentSessions {
     if (session.phase === "closed") return;
     // Any frame proves liveness, because a pong may be queued behind many other frames.
     session.pingsUnanswered = 0;
-    const message = this.understood(session, () => messageOfFrame(frame));
+    const message = this.tryDecode(session, () => decodeAgentFrame(frame));
     if (message === undefined) return;
-    if (message === null) this.closeFor(session, "received a frame that is not an agent protocol message");
+    if (message === null)
+      this.closeWithReason(session, "received a frame that is not an agent protocol message");
     else if (message.kind === "register") this.register(session, message);
-    else if (message.kind === "pong") this.ponged(session);
+    else if (message.kind === "pong") this.onPong(session);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
-    } else this.closeFor(session, `received a ${message.kind} frame before the agent registered`);
+    } else this.closeWithReason(session, `received a ${message.kind} frame before the agent registered`);
   }
 
   /**
    * Runs a decoder on data from an agent. An exception closes that agent's connection instead of crashing the master.
    */
-  private understood<Meaning>(session: Session, read: () => Meaning): Meaning | undefined {
+  private tryDecode<Decoded>(session: Session, read: () => Decoded): Decoded | undefined {
     try {
       return read();
     } catch (error) {
       const { agentId, id } = session;
       const why = String(error);
-      this.context.tracer.error("failed to decode agent frame", { agentId, connectionId: id, why });
-      this.closeFor(session, `failed to decode a frame: ${why}`);
+      this.context.logger.error("failed to decode agent frame", { agentId, connectionId: id, why });
+      this.closeWithReason(session, `failed to decode a frame: ${why}`);
       return undefined;
     }
   }
 
   private register(session: Session, frame: RegisterAgent): void {
-    if (session.phase !== "connected") this.closeFor(session, "received a second register frame");
+    if (session.phase !== "connected") this.closeWithReason(session, "received a second register frame");
     else if (!this.context.isLeading()) this.redirectTo(session, this.context.master.status().leader);
     else if (frame.protocolVersion !== PROTOCOL_VERSION) {
-      this.turnAway(session, `protocol version ${frame.protocolVersion} is not supported`, {
+      this.sendRejection(session, `protocol version ${frame.protocolVersion} is not supported`, {
         refused: true,
       });
     } else {
-      const command = this.understood(session, () => registerCommand(frame, session.id));
+      const command = this.tryDecode(session, () => registerCommand(frame, session.id));
       if (command === undefined) return;
       session.instance = frame.instance ?? null;
       session.takesVolumes = frame.takesVolumes === true;
       session.takesRevoked = frame.takesRevoked === true;
-      session.runs = new RunGatherer(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
+      session.launches = new LaunchBatcher(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
         this.write(session, runs),
       );
       const { holder } = session;
       if (command.ok) this.confirm(session, { ...command.value, ...(holder === null ? {} : { holder }) });
-      else this.turnAway(session, `the agent's resources are invalid: ${command.error}`, { refused: true });
+      else
+        this.sendRejection(session, `the agent's resources are invalid: ${command.error}`, { refused: true });
     }
   }
 
@@ -204,78 +208,86 @@ export class AgentSessions {
   private confirm(session: Session, command: RegisterCommand): void {
     session.phase = "confirming";
     session.registration = command;
-    this.askAnswer(session);
+    this.sendPing(session);
   }
 
-  private askAnswer(session: Session): void {
-    session.answers.pinged();
+  private sendPing(session: Session): void {
+    session.liveness.recordPing();
     this.sendTo(session, { kind: "ping" });
   }
 
-  private ponged(session: Session): void {
-    session.answers.ponged();
+  private onPong(session: Session): void {
+    session.liveness.recordPong();
     const { registration } = session;
     if (session.phase !== "confirming" || registration === null) return;
     session.registration = null;
-    if (!this.hasRival(session, registration.agentId)) this.submitRegister(session, registration);
+    if (!this.hasDuplicate(session, registration.agentId)) this.submitRegister(session, registration);
   }
 
   /**
    * Checks for another agent with the same id. The registered agent keeps the id while it is alive. If this returns
    * true, the new agent has already been sent a response.
    */
-  private hasRival(session: Session, agentId: AgentId | null): boolean {
-    const rival = agentId === null ? undefined : (this.byAgent.get(agentId) ?? this.registering.get(agentId));
-    if (rival === undefined || (rival.instance !== null && rival.instance === session.instance)) return false;
-    const sight = rival.answers.look(this.context.clock.monotonicMs(), () => this.askAnswer(rival));
-    if (sight === "gone") {
-      this.closeFor(rival, "another process registered with this agent's id, and this one does not respond");
+  private hasDuplicate(session: Session, agentId: AgentId | null): boolean {
+    const existing =
+      agentId === null ? undefined : (this.byAgent.get(agentId) ?? this.registering.get(agentId));
+    if (existing === undefined || (existing.instance !== null && existing.instance === session.instance))
+      return false;
+    const liveness = existing.liveness.check(this.context.clock.monotonicMs(), () => this.sendPing(existing));
+    if (liveness === "gone") {
+      this.closeWithReason(
+        existing,
+        "another process registered with this agent's id, and this one does not respond",
+      );
       return false;
     }
-    if (sight === "asked") this.redirectTo(session, null);
-    else this.turnAway(session, `Agent ${agentId} is already connected from another process`, { twin: true });
+    if (liveness === "asked") this.redirectTo(session, null);
+    else
+      this.sendRejection(session, `Agent ${agentId} is already connected from another process`, {
+        twin: true,
+      });
     return true;
   }
 
   private submitRegister(session: Session, command: RegisterCommand): void {
     session.phase = "registering";
-    session.comesAs = command.agentId;
+    session.claimedId = command.agentId;
     if (command.agentId !== null) this.registering.set(command.agentId, session);
     session.timer?.cancel();
-    this.keepWaiting(session);
+    this.pingWhileRegistering(session);
     void this.context.master.submit(command).then((outcome) => this.afterRegister(session, outcome));
   }
 
-  private keepWaiting(session: Session): void {
+  private pingWhileRegistering(session: Session): void {
     session.timer = this.context.clock.after(AGENT_REGISTERING_PING_MS, () => {
       if (session.phase !== "registering") return;
-      this.askAnswer(session);
-      this.keepWaiting(session);
+      this.sendPing(session);
+      this.pingWhileRegistering(session);
     });
   }
 
   /** Handles failures only: a successful registration binds the session through its effect. */
   private afterRegister(session: Session, outcome: Outcome): void {
     if (outcome.kind === "done" || session.phase === "closed") return;
-    if (outcome.kind === "rejected") this.refuse(session, outcome.rejection);
+    if (outcome.kind === "rejected") this.handleRejection(session, outcome.rejection);
     else if (outcome.kind === "not-leader") this.redirectTo(session, outcome.leader);
-    else this.closeFor(session, `the registration failed: ${outcome.kind}`);
+    else this.closeWithReason(session, `the registration failed: ${outcome.kind}`);
   }
 
   /** Shuts the agent down, which kills its tasks, only if the cluster has removed it permanently. */
-  private refuse(session: Session, { code, message }: Rejection): void {
+  private handleRejection(session: Session, { code, message }: Rejection): void {
     if (code === "agent-gone" || code === "machine-down") this.shutDown(session, message);
-    else this.turnAway(session, message, code === "agent-not-admitted" ? {} : { refused: true });
+    else this.sendRejection(session, message, code === "agent-not-admitted" ? {} : { refused: true });
   }
 
   /**
    * Rejects the agent but lets it keep its tasks.
    * @param flags the flags of the `redirect` message
    */
-  private turnAway(session: Session, reason: string, how: { refused?: true; twin?: true }): void {
-    this.context.tracer.warn("agent not admitted", { connectionId: session.id, reason });
-    this.sendTo(session, { kind: "redirect", leader: null, reason, ...how });
-    this.closeFor(session, reason);
+  private sendRejection(session: Session, reason: string, flags: { refused?: true; twin?: true }): void {
+    this.context.logger.warn("agent not admitted", { connectionId: session.id, reason });
+    this.sendTo(session, { kind: "redirect", leader: null, reason, ...flags });
+    this.closeWithReason(session, reason);
   }
 
   private bind(
@@ -283,7 +295,8 @@ export class AgentSessions {
     { agentId, drain }: Extract<ConnectionMessage, { readonly kind: "registered" }>,
   ): void {
     const older = this.byAgent.get(agentId);
-    if (older !== undefined && older !== session) this.closeFor(older, "the agent opened a new connection");
+    if (older !== undefined && older !== session)
+      this.closeWithReason(older, "the agent opened a new connection");
     session.phase = "registered";
     session.agentId = agentId;
     this.registering.delete(agentId);
@@ -294,16 +307,16 @@ export class AgentSessions {
       agentId,
       silenceMsMax: AGENT_SILENCE_MS_MAX,
       statusesMax: STATUSES_PER_FRAME_MAX,
-      ...(drain === undefined ? {} : { drain: drainOrder(drain) }),
+      ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
     });
-    this.tellRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
-    this.context.tracer.info("agent connected", { agentId, connectionId: session.id });
+    this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
+    this.context.logger.info("agent connected", { agentId, connectionId: session.id });
     session.timer?.cancel();
     session.timer = this.context.clock.after(AGENT_PING_INTERVAL_MS, () => this.ping(session));
   }
 
-  private tellRevoked(session: Session, certificates: readonly string[]): void {
+  private sendRevoked(session: Session, certificates: readonly string[]): void {
     if (session.takesRevoked && certificates.length > 0)
       this.sendTo(session, { kind: "revoked", certificates });
   }
@@ -311,22 +324,22 @@ export class AgentSessions {
   private ping(session: Session): void {
     if (session.phase !== "registered") return;
     if (session.pingsUnanswered >= AGENT_PINGS_MISSED_MAX) {
-      this.lookAgain(session, () => this.judge(session));
+      this.afterPendingReads(session, () => this.checkMissedPings(session));
       return;
     }
     session.pingsUnanswered += 1;
-    this.askAnswer(session);
+    this.sendPing(session);
     session.timer = this.context.clock.after(AGENT_PING_INTERVAL_MS, () => this.ping(session));
   }
 
-  private judge(session: Session): void {
+  private checkMissedPings(session: Session): void {
     if (session.pingsUnanswered === 0) this.ping(session);
-    else this.closeFor(session, `${AGENT_PINGS_MISSED_MAX} pings without a pong`);
+    else this.closeWithReason(session, `${AGENT_PINGS_MISSED_MAX} pings without a pong`);
   }
 
   /** Delays a timeout briefly, so that frames that arrived while this master was busy are read first. */
-  private lookAgain(session: Session, judge: () => void): void {
-    session.timer = this.context.clock.after(AGENT_LAST_LOOK_MS, judge);
+  private afterPendingReads(session: Session, check: () => void): void {
+    session.timer = this.context.clock.after(AGENT_TIMEOUT_GRACE_MS, check);
   }
 
   /**
@@ -335,10 +348,10 @@ export class AgentSessions {
    */
   private report(session: Session, agentId: AgentId, message: AgentReport): void {
     const now = this.context.clock.wallMs();
-    const command = this.understood(session, () => reportCommand(message, agentId, now));
+    const command = this.tryDecode(session, () => reportCommand(message, agentId, now));
     if (command === undefined || command === null) return;
     if (session.commandsInFlight >= AGENT_COMMANDS_IN_FLIGHT_MAX) {
-      this.closeFor(session, "too many reports are waiting to be committed");
+      this.closeWithReason(session, "too many reports are waiting to be committed");
       return;
     }
     session.commandsInFlight += 1;
@@ -351,7 +364,7 @@ export class AgentSessions {
     if (command.kind === "unregister-agent" && outcome.kind === "done") this.drop(session);
     if (outcome.kind === "rejected") {
       const { message } = outcome.rejection;
-      this.context.tracer.debug("agent report rejected", {
+      this.context.logger.debug("agent report rejected", {
         agentId: session.agentId,
         report: command.kind,
         message,
@@ -360,7 +373,7 @@ export class AgentSessions {
   }
 
   private sendTo(session: Session, message: ToAgent): void {
-    session.runs?.release();
+    session.launches?.flush();
     this.write(session, message);
   }
 
@@ -368,13 +381,13 @@ export class AgentSessions {
     if (session.phase === "closed") return;
     session.connection.send(this.packr.pack(message));
     if (session.connection.bufferedBytes() > AGENT_UNSENT_BYTES_MAX) {
-      this.closeFor(session, "the agent is not reading from its connection");
+      this.closeWithReason(session, "the agent is not reading from its connection");
     }
   }
 
   private shutDown(session: Session, message: string): void {
     this.sendTo(session, { kind: "shutdown", message });
-    this.closeFor(session, `shut down: ${message}`);
+    this.closeWithReason(session, `shut down: ${message}`);
   }
 
   private redirectTo(session: Session, leader: MemberId | null): void {
@@ -383,19 +396,19 @@ export class AgentSessions {
     this.drop(session);
   }
 
-  private closeFor(session: Session, reason: string): void {
+  private closeWithReason(session: Session, reason: string): void {
     if (session.phase === "closed") return;
     session.connection.close();
-    this.ended(session, reason);
+    this.onClosed(session, reason);
   }
 
   /** Cleans up a closed connection, and reports the disconnection if the agent was registered on it. */
-  private ended(session: Session, reason: string): void {
+  private onClosed(session: Session, reason: string): void {
     if (session.phase === "closed") return;
     const { agentId } = session;
-    this.context.tracer.info("agent connection closed", { agentId, connectionId: session.id, reason });
-    this.forget(session);
-    if (agentId !== null) this.reportGone(agentId, session.id);
+    this.context.logger.info("agent connection closed", { agentId, connectionId: session.id, reason });
+    this.removeSession(session);
+    if (agentId !== null) this.reportDisconnected(agentId, session.id);
   }
 
   /**
@@ -403,22 +416,22 @@ export class AgentSessions {
    */
   private drop(session: Session): void {
     session.connection.close();
-    this.forget(session);
+    this.removeSession(session);
   }
 
-  private forget(session: Session): void {
+  private removeSession(session: Session): void {
     session.phase = "closed";
     session.timer?.cancel();
     this.byConnection.delete(session.id);
-    if (session.comesAs !== null && this.registering.get(session.comesAs) === session) {
-      this.registering.delete(session.comesAs);
+    if (session.claimedId !== null && this.registering.get(session.claimedId) === session) {
+      this.registering.delete(session.claimedId);
     }
     if (session.agentId !== null && this.byAgent.get(session.agentId) === session) {
       this.byAgent.delete(session.agentId);
     }
   }
 
-  private reportGone(agentId: AgentId, connectionId: string): void {
+  private reportDisconnected(agentId: AgentId, connectionId: string): void {
     void this.context.master.submit({ kind: "disconnect-agent", agentId, connectionId });
   }
 }

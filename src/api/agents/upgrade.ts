@@ -16,11 +16,11 @@ const SWITCHING = [
 const CHALLENGE = 'WWW-Authenticate: Basic realm="tepui-master-agents"\r\n';
 
 /** @param status a status line such as `400 Bad Request` */
-export function refuseUpgrade(socket: Duplex, status: string): void {
+export function rejectUpgrade(socket: Duplex, status: string): void {
   socket.on("error", () => socket.destroy());
   const challenge = status.startsWith("401") ? CHALLENGE : "";
-  const answer = `HTTP/1.1 ${status}\r\n${challenge}Connection: close\r\nContent-Length: 0\r\n\r\n`;
-  socket.end(answer, () => socket.destroy());
+  const response = `HTTP/1.1 ${status}\r\n${challenge}Connection: close\r\nContent-Length: 0\r\n\r\n`;
+  socket.end(response, () => socket.destroy());
 }
 
 /**

@@ -3,25 +3,25 @@
 // build.
 import type { Clock } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
-import { Moment } from "../../state/checkpoint/moment.ts";
-import { ANSWER_REST_MS, ANSWER_SLICE_MS } from "../limits.ts";
+import { ReadView } from "../../state/checkpoint/moment.ts";
+import { BUILD_PAUSE_MS, BUILD_SLICE_MS } from "../limits.ts";
 
 /** A computation that yields wherever it may be paused. */
-export type Steps<Made> = Generator<void, Made>;
+export type Steps<Value> = Generator<void, Value>;
 
 /** The source of the state: a master or a read replica. */
 export type WatchedState = Pick<Master, "state" | "watch" | "confirmRead">;
 
 /** The length of a time slice and of the pause after it, in milliseconds. */
-export interface Pace {
+export interface TimeSlicing {
   readonly sliceMs: number;
-  readonly restMs: number;
+  readonly pauseMs: number;
 }
 
-const BESIDE_THE_LEADERS_WORK: Pace = { sliceMs: ANSWER_SLICE_MS, restMs: ANSWER_REST_MS };
+const LEADER_TIME_SLICING: TimeSlicing = { sliceMs: BUILD_SLICE_MS, pauseMs: BUILD_PAUSE_MS };
 
-export interface Built<Made> {
-  readonly made: Made;
+export interface BuildResult<Value> {
+  readonly value: Value;
   /**
    * Resolves to whether the state in the response was committed and this master's leadership was confirmed after the
    * request.
@@ -32,34 +32,34 @@ export interface Built<Made> {
 /** A requested build. */
 interface Job {
   /** Starts the build on the current state. */
-  begin(): Steps<void>;
-  readonly built: Promise<Built<unknown> | null>;
-  readonly abandon: () => void;
-  readonly failed: (error: unknown) => void;
+  start(): Steps<void>;
+  readonly built: Promise<BuildResult<unknown> | null>;
+  readonly abort: () => void;
+  readonly reject: (error: unknown) => void;
 }
 
-export class Answers {
+export class BuildQueue {
   readonly #master: WatchedState;
   readonly #clock: Clock;
-  readonly #pace: Pace;
+  readonly #slicing: TimeSlicing;
   /** Running builds by key, in round-robin order. */
-  readonly #underWay = new Map<string, { readonly job: Job; readonly steps: Steps<void> }>();
+  readonly #running = new Map<string, { readonly job: Job; readonly steps: Steps<void> }>();
   /** Queued builds by key. Each starts when the running build with the same key finishes. */
   readonly #waiting = new Map<string, Job>();
-  #isResting = false;
+  #isPaused = false;
 
   constructor({
     master,
     clock,
-    pace = BESIDE_THE_LEADERS_WORK,
+    slicing = LEADER_TIME_SLICING,
   }: {
     readonly master: WatchedState;
     readonly clock: Clock;
-    readonly pace?: Pace;
+    readonly slicing?: TimeSlicing;
   }) {
     this.#master = master;
     this.#clock = clock;
-    this.#pace = pace;
+    this.#slicing = slicing;
   }
 
   /**
@@ -67,89 +67,92 @@ export class Answers {
    * @param build starts immediately if no other build is running
    * @returns null if the build is aborted
    */
-  ask<Made>(name: string, build: (moment: Moment) => Steps<Made>): Promise<Built<Made> | null> {
-    const job = this.#waiting.get(name) ?? this.#jobOf(build);
-    if (this.#underWay.has(name)) this.#waiting.set(name, job);
-    else this.#begin(name, job);
-    return job.built as Promise<Built<Made> | null>;
+  request<Value>(
+    key: string,
+    build: (readView: ReadView) => Steps<Value>,
+  ): Promise<BuildResult<Value> | null> {
+    const job = this.#waiting.get(key) ?? this.#createJob(build);
+    if (this.#running.has(key)) this.#waiting.set(key, job);
+    else this.#start(key, job);
+    return job.built as Promise<BuildResult<Value> | null>;
   }
 
   /** Aborts all builds after this master loses leadership. */
-  abandon(): void {
-    for (const { job, steps } of this.#underWay.values()) {
+  abort(): void {
+    for (const { job, steps } of this.#running.values()) {
       steps.return();
-      job.abandon();
+      job.abort();
     }
-    for (const job of this.#waiting.values()) job.abandon();
-    this.#underWay.clear();
+    for (const job of this.#waiting.values()) job.abort();
+    this.#running.clear();
     this.#waiting.clear();
   }
 
-  #jobOf(build: (moment: Moment) => Steps<unknown>): Job {
-    let resolve: (built: Built<unknown> | null) => void = () => undefined;
-    let failed: (error: unknown) => void = () => undefined;
-    const built = new Promise<Built<unknown> | null>((...both) => {
-      [resolve, failed] = both;
+  #createJob(build: (readView: ReadView) => Steps<unknown>): Job {
+    let resolve: (built: BuildResult<unknown> | null) => void = () => undefined;
+    let reject: (error: unknown) => void = () => undefined;
+    const built = new Promise<BuildResult<unknown> | null>((...both) => {
+      [resolve, reject] = both;
     });
     const master = this.#master;
-    const begin = function* (): Steps<void> {
+    const start = function* (): Steps<void> {
       const confirmed = master.confirmRead();
-      const moment = new Moment(master.state());
-      const end = master.watch((event) => moment.before(event));
+      const readView = new ReadView(master.state());
+      const unwatch = master.watch((event) => readView.before(event));
       try {
-        const made = yield* build(moment);
-        resolve({ made, confirmed });
+        const value = yield* build(readView);
+        resolve({ value, confirmed });
       } finally {
-        end();
+        unwatch();
       }
     };
-    return { begin, built, abandon: () => resolve(null), failed };
+    return { start, built, abort: () => resolve(null), reject };
   }
 
-  #begin(name: string, job: Job): void {
-    this.#underWay.set(name, { job, steps: job.begin() });
-    if (!this.#isResting) this.#work();
+  #start(key: string, job: Job): void {
+    this.#running.set(key, { job, steps: job.start() });
+    if (!this.#isPaused) this.#runSlice();
   }
 
   /** Runs one time slice, advancing as many builds as fit in it. */
-  #work(): void {
+  #runSlice(): void {
     const started = this.#clock.monotonicMs();
     do {
-      this.#workOnNext(started);
-    } while (this.#underWay.size > 0 && this.#clock.monotonicMs() - started < this.#pace.sliceMs);
-    if (this.#underWay.size === 0) return;
-    this.#isResting = true;
-    this.#clock.after(this.#pace.restMs, () => {
-      this.#isResting = false;
-      this.#work();
+      this.#advanceNext(started);
+    } while (this.#running.size > 0 && this.#clock.monotonicMs() - started < this.#slicing.sliceMs);
+    if (this.#running.size === 0) return;
+    this.#isPaused = true;
+    this.#clock.after(this.#slicing.pauseMs, () => {
+      this.#isPaused = false;
+      this.#runSlice();
     });
   }
 
-  #workOnNext(started: number): void {
-    for (const [name, { job, steps }] of this.#underWay) {
-      this.#underWay.delete(name);
-      if (this.#isDone(job, steps, started)) this.#beginNext(name);
-      else this.#underWay.set(name, { job, steps });
+  #advanceNext(started: number): void {
+    for (const [key, { job, steps }] of this.#running) {
+      this.#running.delete(key);
+      if (this.#advance(job, steps, started)) this.#startNext(key);
+      else this.#running.set(key, { job, steps });
       return;
     }
   }
 
-  #isDone(job: Job, steps: Steps<void>, started: number): boolean {
+  #advance(job: Job, steps: Steps<void>, started: number): boolean {
     try {
       do {
         if (steps.next().done === true) return true;
-      } while (this.#clock.monotonicMs() - started < this.#pace.sliceMs);
+      } while (this.#clock.monotonicMs() - started < this.#slicing.sliceMs);
       return false;
     } catch (error) {
-      job.failed(error);
+      job.reject(error);
       return true;
     }
   }
 
-  #beginNext(name: string): void {
-    const next = this.#waiting.get(name);
+  #startNext(key: string): void {
+    const next = this.#waiting.get(key);
     if (next === undefined) return;
-    this.#waiting.delete(name);
-    this.#underWay.set(name, { job: next, steps: next.begin() });
+    this.#waiting.delete(key);
+    this.#running.set(key, { job: next, steps: next.start() });
   }
 }

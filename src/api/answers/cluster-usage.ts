@@ -1,15 +1,15 @@
 // Computes the used and offered resources of each agent, the first step of most list responses.
 import type { ClientNumber } from "../../allocator/model.ts";
 import type { Resources } from "../../allocator/resources.ts";
-import { grouped } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/grouped.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
-import type { AgentAtMoment, Moment } from "../../state/checkpoint/moment.ts";
+import type { AgentInView, ReadView } from "../../state/checkpoint/moment.ts";
 import type { Agent, AgentSpec, InverseOffer, Offer, Task } from "../../state/model.ts";
 import { type Usage, UsageSums } from "../operator/usage.ts";
 import type { Steps } from "./answers.ts";
 import type { ListKind } from "./pages.ts";
 
-export interface AgentInUse extends Omit<AgentAtMoment, "entry"> {
+export interface AgentWithUsage extends Omit<AgentInView, "entry"> {
   readonly usage: Usage;
   /** The inputs of `usage`: allocator clients, their allocations, and offers. None of them is mutated in place. */
   readonly held: readonly (ClientNumber | Resources | Offer)[];
@@ -17,32 +17,32 @@ export interface AgentInUse extends Omit<AgentAtMoment, "entry"> {
 
 export interface ClusterUsage {
   /** Includes unreachable agents. */
-  readonly agents: readonly AgentInUse[];
+  readonly agents: readonly AgentWithUsage[];
   readonly specs: ReadonlyMap<AgentId, AgentSpec>;
   readonly usage: UsageSums;
   readonly offers: ReadonlyMap<FrameworkId, readonly Offer[]>;
   readonly inverseOffers: ReadonlyMap<FrameworkId, readonly (readonly [AgentId, InverseOffer])[]>;
 }
 
-export function* clusterUsage(moment: Moment): Steps<ClusterUsage> {
-  const usage = new UsageSums(moment);
-  const agents: AgentInUse[] = [];
+export function* clusterUsage(readView: ReadView): Steps<ClusterUsage> {
+  const usage = new UsageSums(readView);
+  const agents: AgentWithUsage[] = [];
   const specs = new Map<AgentId, AgentSpec>();
   yield;
-  for (const each of moment.agents()) {
+  for (const each of readView.agents()) {
     const { key, agent, entry } = each;
     specs.set(agent.id, agent.spec);
     const held = [...[...(entry?.allocations ?? [])].flat(), ...usage.offersOn(agent.id)];
     agents.push({ key, agent, usage: usage.add(each), held });
     yield;
   }
-  const offers = grouped(moment.offers, ({ frameworkId }) => frameworkId);
-  const inverse = moment.inverseOffers.map(([agentId, frameworkId, offer]) => ({
+  const offers = groupBy(readView.offers, ({ frameworkId }) => frameworkId);
+  const inverse = readView.inverseOffers.map(([agentId, frameworkId, offer]) => ({
     frameworkId,
     of: [agentId, offer] as const,
   }));
   const inverseOffers = new Map(
-    [...grouped(inverse, ({ frameworkId }) => frameworkId)].map(([id, all]) => [
+    [...groupBy(inverse, ({ frameworkId }) => frameworkId)].map(([id, all]) => [
       id,
       all.map((each) => each.of),
     ]),
@@ -55,13 +55,13 @@ export function isReachable({ connection }: Agent): boolean {
 }
 
 /** Describes a list of agents. `encode` may depend only on the fields in `dependencies`. */
-export function agentKind(
-  encode: (agent: AgentInUse) => string | Uint8Array,
-): ListKind<AgentInUse, AgentInUse> {
+export function agentListKind(
+  encode: (agent: AgentWithUsage) => string | Uint8Array,
+): ListKind<AgentWithUsage, AgentWithUsage> {
   return {
     key: ({ key }) => key,
     read: (agent) => agent,
-    basis: ({ agent, held }) => [
+    dependencies: ({ agent, held }) => [
       agent.spec,
       agent.connection.kind,
       agent.reregisteredAt,
@@ -74,12 +74,15 @@ export function agentKind(
 }
 
 /** Describes a list of tasks. Only a task's state and statuses change after launch. */
-export function taskKind(moment: Moment, encode: (task: Task) => string | Uint8Array): ListKind<Task, Task> {
+export function taskListKind(
+  readView: ReadView,
+  encode: (task: Task) => string | Uint8Array,
+): ListKind<Task, Task> {
   return {
     key: (task) => task,
-    read: (task) => moment.taskThen(task),
-    basis: ({ state, statuses }) => [state, statuses.at(-1)],
-    hasBasis: ({ state, statuses }, [before, newest]) => state === before && statuses.at(-1) === newest,
+    read: (task) => readView.readTask(task),
+    dependencies: ({ state, statuses }) => [state, statuses.at(-1)],
+    isUnchanged: ({ state, statuses }, [before, newest]) => state === before && statuses.at(-1) === newest,
     encode,
   };
 }

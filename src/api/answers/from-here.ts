@@ -6,24 +6,26 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import { badRequest, type Reply } from "../http/reply.ts";
 
 /** The requests that every master's read replica can serve. */
-const LISTS: ReadonlySet<PathName | MasterCallType | undefined> = new Set<PathName | MasterCallType>([
-  "ANY /state",
-  "ANY /state-summary",
-  "ANY /slaves",
-  "ANY /frameworks",
-  "ANY /tasks",
-  "ANY /roles",
-  "GET_STATE",
-  "GET_AGENTS",
-  "GET_FRAMEWORKS",
-  "GET_EXECUTORS",
-  "GET_TASKS",
-  "GET_ROLES",
-  "SUBSCRIBE",
-]);
+const FOLLOWER_READS: ReadonlySet<PathName | MasterCallType | undefined> = new Set<PathName | MasterCallType>(
+  [
+    "ANY /state",
+    "ANY /state-summary",
+    "ANY /slaves",
+    "ANY /frameworks",
+    "ANY /tasks",
+    "ANY /roles",
+    "GET_STATE",
+    "GET_AGENTS",
+    "GET_FRAMEWORKS",
+    "GET_EXECUTORS",
+    "GET_TASKS",
+    "GET_ROLES",
+    "SUBSCRIBE",
+  ],
+);
 
 /** How up to date a response to `?from=here` is. */
-export interface Standing {
+export interface Freshness {
   /** The response includes at least all log entries up to this index. */
   readonly index: number;
   /** How long before the request `index` was the leader's commit index, in milliseconds. */
@@ -31,11 +33,11 @@ export interface Standing {
 }
 
 /** @returns the maximum age of the response in milliseconds, or null if the leader must serve it */
-export function ageWanted(
+export function parseMaxAge(
   name: PathName | MasterCallType | undefined,
   query: URLSearchParams,
 ): Result<number | null, Reply> {
-  const from = LISTS.has(name) ? query.get("from") : null;
+  const from = FOLLOWER_READS.has(name) ? query.get("from") : null;
   if (from === null || from === "leader") return ok(null);
   if (from !== "here") return err(badRequest(`Invalid from '${from}': expecting here or leader`));
   const age = query.get("max_age")?.trim() || "0";
@@ -43,13 +45,13 @@ export function ageWanted(
   return ok(Number(age) * 1_000);
 }
 
-export function withStanding(reply: Reply, standing: Standing | null): Reply {
-  if (standing === null || reply.status !== 200) return reply;
-  return { ...reply, headers: [...standingHeaders(standing), ...reply.headers] };
+export function withFreshness(reply: Reply, freshness: Freshness | null): Reply {
+  if (freshness === null || reply.status !== 200) return reply;
+  return { ...reply, headers: [...freshnessHeaders(freshness), ...reply.headers] };
 }
 
 /** Returns alternating header names and values. */
-export function standingHeaders(standing: Standing | null): readonly string[] {
-  if (standing === null) return [];
-  return ["Age", `${Math.ceil(standing.ageMs / 1_000)}`, "Tepui-Index", `${standing.index}`];
+export function freshnessHeaders(freshness: Freshness | null): readonly string[] {
+  if (freshness === null) return [];
+  return ["Age", `${Math.ceil(freshness.ageMs / 1_000)}`, "Tepui-Index", `${freshness.index}`];
 }

@@ -1,26 +1,26 @@
 // Lets a follower fetch the leader's commit index. A response that includes that entry is as fresh as the leader's own.
-import type { ApiBasics } from "../basics.ts";
-import { farEndOf, type KnownEnds } from "../passing/far-ends.ts";
-import { type FarEnd, send } from "../passing/relay.ts";
+import type { BaseContext } from "../basics.ts";
+import { resolveUpstream, type UpstreamContext } from "../passing/far-ends.ts";
+import { sendUpstream, type Upstream } from "../passing/relay.ts";
 
 /** After this timeout the leader may have been deposed, and the client is redirected to it or its successor. */
-const ANSWER_MS_MAX = 5_000;
+const TIMEOUT_MS = 5_000;
 
 export interface Committed {
   readonly index: number;
   /** When the request to the leader was sent, in monotonic milliseconds. */
-  readonly askedAt: number;
+  readonly requestedAt: number;
 }
 
-export type LeaderAsked = KnownEnds & Pick<ApiBasics, "clock">;
+export type LeaderCommitOptions = UpstreamContext & Pick<BaseContext, "clock">;
 
 export class LeaderCommit {
-  readonly #asked: LeaderAsked;
-  #known: Committed | null = null;
-  #asking: Promise<void> | null = null;
+  readonly #options: LeaderCommitOptions;
+  #cached: Committed | null = null;
+  #inFlight: Promise<void> | null = null;
 
-  constructor(asked: LeaderAsked) {
-    this.#asked = asked;
+  constructor(options: LeaderCommitOptions) {
+    this.#options = options;
   }
 
   /**
@@ -28,44 +28,44 @@ export class LeaderCommit {
    * @returns null if the leader does not respond
    */
   async within(ageMsMax: number): Promise<Committed | null> {
-    const from = this.#asked.clock.monotonicMs() - ageMsMax;
-    if (ageMsMax === 0 || this.#known === null || this.#known.askedAt < from) await this.#askAnew();
-    return this.#known !== null && this.#known.askedAt >= from ? this.#known : null;
+    const from = this.#options.clock.monotonicMs() - ageMsMax;
+    if (ageMsMax === 0 || this.#cached === null || this.#cached.requestedAt < from) await this.#refresh();
+    return this.#cached !== null && this.#cached.requestedAt >= from ? this.#cached : null;
   }
 
   /** Concurrent calls share one request. */
-  async #askAnew(): Promise<void> {
+  async #refresh(): Promise<void> {
     // A request in flight may have started too early.
-    await this.#asking;
-    this.#asking ??= this.#ask().finally(() => {
-      this.#asking = null;
+    await this.#inFlight;
+    this.#inFlight ??= this.#fetch().finally(() => {
+      this.#inFlight = null;
     });
-    await this.#asking;
+    await this.#inFlight;
   }
 
-  async #ask(): Promise<void> {
-    const { clock } = this.#asked;
-    const askedAt = clock.monotonicMs();
-    const leader = farEndOf(this.#asked, "leader", "");
+  async #fetch(): Promise<void> {
+    const { clock } = this.#options;
+    const requestedAt = clock.monotonicMs();
+    const leader = resolveUpstream(this.#options, "leader", "");
     if (!leader.ok) return;
-    const over = new AbortController();
-    const timer = clock.after(ANSWER_MS_MAX, () => over.abort());
-    const index = await committedAt(leader.value, over.signal);
+    const abort = new AbortController();
+    const timer = clock.after(TIMEOUT_MS, () => abort.abort());
+    const index = await fetchCommitIndex(leader.value, abort.signal);
     timer.cancel();
-    if (index !== null) this.#known = { index, askedAt };
+    if (index !== null) this.#cached = { index, requestedAt };
   }
 }
 
-async function committedAt(leader: FarEnd, over: AbortSignal): Promise<number | null> {
-  const errand = { method: "GET", path: "/tepui/v1/committed", body: "", headers: {} };
-  const answer = await send(leader, errand, over);
-  if ("body" in answer) return null;
-  const said = Buffer.concat(await answer.toArray().catch(() => [])).toString("utf8");
+async function fetchCommitIndex(leader: Upstream, abort: AbortSignal): Promise<number | null> {
+  const request = { method: "GET", path: "/tepui/v1/committed", body: "", headers: {} };
+  const response = await sendUpstream(leader, request, abort);
+  if ("body" in response) return null;
+  const body = Buffer.concat(await response.toArray().catch(() => [])).toString("utf8");
   // Older masters do not have this endpoint.
-  return answer.statusCode === 200 ? indexIn(said) : null;
+  return response.statusCode === 200 ? parseIndex(body) : null;
 }
 
-function indexIn(json: string): number | null {
+function parseIndex(json: string): number | null {
   try {
     const { index } = JSON.parse(json) as { readonly index?: unknown };
     return typeof index === "number" ? index : null;

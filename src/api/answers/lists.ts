@@ -1,33 +1,33 @@
 // Maps each list query to its builder, shares builds between concurrent clients, and expires the builders' caches.
-import type { Pieces } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/composed.ts";
 import type { Timer } from "../../kernel/ports.ts";
-import type { Moment } from "../../state/checkpoint/moment.ts";
-import type { ApiBasics } from "../basics.ts";
+import type { ReadView } from "../../state/checkpoint/moment.ts";
+import type { BaseContext } from "../basics.ts";
 import type { Format } from "../http/formats.ts";
-import { PAGES_KEPT_MS } from "../limits.ts";
+import { PAGE_CACHE_TTL_MS } from "../limits.ts";
 import { LegacyState } from "../paths/state.ts";
 import { StateSummary } from "../paths/summary.ts";
-import type { OwnFacts } from "../types.ts";
-import { Answers, type Built, type Pace, type Steps, type WatchedState } from "./answers.ts";
+import type { OwnMasterInfo } from "../types.ts";
+import { BuildQueue, type BuildResult, type Steps, type TimeSlicing, type WatchedState } from "./answers.ts";
 import { OperatorLists } from "./operator-lists.ts";
-import type { ListQuestion } from "./questions.ts";
-import { rolesAnswer } from "./roles-answer.ts";
+import type { ListQuery } from "./questions.ts";
+import { buildRolesResponse } from "./roles-answer.ts";
 import { tasksPage } from "./tasks-page.ts";
 
-export interface ListsOptions extends Pick<ApiBasics, "clock" | "advertised" | "startedAt" | "flags"> {
+export interface ListsOptions extends Pick<BaseContext, "clock" | "advertised" | "startedAt" | "flags"> {
   readonly master: WatchedState;
-  readonly pace?: Pace;
+  readonly slicing?: TimeSlicing;
   /** Returns the leader's details. Absent or null if this master is the leader. */
-  leads?(): OwnFacts["advertised"] | null;
+  leaderInfo?(): OwnMasterInfo["advertised"] | null;
 }
 
-interface Keeping {
+interface Cache {
   forget(): void;
 }
 
 export class Lists {
   readonly #options: ListsOptions;
-  readonly #answers: Answers;
+  readonly #builds: BuildQueue;
   readonly #messages: Readonly<Record<Format, OperatorLists>> = {
     json: new OperatorLists("json"),
     protobuf: new OperatorLists("protobuf"),
@@ -35,63 +35,63 @@ export class Lists {
   readonly #legacy: LegacyState;
   readonly #summary = new StateSummary();
   /** The expiry timer of each cache. */
-  readonly #keeping = new Map<Keeping, Timer>();
+  readonly #expiryTimers = new Map<Cache, Timer>();
 
   constructor(options: ListsOptions) {
     this.#options = options;
-    this.#answers = new Answers(options);
+    this.#builds = new BuildQueue(options);
     this.#legacy = new LegacyState(options);
   }
 
   /** @returns the same promise for all clients that share a build; it resolves to null if the build is aborted */
-  ask(question: ListQuestion): Promise<Built<Pieces> | null> {
-    return this.#answers.ask(JSON.stringify(question), this.#builderOf(question));
+  query(query: ListQuery): Promise<BuildResult<Chunks> | null> {
+    return this.#builds.request(JSON.stringify(query), this.#builderOf(query));
   }
 
   /** Aborts all builds and clears the caches. */
-  end(): void {
-    this.#answers.abandon();
-    for (const [kept, timer] of this.#keeping) {
+  close(): void {
+    this.#builds.abort();
+    for (const [cache, timer] of this.#expiryTimers) {
       timer.cancel();
-      kept.forget();
+      cache.forget();
     }
-    this.#keeping.clear();
+    this.#expiryTimers.clear();
   }
 
-  #builderOf(question: ListQuestion): (moment: Moment) => Steps<Pieces> {
-    switch (question.kind) {
+  #builderOf(query: ListQuery): (readView: ReadView) => Steps<Chunks> {
+    switch (query.kind) {
       case "message": {
-        const lists = this.#kept(this.#messages[question.format]);
-        return (moment) => lists[question.name](moment);
+        const lists = this.#touch(this.#messages[query.format]);
+        return (readView) => lists[query.name](readView);
       }
       case "state": {
-        const legacy = this.#kept(this.#legacy);
-        return (moment) => legacy.of(moment);
+        const legacy = this.#touch(this.#legacy);
+        return (readView) => legacy.build(readView);
       }
       case "slaves":
       case "frameworks": {
-        const legacy = this.#kept(this.#legacy);
-        return (moment) => legacy[question.kind](moment, question.wanted);
+        const legacy = this.#touch(this.#legacy);
+        return (readView) => legacy[query.kind](readView, query.id);
       }
       case "summary": {
-        const summary = this.#kept(this.#summary);
+        const summary = this.#touch(this.#summary);
         const { host } = this.#options.advertised();
-        return (moment) => summary.of(moment, host);
+        return (readView) => summary.build(readView, host);
       }
       case "tasks":
-        return (moment) => tasksPage(moment, question.asked);
+        return (readView) => tasksPage(readView, query.page);
       case "roles":
-        return (moment) => rolesAnswer(moment, question.form);
+        return (readView) => buildRolesResponse(readView, query.form);
     }
   }
 
-  #kept<Kept extends Keeping>(kept: Kept): Kept {
-    this.#keeping.get(kept)?.cancel();
-    const end = (): void => {
-      this.#keeping.delete(kept);
-      kept.forget();
+  #touch<C extends Cache>(cache: C): C {
+    this.#expiryTimers.get(cache)?.cancel();
+    const expire = (): void => {
+      this.#expiryTimers.delete(cache);
+      cache.forget();
     };
-    this.#keeping.set(kept, this.#options.clock.after(PAGES_KEPT_MS, end));
-    return kept;
+    this.#expiryTimers.set(cache, this.#options.clock.after(PAGE_CACHE_TTL_MS, expire));
+    return cache;
   }
 }

@@ -4,18 +4,18 @@ import type { Format } from "../http/formats.ts";
 /** All of GET_STATE, or one of its parts. */
 export type ListName = "state" | "agents" | "frameworks" | "executors" | "tasks";
 
-export type ListQuestion =
+export type ListQuery =
   /** A message within a MasterResponse. */
   | { readonly kind: "message"; readonly name: ListName; readonly format: Format }
   | { readonly kind: "state" | "summary" }
   /** One item, selected by its id, or all items if the id is null. */
-  | { readonly kind: "slaves" | "frameworks"; readonly wanted: string | null }
-  | { readonly kind: "tasks"; readonly asked: AskedTasks }
+  | { readonly kind: "slaves" | "frameworks"; readonly id: string | null }
+  | { readonly kind: "tasks"; readonly page: TasksQuery }
   /** A complete MasterResponse, or the body of `/roles`. */
   | { readonly kind: "roles"; readonly form: Format | "legacy" };
 
 /** Selects one page of the task list. */
-export interface AskedTasks {
+export interface TasksQuery {
   readonly limit: number;
   readonly offset: number;
   /** Oldest first. */
@@ -26,11 +26,11 @@ export interface AskedTasks {
 }
 
 /** Returns the key that identifies a repeated query, or null for a query whose pages are not worth caching. */
-export function seriesOf(question: ListQuestion): string | null {
-  const isOfAll = question.kind !== "tasks" && question.kind !== "roles" && !hasWanted(question);
-  return isOfAll ? JSON.stringify(question) : null;
+export function seriesOf(query: ListQuery): string | null {
+  const isFullList = query.kind !== "tasks" && query.kind !== "roles" && !selectsOne(query);
+  return isFullList ? JSON.stringify(query) : null;
 }
 
-function hasWanted(question: ListQuestion): boolean {
-  return "wanted" in question && question.wanted !== null;
+function selectsOne(query: ListQuery): boolean {
+  return "id" in query && query.id !== null;
 }

@@ -1,16 +1,16 @@
 // Builds the responses to GET_ROLES and `/roles`.
-import type { Pieces } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import type { Moment } from "../../state/checkpoint/moment.ts";
+import type { ReadView } from "../../state/checkpoint/moment.ts";
 import { encode, type Format } from "../http/formats.ts";
 import { roleView } from "../operator/role-view.ts";
-import { rolesOf } from "../operator/roles.ts";
+import { collectRoles } from "../operator/roles.ts";
 import { rolesJson } from "../paths/roles.ts";
 import type { Steps } from "./answers.ts";
 
 /** @param form the format of the MasterResponse, or `legacy` for the JSON of `/roles` */
-export function* rolesAnswer(moment: Moment, form: Format | "legacy"): Steps<Pieces> {
-  const all = yield* rolesOf(moment);
+export function* buildRolesResponse(readView: ReadView, form: Format | "legacy"): Steps<Chunks> {
+  const all = yield* collectRoles(readView);
   if (form === "legacy") return [Buffer.from(rolesJson(all))];
   const response = { type: "GET_ROLES", get_roles: { roles: all.map(roleView) } } as const;
   return [encode(messageTypes.MasterResponse, form, response)];

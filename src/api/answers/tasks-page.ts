@@ -1,31 +1,31 @@
 // Builds one page of the task list, sorted by launch time.
-import type { Pieces } from "../../contract/composed.ts";
-import type { Moment } from "../../state/checkpoint/moment.ts";
+import type { Chunks } from "../../contract/composed.ts";
+import type { ReadView } from "../../state/checkpoint/moment.ts";
 import type { Framework, Task } from "../../state/model.ts";
-import { taskOf } from "../paths/shown.ts";
-import { item, objectWith } from "../paths/state.ts";
+import { taskJson } from "../paths/shown.ts";
+import { encodeListItem, spliceLists } from "../paths/state.ts";
 import type { Steps } from "./answers.ts";
-import type { AskedTasks } from "./questions.ts";
+import type { TasksQuery } from "./questions.ts";
 
-export function* tasksPage(moment: Moment, asked: AskedTasks): Steps<Pieces> {
-  moment.skipAgents();
-  const { offset, limit, isAscending } = asked;
-  const found = yield* wantedTasks(moment, asked);
+export function* tasksPage(readView: ReadView, query: TasksQuery): Steps<Chunks> {
+  readView.skipAgents();
+  const { offset, limit, isAscending } = query;
+  const found = yield* findTasks(readView, query);
   found.sort((a, b) => (isAscending ? a.launchedAt - b.launchedAt : b.launchedAt - a.launchedAt));
   yield;
   const tasks: Uint8Array[] = [];
   for (const task of found.slice(offset, offset + limit)) {
-    tasks.push(Buffer.from(item(taskOf(moment.taskThen(task)))));
+    tasks.push(Buffer.from(encodeListItem(taskJson(readView.readTask(task)))));
     yield;
   }
-  return objectWith({ tasks: [] }, { tasks });
+  return spliceLists({ tasks: [] }, { tasks });
 }
 
 /** Reads only ids and launch times, which never change. */
-function* wantedTasks(moment: Moment, { frameworkId, taskId }: AskedTasks): Steps<Task[]> {
+function* findTasks(readView: ReadView, { frameworkId, taskId }: TasksQuery): Steps<Task[]> {
   const found: Task[] = [];
-  for (const framework of [...moment.frameworks, ...moment.completedFrameworks]) {
-    const all = frameworkId === null || framework.id === frameworkId ? listsOf(moment, framework) : [];
+  for (const framework of [...readView.frameworks, ...readView.completedFrameworks]) {
+    const all = frameworkId === null || framework.id === frameworkId ? listsOf(readView, framework) : [];
     for (const list of all) {
       for (const task of list) if (taskId === null || task.id === taskId) found.push(task);
       yield;
@@ -34,10 +34,10 @@ function* wantedTasks(moment: Moment, { frameworkId, taskId }: AskedTasks): Step
   return found;
 }
 
-function listsOf(moment: Moment, framework: Framework): readonly (readonly Task[])[] {
+function listsOf(readView: ReadView, framework: Framework): readonly (readonly Task[])[] {
   return [
-    moment.tasksOf(framework),
-    moment.unreachableTasksOf(framework),
-    moment.completedTasksOf(framework),
+    readView.tasksOf(framework),
+    readView.unreachableTasksOf(framework),
+    readView.completedTasksOf(framework),
   ];
 }

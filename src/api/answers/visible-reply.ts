@@ -1,64 +1,64 @@
 // Filters responses for clients that may not view everything, unless the read replica has already done so.
-import { type Viewer, visibleTo } from "../../access/visible.ts";
-import type { Row } from "../../contract/call-rows.ts";
+import { filterResponse, type Viewer } from "../../access/visible.ts";
+import type { AccessSpec } from "../../contract/call-rows.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import type { Caller } from "../../contract/permissions.ts";
+import type { Principal } from "../../contract/permissions.ts";
 import type { MasterResponse } from "../../contract/types.ts";
 import type { ApiContext } from "../context.ts";
 import { CONTENT_TYPES, decode, encode, type Format } from "../http/formats.ts";
 import { legacyJson, message, type Reply, text } from "../http/reply.ts";
-import { type Eyes, subjectOfFramework } from "./seen.ts";
+import { findFrameworkAclObject, type ViewFilter } from "./seen.ts";
 
 /** Filters a response of the operator API. */
-export function visibleMessage(
+export function filterOperatorReply(
   context: ApiContext,
-  caller: Caller | null,
-  row: Row,
+  principal: Principal | null,
+  row: AccessSpec,
   format: Format,
   reply: Reply | null,
 ): Reply | null {
-  const isWhole = reply?.status === 200 && !context.reads.isSeen;
-  const viewer = isWhole ? viewerUnlessAll(context, caller, row) : null;
+  const needsFiltering = reply?.status === 200 && !context.reads.isFiltered;
+  const viewer = needsFiltering ? viewerIfRestricted(context, principal, row) : null;
   if (reply === null || viewer === null) return reply;
-  const whole = decode(messageTypes.MasterResponse, format, bytesOf(reply));
-  if (!whole.ok) return CANNOT;
-  const seen = visibleTo(viewer, whole.value) as MasterResponse;
-  return message(CONTENT_TYPES[format], encode(messageTypes.MasterResponse, format, seen));
+  const decoded = decode(messageTypes.MasterResponse, format, bytesOf(reply));
+  if (!decoded.ok) return DECODE_FAILED;
+  const filtered = filterResponse(viewer, decoded.value) as MasterResponse;
+  return message(CONTENT_TYPES[format], encode(messageTypes.MasterResponse, format, filtered));
 }
 
 /**
  * Filters a response of a legacy endpoint.
  * @param jsonp the JSONP callback that wraps the body
  */
-export function visibleJson(
+export function filterJsonReply(
   context: ApiContext,
-  caller: Caller | null,
-  row: Row,
+  principal: Principal | null,
+  row: AccessSpec,
   jsonp: string | null,
   reply: Reply,
 ): Reply {
-  const isWhole = reply.status === 200 && !context.reads.isSeen;
-  const viewer = isWhole ? viewerUnlessAll(context, caller, row) : null;
+  const needsFiltering = reply.status === 200 && !context.reads.isFiltered;
+  const viewer = needsFiltering ? viewerIfRestricted(context, principal, row) : null;
   if (viewer === null) return reply;
   const body = Buffer.from(bytesOf(reply)).toString("utf8");
   const json = jsonp === null ? body : body.slice(jsonp.length + 1, body.lastIndexOf(")"));
   // Only the weights endpoint returns a bare list.
-  const seen = visibleTo(viewer, JSON.parse(json), "weight_infos");
-  return legacyJson(JSON.stringify(seen), jsonp);
+  const filtered = filterResponse(viewer, JSON.parse(json), "weight_infos");
+  return legacyJson(JSON.stringify(filtered), jsonp);
 }
 
-const CANNOT = text(500, "Failed to decode the response for filtering");
+const DECODE_FAILED = text(500, "Failed to decode the response for filtering");
 
 /** Returns null if the principal may view everything that the call returns. */
-export function viewerUnlessAll(
+export function viewerIfRestricted(
   { gate, master }: Pick<ApiContext, "gate" | "master">,
-  caller: Caller | null,
-  { hides, needs }: Row,
+  principal: Principal | null,
+  { filtersResponse: hides, needs }: AccessSpec,
 ): Viewer | null {
-  if (hides !== true || needs.every((permission) => gate.seesAll(caller, permission))) return null;
+  if (hides !== true || needs.every((permission) => gate.canViewAll(principal, permission))) return null;
   return {
-    sees: (permission, subject) => gate.sees(caller, { permission, subject }),
-    framework: (id) => subjectOfFramework(master.state(), id),
+    canView: (permission, object) => gate.canView(principal, { permission, object }),
+    framework: (id) => findFrameworkAclObject(master.state(), id),
   };
 }
 
@@ -66,12 +66,14 @@ export function viewerUnlessAll(
  * Returns the data that another thread needs to apply the same filter, or null if the principal may view everything
  * that the call returns.
  */
-export function eyesUnlessAll(
+export function filterIfRestricted(
   context: Pick<ApiContext, "gate" | "master">,
-  caller: Caller | null,
-  row: Row,
-): Eyes | null {
-  return viewerUnlessAll(context, caller, row) === null ? null : { caller, acls: context.gate.acls() };
+  principal: Principal | null,
+  row: AccessSpec,
+): ViewFilter | null {
+  return viewerIfRestricted(context, principal, row) === null
+    ? null
+    : { principal, acls: context.gate.acls() };
 }
 
 function bytesOf({ body }: Reply): Uint8Array {

@@ -1,9 +1,9 @@
 // IP addresses as they appear in Mesos' messages.
-import { ipVersionOf, readHost } from "../../kernel/address.ts";
+import { ipVersionOf, parseHost } from "../../kernel/address.ts";
 
 /** Returns the canonical form of an IPv4 or IPv6 address, or null for a host name or invalid text. */
-export function ipOf(text: string): string | null {
-  const host = readHost(text);
+export function canonicalIp(text: string): string | null {
+  const host = parseHost(text);
   return host.ok && ipVersionOf(host.value) !== null ? host.value : null;
 }
 

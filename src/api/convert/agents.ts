@@ -1,7 +1,7 @@
 // Converts agent registrations and reports to commands.
-import type { AgentFacts } from "../../allocator/index.ts";
+import type { AgentProperties } from "../../allocator/index.ts";
 import type { RegisterAgent as RegisterFrame } from "../../contract/agent-protocol.ts";
-import type { EncodedStatus, StatusFacts } from "../../contract/encoded-status.ts";
+import type { EncodedStatus, StatusSummary } from "../../contract/encoded-status.ts";
 import type { ReceivedReport } from "../../contract/status-reports.ts";
 import type { AgentInfo, Attribute } from "../../contract/types.ts";
 import {
@@ -15,9 +15,9 @@ import {
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Command, RegisterAgent, StatusUpdate } from "../../state/commands.ts";
 import type { AgentSpec, TaskStatus } from "../../state/model.ts";
-import { boundedStatus } from "../agents/bounded-statuses.ts";
+import { limitStatusSize } from "../agents/bounded-statuses.ts";
 import type { AgentReport } from "../agents/messages.ts";
-import { ipOf } from "./addresses.ts";
+import { canonicalIp } from "./addresses.ts";
 import { resourcesFromWire } from "./resources.ts";
 import { millisOfSeconds } from "./times.ts";
 
@@ -78,12 +78,12 @@ function updateOf({ frameworkId, facts, status, latestState }: ReceivedReport, n
   return {
     frameworkId: asId<FrameworkId>(frameworkId),
     taskId: asId<TaskId>(facts.taskId),
-    status: statusOf(facts, boundedStatus(status), now),
+    status: statusOf(facts, limitStatusSize(status), now),
     latestState,
   };
 }
 
-function statusOf({ state, uuid, timestamp }: StatusFacts, status: EncodedStatus, now: Millis): TaskStatus {
+function statusOf({ state, uuid, timestamp }: StatusSummary, status: EncodedStatus, now: Millis): TaskStatus {
   const at = timestamp === null ? now : millisOfSeconds(timestamp);
   const { bytes: wire, data } = status;
   return data === null ? { state, uuid, at, wire } : { state, uuid, at, wire, data };
@@ -99,9 +99,9 @@ function executorOf(frame: { readonly frameworkId: string; readonly executorId: 
 function agentSpec({ info, ip, version, drains, takesGroups }: RegisterFrame): Result<AgentSpec, string> {
   const resources = resourcesFromWire(info.resources ?? []);
   if (!resources.ok) return err(resources.error);
-  const address = ipOf(ip ?? "");
+  const address = canonicalIp(ip ?? "");
   const { id: _id, ...wire } = info;
-  const attributes = (info.attributes ?? []).map((each) => [each.name, attributeText(each)] as const);
+  const attributes = (info.attributes ?? []).map((each) => [each.name, formatAttribute(each)] as const);
   return ok({
     hostname: info.hostname,
     ...(address === null ? {} : { ip: address }),
@@ -110,14 +110,14 @@ function agentSpec({ info, ip, version, drains, takesGroups }: RegisterFrame): R
     attributes: Object.fromEntries(attributes),
     ...(drains === true ? { drains } : {}),
     ...(takesGroups === true ? { takesGroups } : {}),
-    facts: factsOf(info),
+    facts: constraintInputs(info),
     version,
     wire,
   });
 }
 
 /** Mesos' constraints match only the first attribute with a given name, and compare only TEXT values. */
-function factsOf({ hostname, attributes = [], domain }: AgentInfo): AgentFacts {
+function constraintInputs({ hostname, attributes = [], domain }: AgentInfo): AgentProperties {
   const { region, zone } = domain?.fault_domain ?? {};
   return {
     hostname,
@@ -130,7 +130,7 @@ function factsOf({ hostname, attributes = [], domain }: AgentInfo): AgentFacts {
   };
 }
 
-function attributeText({ type, scalar, ranges, set, text }: Attribute): string {
+function formatAttribute({ type, scalar, ranges, set, text }: Attribute): string {
   switch (type) {
     case "SCALAR":
       return String(scalar?.value ?? 0);

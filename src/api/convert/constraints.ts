@@ -4,10 +4,10 @@ import { CONSTRAINTS_COUNT_MAX, REGEXES_CHARACTERS_MAX } from "../../allocator/c
 import {
   type AttributeConstraint,
   type Predicate,
-  problemOfRegex,
   type RegexLimits,
   type RoleConstraints,
   type Selector,
+  validateRegex,
 } from "../../allocator/index.ts";
 import type {
   SchedulerAttributeConstraint,
@@ -30,15 +30,15 @@ export function constraintsFromWire(
   limits: RegexLimits,
 ): Result<OfferConstraints | undefined, string> {
   const roles = Object.entries(wire?.role_constraints ?? {});
-  const tooMuch = problemOfSize(roles.map(([, constraints]) => constraints));
-  if (tooMuch !== null) return invalid(tooMuch);
-  const read: { readonly role: RoleName; readonly constraints: RoleConstraints }[] = [];
+  const sizeError = validateSize(roles.map(([, constraints]) => constraints));
+  if (sizeError !== null) return invalid(sizeError);
+  const parsed: { readonly role: RoleName; readonly constraints: RoleConstraints }[] = [];
   for (const [role, constraints] of roles) {
-    const groups = groupsOf(role, constraints, limits);
+    const groups = parseGroups(role, constraints, limits);
     if (!groups.ok) return invalid(groups.error);
-    read.push({ role: asId<RoleName>(role), constraints: groups.value });
+    parsed.push({ role: asId<RoleName>(role), constraints: groups.value });
   }
-  return ok(read.length === 0 ? undefined : read);
+  return ok(parsed.length === 0 ? undefined : parsed);
 }
 
 export function constraintsToWire(constraints: OfferConstraints | undefined): SchedulerOfferConstraints {
@@ -50,11 +50,11 @@ export function constraintsToWire(constraints: OfferConstraints | undefined): Sc
   return { role_constraints: Object.fromEntries(roles) };
 }
 
-function invalid(problem: string): Result<never, string> {
-  return err(`Offer constraints are not valid: ${problem}`);
+function invalid(error: string): Result<never, string> {
+  return err(`Offer constraints are not valid: ${error}`);
 }
 
-function groupsOf(
+function parseGroups(
   role: string,
   { groups = [] }: SchedulerOfferConstraintsRoleConstraints,
   limits: RegexLimits,
@@ -64,38 +64,39 @@ function groupsOf(
       `'OfferConstraints::role_constraints' has an empty 'RoleConstraints::groups' for role ${role}`,
     );
   }
-  const read: (readonly AttributeConstraint[])[] = [];
+  const parsed: (readonly AttributeConstraint[])[] = [];
   for (const { attribute_constraints = [] } of groups) {
-    if (attribute_constraints.length === 0) return err(emptyGroup(role));
+    if (attribute_constraints.length === 0) return err(emptyGroupError(role));
     const group: AttributeConstraint[] = [];
     for (const constraint of attribute_constraints) {
-      const one = constraintOf(constraint, limits);
-      if (!one.ok) return err(`A role ${role} has an invalid 'AttributeConstraint': ${one.error}`);
-      group.push(one.value);
+      const converted = parseConstraint(constraint, limits);
+      if (!converted.ok)
+        return err(`A role ${role} has an invalid 'AttributeConstraint': ${converted.error}`);
+      group.push(converted.value);
     }
-    read.push(group);
+    parsed.push(group);
   }
-  return ok(read);
+  return ok(parsed);
 }
 
 /** The missing space is in Mesos' message too. */
-function emptyGroup(role: string): string {
+function emptyGroupError(role: string): string {
   return `'OfferConstraints::RoleConstraints::groups' for role ${role}contains an empty RoleConstraints::Group`;
 }
 
-function constraintOf(
+function parseConstraint(
   { selector, predicate }: SchedulerAttributeConstraint,
   limits: RegexLimits,
 ): Result<AttributeConstraint, string> {
-  const selected = selectorOf(selector);
+  const selected = parseSelector(selector);
   if (!selected.ok) return selected;
-  const wanted = predicateOf(predicate);
-  if (wanted === null) return err("Unknown predicate type");
-  const problem = "regex" in wanted ? problemOfRegex(wanted.regex, limits) : null;
-  return problem === null ? ok({ selector: selected.value, predicate: wanted }) : err(problem);
+  const converted = parsePredicate(predicate);
+  if (converted === null) return err("Unknown predicate type");
+  const error = "regex" in converted ? validateRegex(converted.regex, limits) : null;
+  return error === null ? ok({ selector: selected.value, predicate: converted }) : err(error);
 }
 
-function selectorOf({
+function parseSelector({
   attribute_name,
   pseudoattribute_type,
 }: SchedulerAttributeConstraintSelector): Result<Selector, string> {
@@ -114,7 +115,7 @@ function selectorOf({
   }
 }
 
-function predicateOf(wire: SchedulerAttributeConstraintPredicate): Predicate | null {
+function parsePredicate(wire: SchedulerAttributeConstraintPredicate): Predicate | null {
   if (wire.exists !== undefined) return { kind: "exists" };
   if (wire.not_exists !== undefined) return { kind: "not-exists" };
   if (wire.text_equals !== undefined) return { kind: "text-equals", value: wire.text_equals.value };
@@ -129,7 +130,7 @@ function predicateOf(wire: SchedulerAttributeConstraintPredicate): Predicate | n
 }
 
 /** Checks Tepui's own size limits before any regular expression is compiled. */
-function problemOfSize(all: readonly SchedulerOfferConstraintsRoleConstraints[]): string | null {
+function validateSize(all: readonly SchedulerOfferConstraintsRoleConstraints[]): string | null {
   const constraints = all
     .flatMap(({ groups = [] }) => groups)
     .flatMap(({ attribute_constraints = [] }) => attribute_constraints);

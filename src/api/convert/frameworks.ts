@@ -1,11 +1,11 @@
 // Validates a FrameworkInfo and converts it to the state's FrameworkSpec.
 
-import { problemOfRole } from "../../contract/role-names.ts";
+import { validateRole } from "../../contract/role-names.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import type { FrameworkCapability, FrameworkSpec } from "../../state/model.ts";
-import { problemOfId } from "./ids.ts";
-import { minimumsOf, problemOfOfferFilters } from "./minimums.ts";
+import { validateId } from "./ids.ts";
+import { minimumsOf, validateOfferFilters } from "./minimums.ts";
 import { failoverMsOf } from "./times.ts";
 
 const CAPABILITIES: ReadonlySet<string> = new Set([
@@ -36,15 +36,15 @@ export function frameworkSpec(info: FrameworkInfo): FrameworkSpec {
 }
 
 /** Returns Mesos' validation error, or null if the FrameworkInfo is valid. */
-export function problemOfFramework(info: FrameworkInfo): string | null {
-  return problemOfRoles(info) ?? problemOfFrameworkId(info) ?? problemOfOfferFilters(info);
+export function validateFrameworkInfo(info: FrameworkInfo): string | null {
+  return validateRoles(info) ?? validateFrameworkId(info) ?? validateOfferFilters(info);
 }
 
-export function problemOfSuppressed(suppressed: readonly string[], info: FrameworkInfo): string | null {
+export function validateSuppressedRoles(suppressed: readonly string[], info: FrameworkInfo): string | null {
   const roles = new Set<string>(frameworkSpec(info).roles);
-  const foreign = suppressed.filter((role) => !roles.has(role));
-  if (foreign.length === 0) return null;
-  return `Suppressed roles ${braced(foreign)} are not contained in the set of roles`;
+  const unknownRoles = suppressed.filter((role) => !roles.has(role));
+  if (unknownRoles.length === 0) return null;
+  return `Suppressed roles ${formatSet(unknownRoles)} are not contained in the set of roles`;
 }
 
 export function isMultiRole(info: FrameworkInfo): boolean {
@@ -60,37 +60,37 @@ function isCapability(type: string | undefined): type is FrameworkCapability {
   return type !== undefined && CAPABILITIES.has(type);
 }
 
-function problemOfRoles(info: FrameworkInfo): string | null {
-  return isMultiRole(info) ? problemOfManyRoles(info) : problemOfOneRole(info);
+function validateRoles(info: FrameworkInfo): string | null {
+  return isMultiRole(info) ? validateMultiRole(info) : validateSingleRole(info);
 }
 
-function problemOfManyRoles(info: FrameworkInfo): string | null {
+function validateMultiRole(info: FrameworkInfo): string | null {
   if (info.role !== undefined) {
     return "'FrameworkInfo.role' must not be set when the framework is MULTI_ROLE capable";
   }
   const roles = info.roles ?? [];
   const repeated = roles.filter((role, index) => roles.indexOf(role) !== index);
-  if (repeated.length > 0) return `'FrameworkInfo.roles' contains duplicate items: ${braced(repeated)}`;
+  if (repeated.length > 0) return `'FrameworkInfo.roles' contains duplicate items: ${formatSet(repeated)}`;
   for (const role of roles) {
-    const problem = problemOfRole(role);
-    if (problem !== null) return `'FrameworkInfo.roles' contains invalid role: ${problem}`;
+    const error = validateRole(role);
+    if (error !== null) return `'FrameworkInfo.roles' contains invalid role: ${error}`;
   }
   return null;
 }
 
-function problemOfOneRole(info: FrameworkInfo): string | null {
+function validateSingleRole(info: FrameworkInfo): string | null {
   if ((info.roles ?? []).length > 0) {
     return "'FrameworkInfo.roles' must not be set when the framework is not MULTI_ROLE capable";
   }
-  const problem = problemOfRole(info.role ?? "*");
-  return problem === null ? null : `'FrameworkInfo.role' is not a valid role: ${problem}`;
+  const error = validateRole(info.role ?? "*");
+  return error === null ? null : `'FrameworkInfo.role' is not a valid role: ${error}`;
 }
 
-function problemOfFrameworkId({ id }: FrameworkInfo): string | null {
-  const problem = id === undefined || id.value === "" ? null : problemOfId(id.value);
-  return problem === null ? null : `'FrameworkInfo.id' is not a valid id: ${problem}`;
+function validateFrameworkId({ id }: FrameworkInfo): string | null {
+  const error = id === undefined || id.value === "" ? null : validateId(id.value);
+  return error === null ? null : `'FrameworkInfo.id' is not a valid id: ${error}`;
 }
 
-function braced(items: readonly string[]): string {
+function formatSet(items: readonly string[]): string {
   return `{ ${[...new Set(items)].join(", ")} }`;
 }

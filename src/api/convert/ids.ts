@@ -2,7 +2,7 @@
 import { ID_BYTES_MAX } from "../limits.ts";
 
 /** Returns the validation error, with Mesos' text where one was recorded, or null if the id is valid. */
-export function problemOfId(id: string): string | null {
+export function validateId(id: string): string | null {
   if (id === "") return "ID must not be empty";
   if (id.length > ID_BYTES_MAX) return `ID must not be greater than ${ID_BYTES_MAX} characters`;
   const bytes = Buffer.byteLength(id);

@@ -5,7 +5,7 @@ import type {
   Unavailability as WireUnavailability,
 } from "../../contract/types.ts";
 import type { MachineId, MaintenanceWindow, Unavailability } from "../../state/model.ts";
-import { ipOf } from "./addresses.ts";
+import { canonicalIp } from "./addresses.ts";
 
 export function unavailabilityToWire({ start, duration }: Unavailability): WireUnavailability {
   return {
@@ -17,7 +17,7 @@ export function unavailabilityToWire({ start, duration }: Unavailability): WireU
 export function machineFromWire({ hostname, ip }: MachineID): MachineId {
   return {
     ...(hostname === undefined ? {} : { hostname }),
-    ...(ip === undefined ? {} : { ip: ipOf(ip) ?? ip }),
+    ...(ip === undefined ? {} : { ip: canonicalIp(ip) ?? ip }),
   };
 }
 

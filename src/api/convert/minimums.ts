@@ -1,6 +1,6 @@
 // Parses FrameworkInfo.offer_filters: the minimum resources that a framework accepts in an offer, by role. As in Mesos,
 // filters for roles that the framework does not have are validated and then ignored.
-import { type Minimum, toMillis } from "../../allocator/index.ts";
+import { type MinAllocatable, toMillis } from "../../allocator/index.ts";
 import type { FrameworkInfo, OfferFiltersMinAllocatableResources } from "../../contract/types.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import type { FrameworkSpec } from "../../state/model.ts";
@@ -9,14 +9,14 @@ import type { FrameworkSpec } from "../../state/model.ts";
 const NORMAL_MIN = 2 ** -1022;
 
 /** Returns Mesos' validation error, or null if the filters are valid. */
-export function problemOfOfferFilters({ offer_filters = {} }: FrameworkInfo): string | null {
+export function validateOfferFilters({ offer_filters = {} }: FrameworkInfo): string | null {
   for (const { min_allocatable_resources } of Object.values(offer_filters)) {
     for (const { quantities = {} } of min_allocatable_resources?.quantities ?? []) {
       const named = Object.entries(quantities);
       if (named.length === 0) return "Resource quantities must contain at least one quantity";
       for (const [name, { value }] of named) {
-        const problem = problemOfQuantity(value);
-        if (problem !== null) return `Invalid resource quantity for '${name}': ${problem}`;
+        const error = validateQuantity(value);
+        if (error !== null) return `Invalid resource quantity for '${name}': ${error}`;
       }
     }
   }
@@ -32,7 +32,7 @@ export function minimumsOf({ offer_filters = {} }: FrameworkInfo): Pick<Framewor
   return minimums.length === 0 ? {} : { minimums };
 }
 
-function minimumOf({ quantities = [] }: OfferFiltersMinAllocatableResources): Minimum {
+function minimumOf({ quantities = [] }: OfferFiltersMinAllocatableResources): MinAllocatable {
   return quantities.map((each) => {
     const amounts = Object.entries(each.quantities ?? {}).map(([name, { value }]) => {
       const millis = toMillis(value);
@@ -42,7 +42,7 @@ function minimumOf({ quantities = [] }: OfferFiltersMinAllocatableResources): Mi
   });
 }
 
-function problemOfQuantity(value: number): string | null {
+function validateQuantity(value: number): string | null {
   if (Number.isNaN(value)) return "NaN not supported";
   if (!Number.isFinite(value)) return "Infinite values not supported";
   if (value !== 0 && Math.abs(value) < NORMAL_MIN) return "Subnormal values not supported";

@@ -10,11 +10,11 @@ import type {
 import type { ExecutorId } from "../../kernel/ids.ts";
 import type { InverseOfferView } from "../../state/effects.ts";
 import type { AgentSpec, Offer, Unavailability } from "../../state/model.ts";
-import { ipOf } from "./addresses.ts";
+import { canonicalIp } from "./addresses.ts";
 import { unavailabilityToWire } from "./maintenance.ts";
 import { type ReservationFormat, resourcesToWire } from "./resources.ts";
 
-export interface OfferForm {
+export interface OfferOptions {
   /** The reservation format that the framework understands. */
   readonly format: ReservationFormat;
   /** Without MULTI_ROLE, the allocation role is omitted. */
@@ -26,10 +26,10 @@ export function offerToWire(
   offer: Offer,
   agent: AgentSpec,
   executorIds: readonly ExecutorId[],
-  form: OfferForm,
+  options: OfferOptions,
 ): WireOffer {
   const { attributes, domain } = agentParts(agent);
-  const role = form.multiRole ? offer.role : null;
+  const role = options.multiRole ? offer.role : null;
   return {
     id: { value: offer.id },
     framework_id: { value: offer.frameworkId },
@@ -37,10 +37,12 @@ export function offerToWire(
     hostname: agent.hostname,
     url: agentUrl(agent),
     ...(domain === undefined ? {} : { domain }),
-    resources: resourcesToWire(offer.resources, form.format, role),
+    resources: resourcesToWire(offer.resources, options.format, role),
     ...(attributes === undefined || attributes.length === 0 ? {} : { attributes }),
     ...(executorIds.length === 0 ? {} : { executor_ids: executorIds.map((value) => ({ value })) }),
-    ...(form.unavailability === null ? {} : { unavailability: unavailabilityToWire(form.unavailability) }),
+    ...(options.unavailability === null
+      ? {}
+      : { unavailability: unavailabilityToWire(options.unavailability) }),
     ...(role === null ? {} : { allocation_info: { role } }),
   };
 }
@@ -65,7 +67,7 @@ export function inverseOfferToWire(view: InverseOfferView): InverseOffer {
 }
 
 function agentUrl(agent: AgentSpec): WireUrl {
-  const ip = agent.ip ?? ipOf(agent.hostname);
+  const ip = agent.ip ?? canonicalIp(agent.hostname);
   return {
     scheme: "http",
     address: { hostname: agent.hostname, ...(ip === null ? {} : { ip }), port: agent.port },

@@ -20,18 +20,18 @@ export interface WireConversion {
  * A validation error is stored in the result, and `decide` reports it.
  * @param role the only allocation role that the resources may name
  */
-export function conversionOf(wire: WireConversion, role: string | null): Conversion {
+export function toConversion(wire: WireConversion, role: string | null): Conversion {
   const { type, operationId } = wire;
   const resources = resourcesFromWire(wire.resources);
   const source =
     wire.source === undefined || wire.source.length === 0 ? null : resourcesFromWire(wire.source);
-  const strange = [...allocationRoles(wire.resources)].find((each) => each !== role);
+  const otherRole = [...allocationRoles(wire.resources)].find((each) => each !== role);
   const invalid =
     (resources.ok ? null : resources.error) ??
     (source === null || source.ok ? null : source.error) ??
-    (type === "CREATE" ? problemOfFolders(wire.resources) : null) ??
-    (type === "RESERVE" ? problemOfReservations(wire.resources) : null) ??
-    (strange === undefined ? null : `The resources are allocated to another role, '${strange}'`);
+    (type === "CREATE" ? validateVolumeDirs(wire.resources) : null) ??
+    (type === "RESERVE" ? validateReservations(wire.resources) : null) ??
+    (otherRole === undefined ? null : `The resources are allocated to another role, '${otherRole}'`);
   return {
     kind: "convert",
     type,
@@ -43,20 +43,20 @@ export function conversionOf(wire: WireConversion, role: string | null): Convers
 }
 
 /** The role `*` means unreserved. */
-function problemOfReservations(resources: readonly WireResource[]): string | null {
+function validateReservations(resources: readonly WireResource[]): string | null {
   const isForAll = resources.some(({ reservations = [] }) => reservations.some(({ role }) => role === "*"));
   return isForAll ? "Invalid reservation: role '*' cannot be reserved" : null;
 }
 
 /** A volume's role and id become directory names on its agent. */
-function problemOfFolders(volumes: readonly WireResource[]): string | null {
+function validateVolumeDirs(volumes: readonly WireResource[]): string | null {
   const names = volumes.flatMap(({ role = "", reservations = [], disk }) => [
     reservations.at(-1)?.role ?? role,
     disk?.persistence?.id ?? "",
   ]);
-  const long = names.find((name) => Buffer.byteLength(name) > ID_BYTES_MAX);
-  if (long === undefined) return null;
-  return `A volume's role and id must not be greater than ${ID_BYTES_MAX} bytes (ID_BYTES_MAX): '${long}'`;
+  const tooLong = names.find((name) => Buffer.byteLength(name) > ID_BYTES_MAX);
+  if (tooLong === undefined) return null;
+  return `A volume's role and id must not be greater than ${ID_BYTES_MAX} bytes (ID_BYTES_MAX): '${tooLong}'`;
 }
 
 export interface WireResize {
@@ -71,19 +71,21 @@ export interface WireResize {
  * A validation error is stored in the result, and `decide` reports it.
  * @param role the only allocation role that the resources may name
  */
-export function resizeOf(wire: WireResize, role: string | null): Conversion {
+export function toResizeConversion(wire: WireResize, role: string | null): Conversion {
   const { type, operationId, volume, addition } = wire;
   const named = addition === undefined ? [volume] : [volume, addition];
-  const strange = [...allocationRoles(named)].find((each) => each !== role);
-  const sides =
-    strange === undefined ? sidesOf(wire) : err(`The resources are allocated to another role, '${strange}'`);
+  const otherRole = [...allocationRoles(named)].find((each) => each !== role);
+  const resized =
+    otherRole === undefined
+      ? resize(wire)
+      : err(`The resources are allocated to another role, '${otherRole}'`);
   return {
     kind: "convert",
     type,
     operationId,
-    resources: sides.ok ? sides.value.to : NO_RESOURCES,
-    source: sides.ok ? sides.value.from : null,
-    invalid: sides.ok ? null : sides.error,
+    resources: resized.ok ? resized.value.to : NO_RESOURCES,
+    source: resized.ok ? resized.value.from : null,
+    invalid: resized.ok ? null : resized.error,
   };
 }
 
@@ -119,50 +121,50 @@ function resizeToWire(
   return freed === undefined ? {} : { shrink_volume: { volume, subtract: freed } };
 }
 
-interface Sides {
+interface ResizedResources {
   readonly from: Resources;
   readonly to: Resources;
 }
 
-function sidesOf({ type, volume, addition, subtract }: WireResize): Result<Sides, string> {
-  const before = oneScalar("volume", volume);
+function resize({ type, volume, addition, subtract }: WireResize): Result<ResizedResources, string> {
+  const before = parseScalar("volume", volume);
   if (!before.ok) return before;
-  if (type === "SHRINK_VOLUME") return shrunk(before.value, subtract?.value ?? 0);
+  if (type === "SHRINK_VOLUME") return shrink(before.value, subtract?.value ?? 0);
   if (addition === undefined) return err("The 'addition' field is missing");
-  const more = oneScalar("addition", addition);
-  return more.ok ? grown(before.value, more.value) : more;
+  const more = parseScalar("addition", addition);
+  return more.ok ? grow(before.value, more.value) : more;
 }
 
-function grown(volume: Scalar, addition: Scalar): Result<Sides, string> {
-  if (plainOf(volume).meta !== addition.meta || volume.name !== addition.name) {
+function grow(volume: Scalar, addition: Scalar): Result<ResizedResources, string> {
+  if (underlyingDisk(volume).meta !== addition.meta || volume.name !== addition.name) {
     return err("Incompatible resources in the 'volume' and 'addition' fields");
   }
   const to = [withMillis(volume, volume.value.millis + addition.value.millis)];
   return ok({ from: add([volume], [addition]), to });
 }
 
-function shrunk(volume: Scalar, units: number): Result<Sides, string> {
+function shrink(volume: Scalar, units: number): Result<ResizedResources, string> {
   const less = toMillis(units);
   if (!less.ok) return err(`Invalid 'subtract': ${less.error}`);
   if (less.value === 0 || less.value >= volume.value.millis) {
     return err("The size of 'subtract' must be greater than zero and less than that of the volume");
   }
   const to = [withMillis(volume, volume.value.millis - less.value)];
-  return ok({ from: [volume], to: add(to, [withMillis(plainOf(volume), less.value)]) });
+  return ok({ from: [volume], to: add(to, [withMillis(underlyingDisk(volume), less.value)]) });
 }
 
 type Scalar = Resource & { readonly value: { readonly kind: "scalar"; readonly millis: number } };
 
-function oneScalar(field: string, resource: WireResource): Result<Scalar, string> {
-  const read = resourcesFromWire([resource]);
-  if (!read.ok) return err(`Invalid resource in the '${field}' field: ${read.error}`);
-  const [only] = read.value;
+function parseScalar(field: string, resource: WireResource): Result<Scalar, string> {
+  const parsed = resourcesFromWire([resource]);
+  if (!parsed.ok) return err(`Invalid resource in the '${field}' field: ${parsed.error}`);
+  const [only] = parsed.value;
   if (only?.value.kind !== "scalar") return err(`The '${field}' must be a scalar greater than zero`);
   return ok({ ...only, value: only.value });
 }
 
 /** Returns the plain disk resource that the volume was created from. */
-function plainOf(volume: Resource): Resource {
+function underlyingDisk(volume: Resource): Resource {
   return conversionsOf("DESTROY", [volume])[0]?.to ?? volume;
 }
 

@@ -6,9 +6,9 @@ import { makeResources, type ResourcePart, toMillis } from "../../allocator/reso
 import { isEmptyValue, NO_RESOURCES, type Resources, type ResourceValue } from "../../allocator/resources.ts";
 import { decodeJson, encodeJson } from "../../contract/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import { problemOfRole } from "../../contract/role-names.ts";
+import { validateRole } from "../../contract/role-names.ts";
 import type { ResourceReservationInfo, Resource as WireResource } from "../../contract/types.ts";
-import { present } from "../../kernel/assert.ts";
+import { assertDefined } from "../../kernel/assert.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 
 /**
@@ -33,7 +33,7 @@ export function resourcesFromWire(list: readonly WireResource[]): Result<Resourc
  * Rejects overlapping ranges and duplicate set items, which Mesos does not accept in a task even though they could be
  * merged.
  */
-export function problemOfRepetition(list: readonly WireResource[]): string | null {
+export function validateNoDuplicates(list: readonly WireResource[]): string | null {
   for (const { name, type, ranges, set } of list) {
     if (type === "RANGES" && overlaps(ranges?.range ?? [])) {
       return `Resource '${name}' is invalid: overlapping ranges`;
@@ -55,14 +55,14 @@ function overlaps(ranges: readonly { readonly begin: number; readonly end: numbe
  * Returns `resourcesFromWire` memoized on the previous list, because the tasks of one call usually request the same
  * resources.
  */
-export function resourcesReader(): (list: readonly WireResource[]) => Result<Resources, string> {
-  let before: readonly WireResource[] | null = null;
-  let made: Result<Resources, string> = ok(NO_RESOURCES);
+export function createResourcesParser(): (list: readonly WireResource[]) => Result<Resources, string> {
+  let previous: readonly WireResource[] | null = null;
+  let result: Result<Resources, string> = ok(NO_RESOURCES);
   return (list) => {
-    if (before !== null && samePlainScalars(before, list)) return made;
-    before = list;
-    made = resourcesFromWire(list);
-    return made;
+    if (previous !== null && samePlainScalars(previous, list)) return result;
+    previous = list;
+    result = resourcesFromWire(list);
+    return result;
   };
 }
 
@@ -168,8 +168,8 @@ function checkedReservations(
 ): Result<readonly ResourceReservationInfo[], string> {
   for (const { role, type } of stack) {
     if (type === undefined || type === "UNKNOWN") return err("a reservation has no type");
-    const problem = role === undefined ? "a reservation has no role" : problemOfRole(role);
-    if (problem !== null) return err(problem);
+    const error = role === undefined ? "a reservation has no role" : validateRole(role);
+    if (error !== null) return err(error);
   }
   return ok(stack);
 }
@@ -187,7 +187,7 @@ function metaOf(resource: WireResource, reservations: readonly ResourceReservati
     provider_id === undefined;
   if (plain) return "";
   return encodeJson(messageTypes.Resource, {
-    ...NOTHING,
+    ...BLANK_RESOURCE,
     ...(reservations.length === 0 ? {} : { reservations }),
     ...(disk === undefined ? {} : { disk }),
     ...(revocable === undefined ? {} : { revocable }),
@@ -196,7 +196,7 @@ function metaOf(resource: WireResource, reservations: readonly ResourceReservati
   });
 }
 
-const NOTHING = { name: "", type: "SCALAR" } as const satisfies WireResource;
+const BLANK_RESOURCE = { name: "", type: "SCALAR" } as const satisfies WireResource;
 
 function metaToWire(meta: string, format: ReservationFormat): Partial<WireResource> {
   if (meta === "") return format === "refined" ? {} : { role: "*" };
@@ -205,7 +205,7 @@ function metaToWire(meta: string, format: ReservationFormat): Partial<WireResour
     name: _name,
     type: _type,
     ...rest
-  } = present(decoded.ok ? decoded.value : undefined, "meta", { meta });
+  } = assertDefined(decoded.ok ? decoded.value : undefined, "meta", { meta });
   return format === "refined" ? rest : withPlainReservation(rest, format);
 }
 

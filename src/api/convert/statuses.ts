@@ -13,10 +13,10 @@ export function statusToWire({ wire, data }: TaskStatus): WireStatus {
 }
 
 /** @param previous the status that supplies the fields that a master cannot know */
-export function statusAfter(status: TaskStatus, before: TaskStatus | undefined): WireStatus {
+export function inheritStatusFields(status: TaskStatus, previous: TaskStatus | undefined): WireStatus {
   const wire = statusToWire(status);
-  if (before === undefined) return wire;
-  const { healthy, check_status, container_status } = statusToWire(before);
+  if (previous === undefined) return wire;
+  const { healthy, check_status, container_status } = statusToWire(previous);
   return {
     ...wire,
     ...(healthy === undefined ? {} : { healthy }),

@@ -7,18 +7,18 @@ import type { EncodedMessage } from "../../kernel/encoded.ts";
 import { type AgentId, asId, type ExecutorId, type TaskId } from "../../kernel/ids.ts";
 import { ok, type Result } from "../../kernel/result.ts";
 import type { TaskSpec } from "../../state/commands.ts";
-import { problemOfId } from "./ids.ts";
-import { allocationRoles, problemOfRepetition, resourcesFromWire } from "./resources.ts";
+import { validateId } from "./ids.ts";
+import { allocationRoles, resourcesFromWire, validateNoDuplicates } from "./resources.ts";
 
 const NONE: Result<Resources, string> = ok(NO_RESOURCES);
 
-interface Fault {
+interface TaskValidationError {
   readonly text: string;
   /**
    * Whether the error fails the operation's other tasks too, because Mesos validates the resources of the whole
    * operation first.
    */
-  readonly poisons: boolean;
+  readonly failsOperation: boolean;
 }
 
 /**
@@ -34,7 +34,7 @@ export function taskSpec(
 ): TaskSpec {
   const resources = readResources(info.resources ?? []);
   const executorResources = info.executor === undefined ? NONE : readResources(info.executor.resources ?? []);
-  const fault = faultOf(info, role, resources, executorResources);
+  const error = validateTaskInfo(info, role, resources, executorResources);
   return {
     taskId: asId<TaskId>(info.task_id.value),
     name: info.name,
@@ -42,8 +42,8 @@ export function taskSpec(
     resources: resources.ok ? resources.value : NO_RESOURCES,
     executor: executorOf(info.executor, executorResources),
     hasCommand: info.command !== undefined,
-    invalid: fault?.text ?? null,
-    poisonsOperation: fault?.poisons ?? false,
+    invalid: error?.text ?? null,
+    poisonsOperation: error?.failsOperation ?? false,
     wire: info.executor === undefined ? (encoded ?? encodedTaskInfo(info)) : { ...info },
   };
 }
@@ -60,27 +60,27 @@ function executorOf(
   };
 }
 
-function faultOf(
+function validateTaskInfo(
   info: TaskInfo,
   role: string | null,
   resources: Result<Resources, string>,
   executorResources: Result<Resources, string>,
-): Fault | null {
-  if (!resources.ok) return poison(resources.error);
-  if (!executorResources.ok) return poison(executorResources.error);
-  const repeated = problemOfRepetition([...(info.resources ?? []), ...(info.executor?.resources ?? [])]);
-  if (repeated !== null) return poison(repeated);
-  const problem =
-    problemOfTask(info, role) ?? problemOfLimits(info) ?? problemOfCommand(info) ?? problemOfExecutor(info);
-  return problem === null ? null : { text: problem, poisons: false };
+): TaskValidationError | null {
+  if (!resources.ok) return operationError(resources.error);
+  if (!executorResources.ok) return operationError(executorResources.error);
+  const repeated = validateNoDuplicates([...(info.resources ?? []), ...(info.executor?.resources ?? [])]);
+  if (repeated !== null) return operationError(repeated);
+  const error =
+    validateTask(info, role) ?? validateLimits(info) ?? validateCommand(info) ?? validateExecutor(info);
+  return error === null ? null : { text: error, failsOperation: false };
 }
 
 /** The checks that apply with any executor. The task's resources must already have been parsed successfully. */
-export function problemOfTask(info: TaskInfo, role: string | null): string | null {
-  return problemOfId(info.task_id.value) ?? problemOfTimes(info) ?? problemOfResources(info, role);
+export function validateTask(info: TaskInfo, role: string | null): string | null {
+  return validateId(info.task_id.value) ?? validateTimes(info) ?? validateResources(info, role);
 }
 
-function problemOfTimes({ kill_policy, max_completion_time }: TaskInfo): string | null {
+function validateTimes({ kill_policy, max_completion_time }: TaskInfo): string | null {
   if (isNegative(kill_policy?.grace_period)) return "Task's 'kill_policy.grace_period' must be non-negative";
   return isNegative(max_completion_time) ? "Task's `max_completion_time` must be non-negative" : null;
 }
@@ -90,7 +90,7 @@ function isNegative(duration: DurationInfo | undefined): boolean {
 }
 
 /** Validates the limits up to which a task may exceed its requests. */
-export function problemOfLimits({
+export function validateLimits({
   limits = {},
   resources = [],
 }: Pick<TaskInfo, "resources"> & { readonly limits?: TaskInfo["limits"] | undefined }): string | null {
@@ -107,14 +107,15 @@ export function problemOfLimits({
   return null;
 }
 
-function poison(text: string): Fault {
-  return { text, poisons: true };
+function operationError(text: string): TaskValidationError {
+  return { text, failsOperation: true };
 }
 
-function problemOfResources(info: TaskInfo, role: string | null): string | null {
-  const own = info.resources ?? [];
-  if (own.length === 0) return "Task uses no resources";
-  const all = info.executor?.resources === undefined ? own : [...own, ...info.executor.resources];
+function validateResources(info: TaskInfo, role: string | null): string | null {
+  const taskResources = info.resources ?? [];
+  if (taskResources.length === 0) return "Task uses no resources";
+  const all =
+    info.executor?.resources === undefined ? taskResources : [...taskResources, ...info.executor.resources];
   const roles = allocationRoles(all);
   if (roles.size > 1) return "The resources of the task are allocated to more than one role";
   const [named] = roles;
@@ -130,17 +131,17 @@ function mixesRevocable(all: NonNullable<TaskInfo["resources"]>): boolean {
   return all.some((each) => each.revocable === undefined && revocable.has(each.name));
 }
 
-function problemOfCommand(info: TaskInfo): string | null {
+function validateCommand(info: TaskInfo): string | null {
   if ((info.command === undefined) !== (info.executor === undefined)) return null;
   return "Task should have at least one (but not both) of CommandInfo or ExecutorInfo present";
 }
 
-function problemOfExecutor({ executor }: TaskInfo): string | null {
+function validateExecutor({ executor }: TaskInfo): string | null {
   if (executor === undefined) return null;
   if (executor.type === "DEFAULT") return "A task with the default executor is launched by LAUNCH_GROUP only";
   if (executor.command === undefined) return "The executor of the task has no command";
   if (isNegative(executor.shutdown_grace_period)) {
     return "ExecutorInfo's 'shutdown_grace_period' must be non-negative";
   }
-  return problemOfId(executor.executor_id.value);
+  return validateId(executor.executor_id.value);
 }

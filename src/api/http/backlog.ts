@@ -1,40 +1,40 @@
 // Tracks the unsent bytes of all streams and long responses. Bytes shared by several clients count once. When the total
 // exceeds the limit, the client that has been stalled longest is disconnected.
-import type { Tracer } from "../../kernel/ports.ts";
-import { TURN_BYTES_MAX } from "../limits.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import { TICK_BYTES_MAX } from "../limits.ts";
 
 export interface Reader {
   /** Describes the reader in log messages. */
-  readonly what: string;
+  readonly description: string;
   /** The size of the response or initial state. The largest of these is allowed on top of the limit. */
-  readonly answerBytes: number;
+  readonly responseBytes: number;
   readonly unsentBytes: number;
   /** The backlog's progress counter when the reader last consumed data or first fell behind. */
-  readonly movedAt: number;
+  readonly progressAt: number;
   /**
    * Writes some queued data to the connection.
    * @returns the number of bytes written
    */
-  takeTurn(): number;
+  writeSome(): number;
   /** Disconnects the reader and frees its queued data. */
-  cut(reason: string): void;
+  disconnect(reason: string): void;
 }
 
 export class Backlog {
   readonly #bytesMax: number;
-  readonly #tracer: Tracer;
+  readonly #logger: Logger;
   readonly #readers = new Set<Reader>();
   /** The reference count of each queued piece. */
-  readonly #held = new Map<Uint8Array, number>();
+  readonly #refCounts = new Map<Uint8Array, number>();
   /** Readers with a lot of data to send, in round-robin order. */
-  readonly #inLine = new Set<Reader>();
+  readonly #scheduled = new Set<Reader>();
   #bytes = 0;
-  #moves = 0;
-  #isAsked = false;
+  #progress = 0;
+  #isScheduled = false;
 
-  constructor(bytesMax: number, tracer: Tracer) {
+  constructor(bytesMax: number, logger: Logger) {
     this.#bytesMax = bytesMax;
-    this.#tracer = tracer;
+    this.#logger = logger;
   }
 
   get bytes(): number {
@@ -45,77 +45,77 @@ export class Backlog {
    * Registers a reader that has unsent data.
    * @returns the current progress counter
    */
-  enter(reader: Reader): number {
+  add(reader: Reader): number {
     this.#readers.add(reader);
-    return this.move();
+    return this.advanceProgress();
   }
 
   /** Removes a reader that has caught up or disconnected. */
-  leave(reader: Reader): void {
+  remove(reader: Reader): void {
     this.#readers.delete(reader);
-    this.#inLine.delete(reader);
+    this.#scheduled.delete(reader);
   }
 
   /** Schedules the reader for a later event-loop tick, so that many long responses cannot monopolize one tick. */
-  queue(reader: Reader): void {
-    this.#inLine.add(reader);
-    if (this.#isAsked) return;
-    this.#isAsked = true;
-    setImmediate(() => this.#takeTurns());
+  schedule(reader: Reader): void {
+    this.#scheduled.add(reader);
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => this.#writeScheduled());
   }
 
-  move(): number {
-    this.#moves += 1;
-    return this.#moves;
+  advanceProgress(): number {
+    this.#progress += 1;
+    return this.#progress;
   }
 
-  hold(piece: Uint8Array): void {
-    const holders = this.#held.get(piece) ?? 0;
-    this.#held.set(piece, holders + 1);
-    if (holders > 0) return;
+  retain(piece: Uint8Array): void {
+    const refCount = this.#refCounts.get(piece) ?? 0;
+    this.#refCounts.set(piece, refCount + 1);
+    if (refCount > 0) return;
     this.#bytes += piece.length;
-    if (this.#bytes > this.#bytesMax) this.#relieve();
+    if (this.#bytes > this.#bytesMax) this.#evictSlowest();
   }
 
-  free(piece: Uint8Array): void {
-    const holders = this.#held.get(piece) ?? 0;
-    if (holders > 1) this.#held.set(piece, holders - 1);
-    else if (this.#held.delete(piece)) this.#bytes -= piece.length;
+  release(piece: Uint8Array): void {
+    const refCount = this.#refCounts.get(piece) ?? 0;
+    if (refCount > 1) this.#refCounts.set(piece, refCount - 1);
+    else if (this.#refCounts.delete(piece)) this.#bytes -= piece.length;
   }
 
-  #takeTurns(): void {
-    this.#isAsked = false;
+  #writeScheduled(): void {
+    this.#isScheduled = false;
     let bytes = 0;
-    for (const reader of this.#inLine) {
-      if (bytes >= TURN_BYTES_MAX) break;
-      this.#inLine.delete(reader);
-      bytes += reader.takeTurn();
+    for (const reader of this.#scheduled) {
+      if (bytes >= TICK_BYTES_MAX) break;
+      this.#scheduled.delete(reader);
+      bytes += reader.writeSome();
     }
-    const [next] = this.#inLine;
-    if (next !== undefined) this.queue(next);
+    const [next] = this.#scheduled;
+    if (next !== undefined) this.schedule(next);
   }
 
-  #relieve(): void {
-    let answer = 0;
-    for (const { answerBytes } of this.#readers) answer = Math.max(answer, answerBytes);
-    while (this.#bytes > this.#bytesMax + answer) {
+  #evictSlowest(): void {
+    let largestResponse = 0;
+    for (const { responseBytes } of this.#readers) largestResponse = Math.max(largestResponse, responseBytes);
+    while (this.#bytes > this.#bytesMax + largestResponse) {
       const slowest = this.#slowest();
       if (slowest === null) return;
-      const { what, unsentBytes } = slowest;
-      this.#tracer.warn("disconnected the slowest reader: the total of unsent bytes exceeds the limit", {
-        what,
+      const { description, unsentBytes } = slowest;
+      this.#logger.warn("disconnected the slowest reader: the total of unsent bytes exceeds the limit", {
+        description,
         unsentBytes,
         allUnsentBytes: this.#bytes,
       });
-      this.leave(slowest);
-      slowest.cut("the total of unsent bytes exceeds the limit");
+      this.remove(slowest);
+      slowest.disconnect("the total of unsent bytes exceeds the limit");
     }
   }
 
   #slowest(): Reader | null {
     let slowest: Reader | null = null;
     for (const reader of this.#readers) {
-      if (slowest === null || reader.movedAt < slowest.movedAt) slowest = reader;
+      if (slowest === null || reader.progressAt < slowest.progressAt) slowest = reader;
     }
     return slowest;
   }

@@ -3,9 +3,9 @@ import type { IncomingMessage } from "node:http";
 import type { EncodedForms } from "../../contract/codec.ts";
 import { type Body, readBody } from "../../contract/request-body.ts";
 import type { MessageType } from "../../contract/schema.ts";
-import { lineNotText } from "../../contract/text-bytes.ts";
+import { findInvalidUtf8Line } from "../../contract/text-bytes.ts";
 import type { ApiLimits } from "../types.ts";
-import { decode, formatOfBody } from "./formats.ts";
+import { decode, requestFormat } from "./formats.ts";
 import { badRequest, methodNotAllowed, type Reply, text, tooLarge } from "./reply.ts";
 
 export interface DecodedCall<Call> {
@@ -22,26 +22,26 @@ export async function decodeCall<Call>(
   request: IncomingMessage,
   limits: ApiLimits,
 ): Promise<Decoded<Call>> {
-  const wrong = refusalOfMethod(request);
-  if (wrong !== null) return wrong;
+  const rejection = rejectUnlessPost(request);
+  if (rejection !== null) return rejection;
   const body = await readBody(request, limits.requestBodyBytesMax);
-  const isJson = formatOfBody(request.headers["content-type"] ?? "") === "json";
-  return (isJson ? refusalOfText(body) : null) ?? callOf(type, request, body, limits);
+  const isJson = requestFormat(request.headers["content-type"] ?? "") === "json";
+  return (isJson ? rejectInvalidUtf8(body) : null) ?? decodeCallBody(type, request, body, limits);
 }
 
 /** Rejects invalid UTF-8, which would otherwise silently change a name such as a role's. */
-export function refusalOfText(body: Body): Reply | null {
-  const line = body.kind === "whole" ? lineNotText(body.bytes) : null;
+export function rejectInvalidUtf8(body: Body): Reply | null {
+  const line = body.kind === "whole" ? findInvalidUtf8Line(body.bytes) : null;
   return line === null ? null : badRequest(`The body is not UTF-8 (line ${line})`);
 }
 
 /** Runs before the body is read. */
-export function refusalOfMethod({ method = "" }: IncomingMessage): Reply | null {
+export function rejectUnlessPost({ method = "" }: IncomingMessage): Reply | null {
   return method === "POST" ? null : methodNotAllowed("POST", method);
 }
 
 /** @param forms collects the original encodings of the message types that it selects */
-export function callOf<Call>(
+export function decodeCallBody<Call>(
   type: MessageType<Call>,
   request: IncomingMessage,
   body: Body,
@@ -52,7 +52,7 @@ export function callOf<Call>(
   if (body.kind === "too-large") return tooLarge(limits.requestBodyBytesMax);
   const contentType = request.headers["content-type"];
   if (contentType === undefined) return badRequest("Expecting 'Content-Type' to be present");
-  const format = formatOfBody(contentType);
+  const format = requestFormat(contentType);
   if (format === null) {
     return text(415, "Expecting 'Content-Type' of application/json or application/x-protobuf");
   }

@@ -1,8 +1,8 @@
 // A streaming response of RecordIO records, one per HTTP chunk. A client that falls too far behind is disconnected,
 // which bounds its memory use and keeps it from delaying others.
 import type { ServerResponse } from "node:http";
-import { lengthOf, type Pieces } from "../../contract/composed.ts";
-import { SEND_WINDOW_BYTES, STREAM_ENDING_MS_MAX } from "../limits.ts";
+import { type Chunks, totalLength } from "../../contract/composed.ts";
+import { SEND_WINDOW_BYTES, STREAM_CLOSE_TIMEOUT_MS } from "../limits.ts";
 import type { Backlog } from "./backlog.ts";
 import { writeHead } from "./reply.ts";
 import { SendQueue } from "./send-queue.ts";
@@ -14,14 +14,14 @@ const CHUNK_FRAMING_BYTES_MAX = 12;
 export interface RecordSource {
   readonly byteLength: number;
   /** @returns the end offset */
-  write(memory: Buffer, start: number): number;
+  write(buffer: Buffer, start: number): number;
 }
 
 export interface EventStreamOptions {
   readonly response: ServerResponse;
   readonly backlog: Backlog;
   /** Describes the stream in log messages. */
-  readonly what: string;
+  readonly description: string;
   /** The limit of unsent bytes, not counting the first record. */
   readonly unsentBytesMax: number;
   /** Called once, whichever side closed the stream, with a short reason. */
@@ -36,21 +36,21 @@ export class EventStream {
   private closed = false;
   private ending = false;
   /** The records of the current event-loop tick, which are sent in one write. */
-  private gathered: (Uint8Array | RecordSource)[] = [];
-  private gatheredBytes = 0;
+  private batch: (Uint8Array | RecordSource)[] = [];
+  private batchBytes = 0;
   /** The bytes sent in response to the client's own calls since it last caught up. */
-  private askedBytes = 0;
+  private requestedBytes = 0;
 
   constructor(options: EventStreamOptions) {
-    const { response, backlog, what } = options;
+    const { response, backlog, description } = options;
     this.options = options;
     this.unsentBytesMax = options.unsentBytesMax;
     this.queue = new SendQueue({
       backlog,
-      what,
+      description,
       write: (bytes, done) => void response.socket?.write(bytes, done),
       onEmpty: () => this.onEmpty(),
-      onCut: (reason) => this.drop(reason),
+      onDisconnect: (reason) => this.drop(reason),
     });
     response.on("close", () => {
       this.queue.close();
@@ -72,42 +72,42 @@ export class EventStream {
    * @param headers alternating names and values, without Date and Transfer-Encoding
    * @param first the first record
    */
-  open(headers: readonly string[], date: string, first: Pieces): void {
+  open(headers: readonly string[], date: string, first: Chunks): void {
     if (this.closed) return;
     const { response } = this.options;
     this.opened = true;
-    const length = lengthOf(first);
+    const length = totalLength(first);
     this.unsentBytesMax += length;
-    this.queue.answerBytes = length;
+    this.queue.responseBytes = length;
     writeHead(response, 200, ["Transfer-Encoding", "chunked", ...headers], date);
     response.flushHeaders();
-    if (response.socket === null) this.wait(first);
+    if (response.socket === null) this.writePipelined(first);
     else {
       this.queue.start();
       const [only, ...more] = first;
-      if (only !== undefined && more.length === 0) this.queue.push(chunksOf([only]));
+      if (only !== undefined && more.length === 0) this.queue.push(encodeChunks([only]));
       else for (const piece of asChunk(first, length)) this.queue.push(piece);
     }
   }
 
   send(record: Uint8Array | RecordSource): void {
     if (this.closed || !this.opened) return;
-    if (this.gathered.length === 0) process.nextTick(() => this.release());
-    this.gathered.push(record);
-    this.gatheredBytes += record.byteLength;
+    if (this.batch.length === 0) process.nextTick(() => this.flush());
+    this.batch.push(record);
+    this.batchBytes += record.byteLength;
     this.checkUnsent();
   }
 
   /** Sends a record that the client requested. It does not count toward the limit of unsent bytes. */
-  answer(record: Uint8Array | RecordSource): void {
-    this.askedBytes += record.byteLength;
+  sendRequested(record: Uint8Array | RecordSource): void {
+    this.requestedBytes += record.byteLength;
     this.send(record);
   }
 
   /** @param chunks the output of `encodeChunks`, which may be shared with other streams */
   sendChunks(chunks: Uint8Array): void {
     if (this.closed || !this.opened) return;
-    this.release();
+    this.flush();
     this.queue.push(chunks);
     this.checkUnsent();
   }
@@ -116,11 +116,11 @@ export class EventStream {
   end(): void {
     if (this.closed) return;
     const { response } = this.options;
-    if (this.opened) response.setTimeout(STREAM_ENDING_MS_MAX);
-    this.release();
+    if (this.opened) response.setTimeout(STREAM_CLOSE_TIMEOUT_MS);
+    this.flush();
     this.finish("ended");
     this.ending = true;
-    if (this.queue.unsentBytes === 0) this.endIfAsked();
+    if (this.queue.unsentBytes === 0) this.endIfDrained();
   }
 
   /** Destroys the connection and discards queued records. */
@@ -131,28 +131,28 @@ export class EventStream {
   }
 
   private onEmpty(): void {
-    this.askedBytes = 0;
-    this.endIfAsked();
+    this.requestedBytes = 0;
+    this.endIfDrained();
   }
 
-  private endIfAsked(): void {
+  private endIfDrained(): void {
     if (this.ending) this.options.response.end();
   }
 
   private checkUnsent(): void {
-    const unsentBytes = this.queue.unsentBytes + this.gatheredBytes;
-    if (unsentBytes > this.unsentBytesMax + this.askedBytes) this.drop("reader too slow");
+    const unsentBytes = this.queue.unsentBytes + this.batchBytes;
+    if (unsentBytes > this.unsentBytesMax + this.requestedBytes) this.drop("reader too slow");
   }
 
-  private release(): void {
-    const { gathered } = this;
-    this.gathered = [];
-    this.gatheredBytes = 0;
-    if (gathered.length > 0 && !this.closed) this.queue.push(chunksOf(gathered));
+  private flush(): void {
+    const { batch } = this;
+    this.batch = [];
+    this.batchBytes = 0;
+    if (batch.length > 0 && !this.closed) this.queue.push(encodeChunks(batch));
   }
 
   /** A pipelined response has no socket until the earlier responses finish, so Node buffers what is written. */
-  private wait(first: Pieces): void {
+  private writePipelined(first: Chunks): void {
     const { response } = this.options;
     for (const piece of first.slice(0, -1)) response.write(piece);
     response.write(first.at(-1), () => this.queue.start());
@@ -166,12 +166,12 @@ export class EventStream {
 }
 
 /** Frames the pieces as one chunk without copying them. */
-function asChunk(pieces: Pieces, length: number): Pieces {
+function asChunk(pieces: Chunks, length: number): Chunks {
   return [Buffer.from(`${length.toString(16)}\r\n`), ...pieces, Buffer.from("\r\n")];
 }
 
 /** Encodes each record as an HTTP chunk, all in one buffer. Node would use several writes per record. */
-export function chunksOf(records: readonly (Uint8Array | RecordSource)[]): Uint8Array {
+export function encodeChunks(records: readonly (Uint8Array | RecordSource)[]): Uint8Array {
   let size = 0;
   for (const { byteLength } of records) size += CHUNK_FRAMING_BYTES_MAX + byteLength;
   const chunks = Buffer.allocUnsafe(size);
@@ -184,8 +184,8 @@ export function chunksOf(records: readonly (Uint8Array | RecordSource)[]): Uint8
   return chunks.subarray(0, at);
 }
 
-function writeRecord(record: Uint8Array | RecordSource, memory: Buffer, start: number): number {
-  if (!(record instanceof Uint8Array)) return record.write(memory, start);
-  memory.set(record, start);
+function writeRecord(record: Uint8Array | RecordSource, buffer: Buffer, start: number): number {
+  if (!(record instanceof Uint8Array)) return record.write(buffer, start);
+  buffer.set(record, start);
   return start + record.byteLength;
 }

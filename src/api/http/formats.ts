@@ -6,10 +6,10 @@ import {
   encodeJson,
   encodeProtobuf,
 } from "../../contract/codec.ts";
-import { lengthOf, type Pieces } from "../../contract/composed.ts";
+import { type Chunks, totalLength } from "../../contract/composed.ts";
 import { encodeRecord } from "../../contract/record-io.ts";
 import type { MessageType } from "../../contract/schema.ts";
-import { textOf } from "../../contract/text-bytes.ts";
+import { decodeText } from "../../contract/text-bytes.ts";
 import type { Result } from "../../kernel/result.ts";
 import { LONG_BODY_BYTES } from "../limits.ts";
 
@@ -21,13 +21,13 @@ export const CONTENT_TYPES: Readonly<Record<Format, string>> = {
 };
 
 /** As in Mesos, the content type must match exactly, without parameters. */
-export function formatOfBody(contentType: string): Format | null {
+export function requestFormat(contentType: string): Format | null {
   if (contentType === CONTENT_TYPES.json) return "json";
   return contentType === CONTENT_TYPES.protobuf ? "protobuf" : null;
 }
 
 /** Prefers JSON over protobuf and ignores q-values. Returns null if the client accepts neither. */
-export function formatOfAnswer(accept: string | undefined): Format | null {
+export function negotiateFormat(accept: string | undefined): Format | null {
   if (accept === undefined) return "json";
   const ranges = accept.split(",").map((range) => (range.split(";", 1)[0] ?? "").trim());
   if (ranges.some(covers(CONTENT_TYPES.json))) return "json";
@@ -48,7 +48,7 @@ export function decode<Message>(
   bytes: Uint8Array,
   forms: EncodedForms | null = null,
 ): Result<Message, string> {
-  return format === "json" ? decodeJson(type, textOf(bytes)) : decodeProtobuf(type, bytes, forms);
+  return format === "json" ? decodeJson(type, decodeText(bytes)) : decodeProtobuf(type, bytes, forms);
 }
 
 export function encode<Message>(type: MessageType<Message>, format: Format, message: Message): Uint8Array {
@@ -67,8 +67,8 @@ export function encodeAsRecord<Message>(
 }
 
 /** Frames a message as a RecordIO record. The pieces of a long message are not copied, because they may be shared. */
-export function recordOf(message: Pieces): Pieces {
-  const length = lengthOf(message);
+export function toRecord(message: Chunks): Chunks {
+  const length = totalLength(message);
   const record = [Buffer.from(`${length}\n`), ...message];
   return length < LONG_BODY_BYTES ? [Buffer.concat(record)] : record;
 }

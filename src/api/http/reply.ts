@@ -1,8 +1,8 @@
 // HTTP responses as values, and the function that writes them. Headers are in Mesos' order: text has Content-Type
 // before Content-Length, and the JSON of legacy endpoints has the reverse.
 import type { ServerResponse } from "node:http";
-import { lengthOf, type Pieces } from "../../contract/composed.ts";
-import { whenHeard } from "../../contract/request-body.ts";
+import { type Chunks, totalLength } from "../../contract/composed.ts";
+import { whenSafeToRespond } from "../../contract/request-body.ts";
 import { LONG_BODY_BYTES } from "../limits.ts";
 import type { Backlog } from "./backlog.ts";
 import { SendQueue } from "./send-queue.ts";
@@ -16,7 +16,7 @@ export interface Reply {
 
 /** A body that is streamed as fast as the client reads it. */
 export interface LongBody {
-  readonly pieces: Pieces;
+  readonly pieces: Chunks;
   readonly backlog: Backlog;
 }
 
@@ -51,14 +51,14 @@ export function message(contentType: string, body: Uint8Array): Reply {
 
 /** A message of the v1 API that may be long. */
 export function longMessage(contentType: string, body: LongBody): Reply {
-  const headers = ["Content-Type", contentType, "Content-Length", `${lengthOf(body.pieces)}`];
+  const headers = ["Content-Type", contentType, "Content-Length", `${totalLength(body.pieces)}`];
   return { status: 200, headers, body };
 }
 
 /** JSON of a legacy endpoint that may be long. */
 export function longLegacyJson({ pieces, backlog }: LongBody, jsonp: string | null): Reply {
   const wrapped = jsonp === null ? pieces : [Buffer.from(`${jsonp}(`), ...pieces, Buffer.from(");")];
-  return legacyReply({ pieces: wrapped, backlog }, lengthOf(wrapped), jsonp);
+  return legacyReply({ pieces: wrapped, backlog }, totalLength(wrapped), jsonp);
 }
 
 /** JSON of a legacy endpoint, wrapped in a call to `jsonp` if that is given. */
@@ -103,7 +103,7 @@ export function notFound(): Reply {
 
 /** Writes the reply, unless the client has disconnected or already has a response. */
 export function send(response: ServerResponse, reply: Reply, date: string): void {
-  whenHeard(response.req, () => write(response, reply, date));
+  whenSafeToRespond(response.req, () => write(response, reply, date));
 }
 
 function write(response: ServerResponse, reply: Reply, date: string): void {
@@ -111,19 +111,19 @@ function write(response: ServerResponse, reply: Reply, date: string): void {
   writeHead(response, reply.status, reply.headers, date);
   const { body } = reply;
   if (typeof body === "string" || body instanceof Uint8Array) response.end(body);
-  else if (lengthOf(body.pieces) < LONG_BODY_BYTES) response.end(Buffer.concat(body.pieces));
-  else flow(response, body);
+  else if (totalLength(body.pieces) < LONG_BODY_BYTES) response.end(Buffer.concat(body.pieces));
+  else streamBody(response, body);
 }
 
-function flow(response: ServerResponse, { pieces, backlog }: LongBody): void {
+function streamBody(response: ServerResponse, { pieces, backlog }: LongBody): void {
   const queue = new SendQueue({
     backlog,
-    what: "answer",
+    description: "answer",
     write: (bytes, done) => void response.write(bytes, done),
     onEmpty: () => response.end(),
-    onCut: () => response.destroy(),
+    onDisconnect: () => response.destroy(),
   });
-  queue.answerBytes = lengthOf(pieces);
+  queue.responseBytes = totalLength(pieces);
   response.on("close", () => queue.close());
   for (const piece of pieces) queue.push(piece);
   queue.start();

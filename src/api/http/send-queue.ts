@@ -6,12 +6,12 @@ import type { Backlog, Reader } from "./backlog.ts";
 export interface SendQueueOptions {
   readonly backlog: Backlog;
   /** Describes the client in log messages. */
-  readonly what: string;
+  readonly description: string;
   /** @param done called asynchronously once the connection has accepted the bytes */
   write(bytes: Uint8Array, done: () => void): void;
   /** Called when all queued data has been sent. */
   onEmpty?(): void;
-  onCut(reason: string): void;
+  onDisconnect(reason: string): void;
 }
 
 export class SendQueue implements Reader {
@@ -23,42 +23,42 @@ export class SendQueue implements Reader {
   #writingBytes = 0;
   #isStarted = false;
   #isClosed = false;
-  answerBytes = 0;
+  responseBytes = 0;
   unsentBytes = 0;
-  movedAt = 0;
+  progressAt = 0;
 
   constructor(options: SendQueueOptions) {
     this.#options = options;
   }
 
-  get what(): string {
-    return this.#options.what;
+  get description(): string {
+    return this.#options.description;
   }
 
   /** Starts writing once the connection is available. */
   start(): void {
     this.#isStarted = true;
-    this.#goOn();
+    this.#pump();
   }
 
   push(piece: Uint8Array): void {
     if (this.#isClosed) return;
     const { backlog } = this.#options;
-    if (this.unsentBytes === 0) this.movedAt = backlog.enter(this);
+    if (this.unsentBytes === 0) this.progressAt = backlog.add(this);
     this.#queue.push(piece);
     this.unsentBytes += piece.length;
-    backlog.hold(piece);
-    this.#goOn();
+    backlog.retain(piece);
+    this.#pump();
   }
 
-  takeTurn(): number {
+  writeSome(): number {
     const before = this.#writingBytes;
     while (!this.#isClosed && this.#writingBytes < SEND_WINDOW_BYTES) {
       const piece = this.#queue[this.#next];
       if (piece === undefined) break;
       this.#next += 1;
       this.#writingBytes += piece.length;
-      this.#options.write(piece, () => this.#sent(piece));
+      this.#options.write(piece, () => this.#onSent(piece));
     }
     return this.#writingBytes - before;
   }
@@ -68,37 +68,37 @@ export class SendQueue implements Reader {
     if (this.#isClosed) return;
     this.#isClosed = true;
     const { backlog } = this.#options;
-    backlog.leave(this);
-    for (const piece of this.#queue.slice(this.#firstUnsent)) backlog.free(piece);
+    backlog.remove(this);
+    for (const piece of this.#queue.slice(this.#firstUnsent)) backlog.release(piece);
     this.#queue = [];
   }
 
-  cut(reason: string): void {
+  disconnect(reason: string): void {
     this.close();
-    this.#options.onCut(reason);
+    this.#options.onDisconnect(reason);
   }
 
   /** Writes small amounts immediately and schedules larger ones. */
-  #goOn(): void {
+  #pump(): void {
     if (!this.#isStarted || this.#isClosed || this.#next === this.#queue.length) return;
-    if (this.unsentBytes <= LONG_BODY_BYTES) this.takeTurn();
-    else if (this.#writingBytes < SEND_WINDOW_BYTES) this.#options.backlog.queue(this);
+    if (this.unsentBytes <= LONG_BODY_BYTES) this.writeSome();
+    else if (this.#writingBytes < SEND_WINDOW_BYTES) this.#options.backlog.schedule(this);
   }
 
-  #sent(piece: Uint8Array): void {
+  #onSent(piece: Uint8Array): void {
     if (this.#isClosed) return;
     const { backlog, onEmpty } = this.#options;
     this.#firstUnsent += 1;
     this.#writingBytes -= piece.length;
     this.unsentBytes -= piece.length;
-    this.movedAt = backlog.move();
-    backlog.free(piece);
+    this.progressAt = backlog.advanceProgress();
+    backlog.release(piece);
     if (this.#firstUnsent === this.#queue.length) {
       this.#queue = [];
       this.#next = 0;
       this.#firstUnsent = 0;
-      backlog.leave(this);
+      backlog.remove(this);
       onEmpty?.();
-    } else this.#goOn();
+    } else this.#pump();
   }
 }

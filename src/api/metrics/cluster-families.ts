@@ -1,14 +1,14 @@
 // Prometheus metrics about the cluster. They are the same on every master, except for counters, which start with each
 // process.
-import { counter, type Family, gauge, type Labels } from "../../contract/metrics/families.ts";
+import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/families.ts";
 import type { CountsByState } from "../../master/counts/task-counts.ts";
 import type { Framework, TaskStateName } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
-import type { Gathered } from "./gathered.ts";
+import type { MetricsSample } from "./gathered.ts";
 
 /** The non-terminal task states. */
-export const LIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
-export const END_STATES = [
+export const ACTIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
+export const TERMINAL_STATES = [
   "TASK_FINISHED",
   "TASK_FAILED",
   "TASK_KILLED",
@@ -19,13 +19,13 @@ export const END_STATES = [
   "TASK_GONE_BY_OPERATOR",
 ] as const;
 
-export function clusterFamilies(gathered: Gathered): readonly Family[] {
+export function clusterMetrics(sample: MetricsSample): readonly MetricFamily[] {
   return [
-    ...agentFamilies(gathered),
-    ...taskFamilies(gathered),
-    ...offerFamilies(gathered),
-    ...frameworkFamilies(gathered),
-    ...storeFamilies(gathered),
+    ...agentMetrics(sample),
+    ...taskMetrics(sample),
+    ...offerMetrics(sample),
+    ...frameworkMetrics(sample),
+    ...storeMetrics(sample),
   ];
 }
 
@@ -34,13 +34,13 @@ export function shortName(state: TaskStateName): string {
   return state.slice("TASK_".length).toLowerCase();
 }
 
-function agentFamilies({ counts, state }: Gathered): readonly Family[] {
+function agentMetrics({ counts, state }: MetricsSample): readonly MetricFamily[] {
   const { kinds, registered, reregistered, removed, lost } = counts.agents;
   return [
     gauge(
       "tepui_agents",
       "Agents by state; a deactivated agent is connected but gets no new tasks.",
-      by("state", kinds),
+      byLabel("state", kinds),
     ),
     gauge("tepui_agents_draining", "Agents that are being drained.", state.draining.size),
     counter("tepui_agents_registered_total", "Agent registrations (new) and reregistrations (again).", [
@@ -48,51 +48,51 @@ function agentFamilies({ counts, state }: Gathered): readonly Family[] {
       [{ kind: "again" }, reregistered],
     ]),
     counter("tepui_agents_lost_total", "Agents that became unreachable.", lost.completed),
-    counter("tepui_agents_removed_total", "Agents removed permanently, by cause.", by("cause", removed)),
+    counter("tepui_agents_removed_total", "Agents removed permanently, by cause.", byLabel("cause", removed)),
   ];
 }
 
-function taskFamilies({ counts: { tasks }, nowMs }: Gathered): readonly Family[] {
+function taskMetrics({ counts: { tasks }, nowMs }: MetricsSample): readonly MetricFamily[] {
   const { live, ended, unreachable, launched, oldestStartingSince } = tasks;
-  const waits = oldestStartingSince === null ? 0 : Math.max(0, nowMs - oldestStartingSince) / 1_000;
+  const waitSeconds = oldestStartingSince === null ? 0 : Math.max(0, nowMs - oldestStartingSince) / 1_000;
   return [
     gauge("tepui_tasks", "Non-terminal tasks, by state.", [
-      ...statesOf(live, LIVE_STATES),
+      ...statesOf(live, ACTIVE_STATES),
       [{ state: "unreachable" }, unreachable],
     ]),
     counter("tepui_tasks_launched_total", "Tasks that frameworks launched.", launched),
     counter(
       "tepui_tasks_ended_total",
       "Tasks that reached a terminal state, by state.",
-      statesOf(ended, END_STATES),
+      statesOf(ended, TERMINAL_STATES),
     ),
     gauge(
       "tepui_task_start_wait_seconds",
       "Age of the oldest task that is not running yet; 0 if there is none.",
-      waits,
+      waitSeconds,
     ),
   ];
 }
 
-function storeFamilies({ state }: Gathered): readonly Family[] {
+function storeMetrics({ state }: MetricsSample): readonly MetricFamily[] {
   const stores = [...state.stores.all.values()];
-  const each = (size: (store: Store) => number) =>
+  const perStore = (size: (store: Store) => number) =>
     stores.map((store) => [{ owner: store.owner, store: store.name }, size(store)] as const);
   return [
     gauge(
       "tepui_store_keys",
       "Keys in a framework's store.",
-      each(({ entries }) => entries.size),
+      perStore(({ entries }) => entries.size),
     ),
     gauge(
       "tepui_store_characters",
       "Size of a store; the stores of one owner share a limit.",
-      each(({ characters }) => characters),
+      perStore(({ characters }) => characters),
     ),
   ];
 }
 
-function offerFamilies({ counts, state }: Gathered): readonly Family[] {
+function offerMetrics({ counts, state }: MetricsSample): readonly MetricFamily[] {
   const { made, ...ended } = counts.offers.sums;
   return [
     gauge("tepui_offers", "Outstanding offers.", state.offers.size),
@@ -100,33 +100,33 @@ function offerFamilies({ counts, state }: Gathered): readonly Family[] {
     counter(
       "tepui_offers_ended_total",
       "Offers that were accepted, declined or rescinded.",
-      by("outcome", ended),
+      byLabel("outcome", ended),
     ),
   ];
 }
 
-function frameworkFamilies({ counts, state }: Gathered): readonly Family[] {
-  const away = state.absentFrameworks.size;
+function frameworkMetrics({ counts, state }: MetricsSample): readonly MetricFamily[] {
+  const disconnected = state.absentFrameworks.size;
   const all = [...state.frameworks.values()].map((framework) => ({
-    labels: labelsOf(framework),
+    labels: frameworkLabels(framework),
     tasks: counts.tasks.byFramework.get(framework.id),
     offers: counts.offers.byFramework.get(framework.id),
     calls: counts.commands.byFramework.get(framework.id)?.calls,
   }));
   return [
     gauge("tepui_frameworks", "Frameworks by state.", [
-      [{ state: "connected" }, state.frameworks.size - away],
-      [{ state: "disconnected" }, away],
+      [{ state: "connected" }, state.frameworks.size - disconnected],
+      [{ state: "disconnected" }, disconnected],
     ]),
     gauge(
       "tepui_framework_tasks",
       "A framework's non-terminal tasks, by state; states without tasks are omitted.",
-      all.flatMap(({ labels, tasks }) => present(labels, tasks?.live)),
+      all.flatMap(({ labels, tasks }) => nonZeroSamples(labels, tasks?.live)),
     ),
     counter(
       "tepui_framework_tasks_ended_total",
       "A framework's tasks that reached a terminal state, by state.",
-      all.flatMap(({ labels, tasks }) => present(labels, tasks?.ended)),
+      all.flatMap(({ labels, tasks }) => nonZeroSamples(labels, tasks?.ended)),
     ),
     counter(
       "tepui_framework_offers_made_total",
@@ -143,13 +143,13 @@ function frameworkFamilies({ counts, state }: Gathered): readonly Family[] {
   ];
 }
 
-export function labelsOf({ id, spec }: Framework): Labels {
+export function frameworkLabels({ id, spec }: Framework): Labels {
   return { framework: id, name: spec.name };
 }
 
-function present(labels: Labels, counts: CountsByState = {}): readonly (readonly [Labels, number])[] {
-  const known = Object.entries(counts) as [TaskStateName, number][];
-  return known
+function nonZeroSamples(labels: Labels, counts: CountsByState = {}): readonly (readonly [Labels, number])[] {
+  const existing = Object.entries(counts) as [TaskStateName, number][];
+  return existing
     .filter(([, count]) => count > 0)
     .map(([state, count]) => [{ ...labels, state: shortName(state) }, count]);
 }
@@ -161,7 +161,7 @@ function statesOf(
   return states.map((state) => [{ state: shortName(state) }, counts[state] ?? 0]);
 }
 
-export function by(
+export function byLabel(
   label: string,
   values: Readonly<Record<string, number>>,
 ): readonly (readonly [Labels, number])[] {

@@ -2,17 +2,17 @@
 // never iterates over agents or tasks.
 import type { CallTimes } from "../../contract/metrics/call-times.ts";
 import type { DiskSpace, MachineLoad } from "../../contract/metrics/machine.ts";
-import type { Measured } from "../../kernel/durations.ts";
+import type { HistogramSnapshot } from "../../kernel/durations.ts";
 import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
 import type { ClusterCounts } from "../../master/counts/cluster-counts.ts";
-import type { MasterMeasures } from "../../master/counts/measures.ts";
+import type { MasterMetrics } from "../../master/counts/measures.ts";
 import { SCALARS, type Scalar, type Scalars } from "../../master/counts/scalar-sums.ts";
 import type { MasterStatus } from "../../master/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { Expiry } from "../expiries.ts";
 
-export interface Gathered {
-  readonly leads: boolean;
+export interface MetricsSample {
+  readonly isLeader: boolean;
   readonly uptimeMs: number;
   /** Wall-clock time. */
   readonly nowMs: number;
@@ -20,7 +20,7 @@ export interface Gathered {
   readonly status: MasterStatus;
   readonly state: ClusterState;
   readonly counts: ClusterCounts;
-  readonly measures: MasterMeasures;
+  readonly measures: MasterMetrics;
   readonly usage: Usage;
   readonly calls: CallTimes;
   readonly operatorStreams: number;
@@ -29,7 +29,7 @@ export interface Gathered {
   readonly machine: MachineLoad;
   /** The disk that holds the log, or null if unknown. */
   readonly disk: DiskSpace | null;
-  readonly watched: Watched | null;
+  readonly watched: ThreadMonitor | null;
   /** How often this master has exited on a fatal error, by cause. */
   readonly failures: Readonly<Record<string, number>>;
   /** Certificates and tokens that expire soon. */
@@ -37,9 +37,9 @@ export interface Gathered {
 }
 
 /** Measurements of the master's main thread. */
-export interface Watched {
+export interface ThreadMonitor {
   /** The event-loop lag. */
-  lag(): Measured;
+  lag(): HistogramSnapshot;
   /** How often the wall clock jumped by a second or more. */
   clockJumps(): number;
 }
@@ -56,7 +56,7 @@ export interface Usage {
 
 /** Sums the allocator's totals for each role and for each framework in a role. */
 export function usageOf({ allocator }: ClusterState, { offers }: ClusterCounts): Usage {
-  const [held, revocable] = [none(), none()];
+  const [held, revocable] = [zeroScalars(), zeroScalars()];
   const roles = new Map<RoleName, Scalars>();
   for (const [role, entry] of allocator.roles) {
     roles.set(role, scalarsOf(entry.allocated));
@@ -66,29 +66,29 @@ export function usageOf({ allocator }: ClusterState, { offers }: ClusterCounts):
   }
   const frameworks = new Map<FrameworkId, Scalars>();
   for (const { frameworkId, allocated } of allocator.clients.values()) {
-    const sums = frameworks.get(frameworkId) ?? none();
+    const sums = frameworks.get(frameworkId) ?? zeroScalars();
     frameworks.set(frameworkId, sums);
     addTo(sums, allocated);
   }
-  const { lasting, revocable: offeredRevocable } = offers.held;
+  const { nonRevocable: lasting, revocable: offeredRevocable } = offers.held;
   return {
-    used: each((name) => Math.max(0, held[name] - revocable[name] - lasting[name])),
-    usedRevocable: each((name) => Math.max(0, revocable[name] - offeredRevocable[name])),
+    used: mapScalars((name) => Math.max(0, held[name] - revocable[name] - lasting[name])),
+    usedRevocable: mapScalars((name) => Math.max(0, revocable[name] - offeredRevocable[name])),
     frameworks,
     roles,
   };
 }
 
 export function scalarsOf(amounts: ReadonlyMap<string, number>): Scalars {
-  return each((name) => amounts.get(name) ?? 0);
+  return mapScalars((name) => amounts.get(name) ?? 0);
 }
 
-function each(amountOf: (name: Scalar) => number): Scalars {
+function mapScalars(amountOf: (name: Scalar) => number): Scalars {
   return { cpus: amountOf("cpus"), gpus: amountOf("gpus"), mem: amountOf("mem"), disk: amountOf("disk") };
 }
 
-function none(): Scalars {
-  return each(() => 0);
+function zeroScalars(): Scalars {
+  return mapScalars(() => 0);
 }
 
 function addTo(sums: Scalars, amounts: ReadonlyMap<string, number>): void {

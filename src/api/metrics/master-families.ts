@@ -1,24 +1,30 @@
 // Prometheus metrics about one master: Raft, its log, its threads and its API calls.
-import { counter, type Family, gauge, histogram } from "../../contract/metrics/families.ts";
-import { machineFamilies } from "../../contract/metrics/machine.ts";
-import type { MemberMeasures } from "../../master/counts/measures.ts";
-import { by } from "./cluster-families.ts";
-import type { Gathered } from "./gathered.ts";
+import { counter, gauge, histogram, type MetricFamily } from "../../contract/metrics/families.ts";
+import { machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
+import type { MemberMetrics } from "../../master/counts/measures.ts";
+import { byLabel } from "./cluster-families.ts";
+import type { MetricsSample } from "./gathered.ts";
 
-export function masterFamilies(gathered: Gathered): readonly Family[] {
-  const { member } = gathered.measures;
+export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {
+  const { member } = sample.measures;
   return [
-    ...groupFamilies(gathered),
-    ...(member === null ? [] : logFamilies(member)),
-    ...workFamilies(gathered),
-    ...callFamilies(gathered),
-    ...threadFamilies(gathered),
-    expiryFamily(gathered),
-    ...machineFamilies(gathered.machine, gathered.disk),
+    ...raftMetrics(sample),
+    ...(member === null ? [] : logMetrics(member)),
+    ...commandMetrics(sample),
+    ...callMetrics(sample),
+    ...threadMetrics(sample),
+    expiryMetric(sample),
+    ...machinePrometheusMetrics(sample.machine, sample.disk),
   ];
 }
 
-function groupFamilies({ leads, status, version, measures, failures }: Gathered): readonly Family[] {
+function raftMetrics({
+  isLeader,
+  status,
+  version,
+  measures,
+  failures,
+}: MetricsSample): readonly MetricFamily[] {
   const last = status.lastIndex;
   const behind = (measures.member?.status.followers ?? []).map(
     ({ id, match }) => [{ member: id }, Math.max(0, last - match)] as const,
@@ -27,7 +33,7 @@ function groupFamilies({ leads, status, version, measures, failures }: Gathered)
     gauge("tepui_master_info", "Always 1; the labels identify this master.", [
       [{ member: status.self, version }, 1],
     ]),
-    gauge("tepui_master_leading", "1 if this master is the leader and accepts calls.", leads ? 1 : 0),
+    gauge("tepui_master_leading", "1 if this master is the leader and accepts calls.", isLeader ? 1 : 0),
     gauge("tepui_raft_leader_known", "1 if this master knows the leader.", status.leader === null ? 0 : 1),
     gauge(
       "tepui_raft_impeded",
@@ -37,7 +43,7 @@ function groupFamilies({ leads, status, version, measures, failures }: Gathered)
     counter(
       "tepui_master_failures_total",
       "Fatal errors of this master since its data directory was created; disk: a write or sync failed, diverged: its state differed from the leader's.",
-      by("cause", failures),
+      byLabel("cause", failures),
     ),
     gauge(
       "tepui_raft_voters",
@@ -64,7 +70,7 @@ function groupFamilies({ leads, status, version, measures, failures }: Gathered)
   ];
 }
 
-function logFamilies({ log, appends, snapshotBytes }: MemberMeasures): readonly Family[] {
+function logMetrics({ log, appends, snapshotBytes }: MemberMetrics): readonly MetricFamily[] {
   return [
     histogram("tepui_log_append_seconds", "Time from appending a log entry until it is on disk.", [
       [{}, appends],
@@ -75,7 +81,7 @@ function logFamilies({ log, appends, snapshotBytes }: MemberMeasures): readonly 
   ];
 }
 
-function workFamilies({ counts, measures, state }: Gathered): readonly Family[] {
+function commandMetrics({ counts, measures, state }: MetricsSample): readonly MetricFamily[] {
   const outcomes = [...counts.commands.kinds].flatMap(([command, successes]) =>
     Object.entries(successes).map(([outcome, count]) => [{ command, outcome }, count] as const),
   );
@@ -101,16 +107,16 @@ function workFamilies({ counts, measures, state }: Gathered): readonly Family[] 
   ];
 }
 
-function callFamilies({ calls, operatorStreams, unreadBytes }: Gathered): readonly Family[] {
+function callMetrics({ calls, operatorStreams, unreadBytes }: MetricsSample): readonly MetricFamily[] {
   return [
-    calls.family(),
-    gauge("tepui_calls_under_way", "API calls in flight, excluding streams.", calls.underWay),
+    calls.metric(),
+    gauge("tepui_calls_under_way", "API calls in flight, excluding streams.", calls.inFlight),
     gauge("tepui_operator_streams", "Subscribers of the operator event stream.", operatorStreams),
     gauge("tepui_unread_bytes", "Bytes of responses and streams queued for slow clients.", unreadBytes),
   ];
 }
 
-function expiryFamily({ expiries, nowMs }: Gathered): Family {
+function expiryMetric({ expiries, nowMs }: MetricsSample): MetricFamily {
   return gauge(
     "tepui_expires_in_seconds",
     "Time until this master's certificates, and clients' tokens and certificates, expire; only those within 30 days.",
@@ -118,7 +124,7 @@ function expiryFamily({ expiries, nowMs }: Gathered): Family {
   );
 }
 
-function threadFamilies({ watched, measures }: Gathered): readonly Family[] {
+function threadMetrics({ watched, measures }: MetricsSample): readonly MetricFamily[] {
   const raft = measures.member?.lag ?? null;
   const lags = [
     ...(watched === null ? [] : [[{ thread: "main" }, watched.lag()] as const]),

@@ -1,10 +1,10 @@
 // Mesos' per-framework metrics: calls, events, offers, tasks and roles.
 import type { CommandKind } from "../../master/counts/command-counts.ts";
-import type { OfferSums } from "../../master/counts/offer-counts.ts";
+import type { OfferTotals } from "../../master/counts/offer-counts.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
 import type { Framework } from "../../state/model.ts";
-import { END_STATES, LIVE_STATES } from "./cluster-families.ts";
-import type { Gathered } from "./gathered.ts";
+import { ACTIVE_STATES, TERMINAL_STATES } from "./cluster-families.ts";
+import type { MetricsSample } from "./gathered.ts";
 
 const CALLS: Readonly<Record<string, readonly CommandKind[]>> = {
   accept: ["accept"],
@@ -36,7 +36,7 @@ const EVENTS: Readonly<Record<string, readonly FrameworkEvent["kind"][]>> = {
   update_operation_status: ["operation-finished", "operation-unknown", "operation-error"],
 };
 
-const OFFERS: readonly (readonly [string, keyof OfferSums])[] = [
+const OFFERS: readonly (readonly [string, keyof OfferTotals])[] = [
   ["sent", "made"],
   ["accepted", "accepted"],
   ["declined", "declined"],
@@ -46,10 +46,10 @@ const OFFERS: readonly (readonly [string, keyof OfferSums])[] = [
 /** Name and value pairs. An array, because a cluster may have a thousand frameworks with fifty metrics each. */
 type Pairs = (readonly [string, number])[];
 
-export function addFramework(
+export function addFrameworkMetrics(
   metrics: Pairs,
   { id, spec, connection, suppressedRoles, unreachableTasks }: Framework,
-  { counts }: Gathered,
+  { counts }: MetricsSample,
 ): void {
   const name = `master/frameworks/${encodeURIComponent(spec.name)}/${id}`;
   const traffic = counts.commands.byFramework.get(id);
@@ -58,12 +58,12 @@ export function addFramework(
   metrics.push([`${name}/subscribed`, connection.kind === "connected" ? 1 : 0]);
   addSums(metrics, `${name}/calls`, CALLS, traffic?.calls);
   addSums(metrics, `${name}/events`, EVENTS, traffic?.events);
-  for (const [what, sum] of OFFERS) metrics.push([`${name}/offers/${what}`, offers?.[sum] ?? 0]);
-  for (const state of LIVE_STATES) {
+  for (const [suffix, sum] of OFFERS) metrics.push([`${name}/offers/${suffix}`, offers?.[sum] ?? 0]);
+  for (const state of ACTIVE_STATES) {
     metrics.push([`${name}/tasks/active/${state.toLowerCase()}`, tasks?.live[state] ?? 0]);
   }
   metrics.push([`${name}/tasks/active/task_unreachable`, unreachableTasks.size]);
-  for (const state of END_STATES) {
+  for (const state of TERMINAL_STATES) {
     metrics.push([`${name}/tasks/terminal/${state.toLowerCase()}`, tasks?.ended[state] ?? 0]);
   }
   for (const role of spec.roles) {
@@ -79,9 +79,9 @@ function addSums<Kind extends string>(
   counts: ReadonlyMap<Kind, number> = new Map(),
 ): void {
   let total = 0;
-  for (const [what, parts] of Object.entries(kinds)) {
+  for (const [suffix, parts] of Object.entries(kinds)) {
     const count = parts.reduce((sum, part) => sum + (counts.get(part) ?? 0), 0);
-    metrics.push([`${name}/${what}`, count]);
+    metrics.push([`${name}/${suffix}`, count]);
     total += count;
   }
   metrics.push([name, total]);

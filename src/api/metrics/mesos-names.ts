@@ -3,70 +3,70 @@
 // both groups.
 import { dominantShare } from "../../allocator/index.ts";
 import { machineMetrics } from "../../contract/metrics/machine.ts";
-import type { Measured } from "../../kernel/durations.ts";
+import type { HistogramSnapshot } from "../../kernel/durations.ts";
 import type { AgentCounts } from "../../master/counts/agent-counts.ts";
 import type { CommandCounts, CommandKind } from "../../master/counts/command-counts.ts";
 import { SCALARS, type Scalar } from "../../master/counts/scalar-sums.ts";
-import { END_STATES, LIVE_STATES, shortName } from "./cluster-families.ts";
-import type { Gathered } from "./gathered.ts";
+import { ACTIVE_STATES, shortName, TERMINAL_STATES } from "./cluster-families.ts";
+import type { MetricsSample } from "./gathered.ts";
 import { mesosTimer } from "./mesos-timers.ts";
 
 type Metrics = Readonly<Record<string, number>>;
 
 /** Sorted by name, without the per-framework metrics. */
-export function mesosMetrics(gathered: Gathered): (readonly [string, number])[] {
+export function mesosMetrics(sample: MetricsSample): (readonly [string, number])[] {
   const all = Object.entries({
-    ...masterMetrics(gathered),
-    ...resourceMetrics(gathered),
-    ...agentMetrics(gathered.counts.agents),
-    ...taskMetrics(gathered),
-    ...messageMetrics(gathered),
-    ...registrarMetrics(gathered),
-    ...allocatorMetrics(gathered),
-    ...machineMetrics(gathered.machine),
+    ...masterMetrics(sample),
+    ...resourceMetrics(sample),
+    ...agentMetrics(sample.counts.agents),
+    ...taskMetrics(sample),
+    ...messageMetrics(sample),
+    ...registrarMetrics(sample),
+    ...allocatorMetrics(sample),
+    ...machineMetrics(sample.machine),
   });
   return all.sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
 function masterMetrics({
-  leads,
+  isLeader,
   uptimeMs,
   state,
   operatorStreams,
   measures,
   calls,
   status,
-}: Gathered): Metrics {
-  const away = state.absentFrameworks.size;
-  const present = state.frameworks.size - away;
+}: MetricsSample): Metrics {
+  const disconnected = state.absentFrameworks.size;
+  const connected = state.frameworks.size - disconnected;
   return {
-    "master/elected": leads ? 1 : 0,
+    "master/elected": isLeader ? 1 : 0,
     "master/uptime_secs": uptimeMs / 1_000,
     "master/operator_event_stream_subscribers": operatorStreams,
     "master/outstanding_offers": state.offers.size,
-    "master/frameworks_active": present,
-    "master/frameworks_connected": present,
-    "master/frameworks_disconnected": away,
-    "master/frameworks_inactive": away,
+    "master/frameworks_active": connected,
+    "master/frameworks_connected": connected,
+    "master/frameworks_disconnected": disconnected,
+    "master/frameworks_inactive": disconnected,
     "master/event_queue_dispatches": measures.queued,
-    "master/event_queue_http_requests": calls.underWay,
+    "master/event_queue_http_requests": calls.inFlight,
     "master/event_queue_messages": 0,
     "tepui/log_archive_failing": status.archive?.kind === "failing" ? 1 : 0,
   };
 }
 
-function resourceMetrics({ counts, usage }: Gathered): Metrics {
-  const { lasting, revocable } = counts.agents.totals;
+function resourceMetrics({ counts, usage }: MetricsSample): Metrics {
+  const { nonRevocable: lasting, revocable } = counts.agents.totals;
   return Object.fromEntries(
     SCALARS.flatMap((name) => [
-      ...portion(`master/${name}`, lasting[name], usage.used[name]),
-      ...portion(`master/${name}_revocable`, revocable[name], usage.usedRevocable[name]),
+      ...usageMetrics(`master/${name}`, lasting[name], usage.used[name]),
+      ...usageMetrics(`master/${name}_revocable`, revocable[name], usage.usedRevocable[name]),
     ]),
   );
 }
 
 /** @param total in thousandths, like `used` */
-function portion(name: string, total: number, used: number): readonly (readonly [string, number])[] {
+function usageMetrics(name: string, total: number, used: number): readonly (readonly [string, number])[] {
   return [
     [`${name}_total`, total / 1_000],
     [`${name}_used`, used / 1_000],
@@ -101,13 +101,13 @@ function agentMetrics(agents: AgentCounts): Metrics {
   };
 }
 
-function taskMetrics({ counts: { tasks } }: Gathered): Metrics {
+function taskMetrics({ counts: { tasks } }: MetricsSample): Metrics {
   return {
     ...Object.fromEntries(
-      LIVE_STATES.map((state) => [`master/tasks_${shortName(state)}`, tasks.live[state] ?? 0]),
+      ACTIVE_STATES.map((state) => [`master/tasks_${shortName(state)}`, tasks.live[state] ?? 0]),
     ),
     ...Object.fromEntries(
-      END_STATES.map((state) => [`master/tasks_${shortName(state)}`, tasks.ended[state] ?? 0]),
+      TERMINAL_STATES.map((state) => [`master/tasks_${shortName(state)}`, tasks.ended[state] ?? 0]),
     ),
     ...Object.fromEntries([...tasks.reasons].map(([name, count]) => [`master/${name}`, count])),
     "master/tasks_unreachable": tasks.unreachable,
@@ -138,7 +138,7 @@ const MESSAGES: Readonly<Record<string, readonly CommandKind[]>> = {
 };
 
 /** The message types that have `valid_` and `invalid_` counters. */
-const JUDGED: Readonly<Record<string, readonly CommandKind[]>> = {
+const VALIDATED_MESSAGES: Readonly<Record<string, readonly CommandKind[]>> = {
   executor_to_framework_messages: ["message-framework"],
   framework_to_executor_messages: ["message-executor"],
   operation_status_update_acknowledgements: ["acknowledge-operation"],
@@ -146,8 +146,8 @@ const JUDGED: Readonly<Record<string, readonly CommandKind[]>> = {
   status_updates: ["update-status", "update-statuses"],
 };
 
-function messageMetrics({ counts: { commands }, calls }: Gathered): Metrics {
-  const sums = (kinds: readonly CommandKind[]) => successes(commands, kinds);
+function messageMetrics({ counts: { commands }, calls }: MetricsSample): Metrics {
+  const sums = (kinds: readonly CommandKind[]) => countValidity(commands, kinds);
   return {
     ...Object.fromEntries(
       Object.entries(MESSAGES).map(([name, kinds]) => {
@@ -156,7 +156,7 @@ function messageMetrics({ counts: { commands }, calls }: Gathered): Metrics {
       }),
     ),
     ...Object.fromEntries(
-      Object.entries(JUDGED).flatMap(([name, kinds]) => {
+      Object.entries(VALIDATED_MESSAGES).flatMap(([name, kinds]) => {
         const { valid, invalid } = sums(kinds);
         return [
           [`master/valid_${name}`, valid],
@@ -172,7 +172,7 @@ function messageMetrics({ counts: { commands }, calls }: Gathered): Metrics {
   };
 }
 
-function successes(
+function countValidity(
   { kinds }: CommandCounts,
   named: readonly CommandKind[],
 ): { readonly valid: number; readonly invalid: number } {
@@ -186,7 +186,7 @@ function successes(
 }
 
 /** The Raft log takes the place of Mesos' registry. */
-function registrarMetrics({ measures, status }: Gathered): Metrics {
+function registrarMetrics({ measures, status }: MetricsSample): Metrics {
   const { member, inFlight } = measures;
   if (member === null) return {};
   return {
@@ -199,12 +199,12 @@ function registrarMetrics({ measures, status }: Gathered): Metrics {
   };
 }
 
-function allocatorMetrics(gathered: Gathered): Metrics {
-  const { counts, measures, usage, state } = gathered;
-  const { lasting, revocable } = counts.agents.totals;
+function allocatorMetrics(sample: MetricsSample): Metrics {
+  const { counts, measures, usage, state } = sample;
+  const { nonRevocable: lasting, revocable } = counts.agents.totals;
   const { held } = counts.offers;
-  const taken = (name: Scalar) =>
-    usage.used[name] + usage.usedRevocable[name] + held.lasting[name] + held.revocable[name];
+  const offeredOrAllocated = (name: Scalar) =>
+    usage.used[name] + usage.usedRevocable[name] + held.nonRevocable[name] + held.revocable[name];
   const name = "allocator/mesos";
   return {
     ...mesosTimer(`${name}/allocation_run_ms`, measures.cycles.work),
@@ -214,10 +214,10 @@ function allocatorMetrics(gathered: Gathered): Metrics {
     ...Object.fromEntries(
       (["cpus", "mem", "disk"] as const).flatMap((scalar) => [
         [`${name}/resources/${scalar}/total`, (lasting[scalar] + revocable[scalar]) / 1_000],
-        [`${name}/resources/${scalar}/offered_or_allocated`, taken(scalar) / 1_000],
+        [`${name}/resources/${scalar}/offered_or_allocated`, offeredOrAllocated(scalar) / 1_000],
       ]),
     ),
-    ...roleMetrics(gathered),
+    ...roleMetrics(sample),
     ...Object.fromEntries(
       filtersByRole(state.allocator.clients.values()).map(([role, count]) => [
         `${name}/offer_filters/roles/${role}/active`,
@@ -227,7 +227,7 @@ function allocatorMetrics(gathered: Gathered): Metrics {
   };
 }
 
-function roleMetrics({ state: { allocator } }: Gathered): Metrics {
+function roleMetrics({ state: { allocator } }: MetricsSample): Metrics {
   const metrics: Record<string, number> = {};
   for (const [role, { quota, allocated }] of allocator.roles) {
     const { numerator, denominator } = dominantShare(allocator, { role });
@@ -256,6 +256,6 @@ function filtersByRole(
   return [...counts];
 }
 
-function countOf({ buckets }: Measured): number {
+function countOf({ buckets }: HistogramSnapshot): number {
   return buckets.reduce((sum, count) => sum + count, 0);
 }

@@ -1,5 +1,5 @@
 // Renders durations as Mesos timers: the last value in milliseconds, and percentiles of the recent values.
-import type { Measured } from "../../kernel/durations.ts";
+import type { HistogramSnapshot } from "../../kernel/durations.ts";
 
 const QUANTILES = [
   ["p50", 0.5],
@@ -11,22 +11,28 @@ const QUANTILES = [
 ] as const;
 
 /** Reports zeros before the first measurement, because mesos_exporter fails on a missing name. */
-export function mesosTimer(name: string, { recent, lastMs }: Measured): Readonly<Record<string, number>> {
+export function mesosTimer(
+  name: string,
+  { recent, lastMs }: HistogramSnapshot,
+): Readonly<Record<string, number>> {
   const sorted = Float64Array.from(recent).sort();
-  const spread = QUANTILES.map(([suffix, quantile]) => [`${name}/${suffix}`, at(sorted, quantile)]);
+  const percentiles = QUANTILES.map(([suffix, quantile]) => [
+    `${name}/${suffix}`,
+    quantileOf(sorted, quantile),
+  ]);
   return {
     [name]: lastMs ?? 0,
     [`${name}/count`]: sorted.length,
-    [`${name}/min`]: at(sorted, 0),
-    [`${name}/max`]: at(sorted, 1),
-    ...Object.fromEntries(spread),
+    [`${name}/min`]: quantileOf(sorted, 0),
+    [`${name}/max`]: quantileOf(sorted, 1),
+    ...Object.fromEntries(percentiles),
   };
 }
 
 /** Interpolates linearly between neighboring values. */
-function at(sorted: Float64Array, quantile: number): number {
-  const place = quantile * (sorted.length - 1);
-  const below = sorted[Math.floor(place)] ?? 0;
-  const above = sorted[Math.ceil(place)] ?? below;
-  return below + (above - below) * (place - Math.floor(place));
+function quantileOf(sorted: Float64Array, quantile: number): number {
+  const position = quantile * (sorted.length - 1);
+  const below = sorted[Math.floor(position)] ?? 0;
+  const above = sorted[Math.ceil(position)] ?? below;
+  return below + (above - below) * (position - Math.floor(position));
 }

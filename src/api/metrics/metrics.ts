@@ -1,28 +1,28 @@
 // A master's metrics in Prometheus' and Mesos' formats. Every master serves its own, even without a leader, so that
 // operators can see why there is none.
 import { CallTimes } from "../../contract/metrics/call-times.ts";
-import { Exposer, type Exposition } from "../../contract/metrics/exposition.ts";
+import { type Exposition, PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import { diskSpace, machineLoad } from "../../contract/metrics/machine.ts";
-import type { ApiBasics } from "../basics.ts";
+import type { BaseContext } from "../basics.ts";
 import type { Expiry } from "../expiries.ts";
 import type { Backlog } from "../http/backlog.ts";
-import { clusterFamilies } from "./cluster-families.ts";
-import { type Gathered, usageOf, type Watched } from "./gathered.ts";
-import { masterFamilies } from "./master-families.ts";
-import { addFramework } from "./mesos-frameworks.ts";
+import { clusterMetrics } from "./cluster-families.ts";
+import { type MetricsSample, type ThreadMonitor, usageOf } from "./gathered.ts";
+import { masterMetrics } from "./master-families.ts";
+import { addFrameworkMetrics } from "./mesos-frameworks.ts";
 import { mesosMetrics } from "./mesos-names.ts";
-import { resourceFamilies } from "./resource-families.ts";
-import { restsOf } from "./rests.ts";
+import { resourceMetrics } from "./resource-families.ts";
+import { createTimeSlicer } from "./rests.ts";
 
 export interface MetricsSources {
-  readonly basics: ApiBasics;
+  readonly basics: BaseContext;
   /** The number of subscribers. */
   operatorStreams(): number;
   readonly backlog: Pick<Backlog, "bytes">;
   /** Absent if the main thread is not monitored. */
-  readonly watched?: Watched;
+  readonly watched?: ThreadMonitor;
   /** The directory of the log. Absent if the log is not on a real disk. */
-  readonly dataFolder?: string;
+  readonly dataDir?: string;
   /** How often this master has exited on a fatal error, by cause. */
   readonly failures?: Readonly<Record<string, number>>;
   /** Certificates and tokens that expire soon. */
@@ -32,48 +32,44 @@ export interface MetricsSources {
 export class MasterMetrics {
   readonly calls: CallTimes = new CallTimes();
   readonly #sources: MetricsSources;
-  readonly #exposer = new Exposer();
+  readonly #exposer = new PrometheusRenderer();
   /** Monotonic, so that a wall clock change does not affect the uptime. */
-  readonly #beganMs: number;
+  readonly #startedMs: number;
 
   constructor(sources: MetricsSources) {
     this.#sources = sources;
-    this.#beganMs = sources.basics.clock.monotonicMs();
+    this.#startedMs = sources.basics.clock.monotonicMs();
   }
 
   /** Returns the metrics under Mesos' names. */
   async snapshot(): Promise<readonly (readonly [string, number])[]> {
-    const gathered = await this.#gather();
-    const rest = restsOf(this.#sources.basics.clock);
-    const metrics = mesosMetrics(gathered);
-    for (const framework of gathered.state.frameworks.values()) {
-      addFramework(metrics, framework, gathered);
-      await rest();
+    const sample = await this.#sample();
+    const pause = createTimeSlicer(this.#sources.basics.clock);
+    const metrics = mesosMetrics(sample);
+    for (const framework of sample.state.frameworks.values()) {
+      addFrameworkMetrics(metrics, framework, sample);
+      await pause();
     }
     return metrics;
   }
 
   /** Returns the metrics in Prometheus' text format. */
   async exposition(): Promise<Exposition> {
-    const gathered = await this.#gather();
-    const families = [
-      ...masterFamilies(gathered),
-      ...clusterFamilies(gathered),
-      ...resourceFamilies(gathered),
-    ];
-    return this.#exposer.expose(families, restsOf(this.#sources.basics.clock));
+    const sample = await this.#sample();
+    const metrics = [...masterMetrics(sample), ...clusterMetrics(sample), ...resourceMetrics(sample)];
+    return this.#exposer.render(metrics, createTimeSlicer(this.#sources.basics.clock));
   }
 
-  async #gather(): Promise<Gathered> {
-    const { basics, backlog, watched = null, dataFolder, failures = {} } = this.#sources;
+  async #sample(): Promise<MetricsSample> {
+    const { basics, backlog, watched = null, dataDir, failures = {} } = this.#sources;
     const { master, clock } = basics;
-    const disk = dataFolder === undefined ? null : diskSpace(dataFolder);
-    const measures = await master.measure();
+    const disk = dataDir === undefined ? null : diskSpace(dataDir);
+    const measures = await master.collectMetrics();
     const space = await disk;
     const [state, counts, nowMs] = [master.state(), master.counts(), clock.wallMs()];
     return {
-      leads: basics.isLeading(),
-      uptimeMs: clock.monotonicMs() - this.#beganMs,
+      isLeader: basics.isLeading(),
+      uptimeMs: clock.monotonicMs() - this.#startedMs,
       nowMs,
       version: basics.advertised().version,
       status: master.status(),

@@ -1,5 +1,5 @@
 // The handlers of a master's two metrics endpoints.
-import { problemOfTimeout } from "../../contract/metrics/timeout.ts";
+import { validateMetricsTimeout } from "../../contract/metrics/timeout.ts";
 import { legacyJson, message, type Reply, text } from "../http/reply.ts";
 import type { MasterMetrics } from "./metrics.ts";
 
@@ -19,8 +19,8 @@ export async function snapshotReply(
   query: URLSearchParams,
   jsonp: string | null,
 ): Promise<Reply> {
-  const problem = problemOfTimeout(query.get("timeout"));
-  if (problem !== null) return text(400, problem);
+  const error = validateMetricsTimeout(query.get("timeout"));
+  if (error !== null) return text(400, error);
   const members = (await metrics.snapshot()).map(([name, value]) => `${JSON.stringify(name)}:${value}`);
   return legacyJson(`{${members.join(",")}}`, jsonp);
 }

@@ -1,8 +1,8 @@
 // Prometheus metrics about resources: of the cluster, of each framework, and of each role with its quota.
-import { type Family, gauge, type Labels } from "../../contract/metrics/families.ts";
+import { gauge, type Labels, type MetricFamily } from "../../contract/metrics/families.ts";
 import type { Scalar, Scalars } from "../../master/counts/scalar-sums.ts";
-import { labelsOf } from "./cluster-families.ts";
-import type { Gathered } from "./gathered.ts";
+import { frameworkLabels } from "./cluster-families.ts";
+import type { MetricsSample } from "./gathered.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -16,39 +16,43 @@ const UNITS: readonly { readonly scalar: Scalar; readonly name: string; readonly
 
 type Amounts = readonly (readonly [Labels, Partial<Scalars>])[];
 
-export function resourceFamilies(gathered: Gathered): readonly Family[] {
+export function resourceMetrics(sample: MetricsSample): readonly MetricFamily[] {
   return [
-    ...inUnits(
+    ...gaugesPerResource(
       "tepui_cluster",
       "Resources of all agents: total, used by tasks, and offered.",
-      ofCluster(gathered),
+      clusterAmounts(sample),
     ),
-    ...inUnits("tepui_framework", "Resources allocated or offered to a framework.", ofFrameworks(gathered)),
-    ...inUnits(
+    ...gaugesPerResource(
+      "tepui_framework",
+      "Resources allocated or offered to a framework.",
+      frameworkAmounts(sample),
+    ),
+    ...gaugesPerResource(
       "tepui_role",
       "Resources allocated or offered to a role and its descendants, and its quota.",
-      ofRoles(gathered),
+      roleAmounts(sample),
     ),
   ];
 }
 
-function ofCluster({ counts, usage }: Gathered): Amounts {
+function clusterAmounts({ counts, usage }: MetricsSample): Amounts {
   const { totals } = counts.agents;
   return [
-    [{ kind: "total" }, totals.lasting],
+    [{ kind: "total" }, totals.nonRevocable],
     [{ kind: "used" }, usage.used],
-    [{ kind: "offered" }, counts.offers.held.lasting],
+    [{ kind: "offered" }, counts.offers.held.nonRevocable],
   ];
 }
 
-function ofFrameworks({ state, usage }: Gathered): Amounts {
+function frameworkAmounts({ state, usage }: MetricsSample): Amounts {
   return [...usage.frameworks].flatMap(([id, held]) => {
     const framework = state.frameworks.get(id);
-    return framework === undefined ? [] : [[labelsOf(framework), held] as const];
+    return framework === undefined ? [] : [[frameworkLabels(framework), held] as const];
   });
 }
 
-function ofRoles({ state: { allocator }, usage }: Gathered): Amounts {
+function roleAmounts({ state: { allocator }, usage }: MetricsSample): Amounts {
   return [...usage.roles].flatMap(([role, held]) => {
     const { guarantees, limits } = allocator.roles.get(role)?.quota ?? {};
     return [
@@ -62,11 +66,11 @@ function ofRoles({ state: { allocator }, usage }: Gathered): Amounts {
 }
 
 /** Omits missing amounts, because no limit is different from a limit of 0. */
-function inUnits(owner: string, help: string, amounts: Amounts): readonly Family[] {
+function gaugesPerResource(prefix: string, help: string, amounts: Amounts): readonly MetricFamily[] {
   return UNITS.map(({ scalar, name, unit }) => {
-    const known = amounts.flatMap(([labels, { [scalar]: amount }]) =>
+    const existing = amounts.flatMap(([labels, { [scalar]: amount }]) =>
       amount === undefined ? [] : [[labels, amount * unit] as const],
     );
-    return gauge(`${owner}_${name}`, help, known);
+    return gauge(`${prefix}_${name}`, help, existing);
   });
 }

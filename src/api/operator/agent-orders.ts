@@ -14,18 +14,18 @@ export function deactivateAgent(
   exchange: OperatorExchange,
   { deactivate_agent }: MasterCall,
 ): Promise<Reply> {
-  return carriedOut(exchange, { kind: "deactivate-agent", agentId: idOf(deactivate_agent) });
+  return submit(exchange, { kind: "deactivate-agent", agentId: idOf(deactivate_agent) });
 }
 
 export function reactivateAgent(
   exchange: OperatorExchange,
   { reactivate_agent }: MasterCall,
 ): Promise<Reply> {
-  return carriedOut(exchange, { kind: "reactivate-agent", agentId: idOf(reactivate_agent) });
+  return submit(exchange, { kind: "reactivate-agent", agentId: idOf(reactivate_agent) });
 }
 
 export function markAgentGone(exchange: OperatorExchange, { mark_agent_gone }: MasterCall): Promise<Reply> {
-  return carriedOut(exchange, { kind: "mark-agent-gone", agentId: idOf(mark_agent_gone) });
+  return submit(exchange, { kind: "mark-agent-gone", agentId: idOf(mark_agent_gone) });
 }
 
 export function drainAgent(exchange: OperatorExchange, { drain_agent }: MasterCall): Reply | Promise<Reply> {
@@ -33,10 +33,10 @@ export function drainAgent(exchange: OperatorExchange, { drain_agent }: MasterCa
   const maxGraceNanos = grace === undefined ? null : nanosOf(grace);
   if (maxGraceNanos !== null && maxGraceNanos < 0n) return badRequest("'max_grace_period' is negative");
   const config = { maxGraceNanos, markGone };
-  return carriedOut(exchange, { kind: "drain-agent", agentId: idOf(drain_agent), config });
+  return submit(exchange, { kind: "drain-agent", agentId: idOf(drain_agent), config });
 }
 
-async function carriedOut({ context, target }: OperatorExchange, command: Command): Promise<Reply> {
+async function submit({ context, target }: OperatorExchange, command: Command): Promise<Reply> {
   return replyToOutcome(context, await context.master.submit(command), empty(200), target);
 }
 

@@ -1,12 +1,12 @@
 // Converts the cluster's operator events to the messages of the operator event stream.
-import { type Viewer, visibleTo } from "../../access/visible.ts";
-import { COMPOSERS, type Pieces } from "../../contract/composed.ts";
+import { filterResponse, type Viewer } from "../../access/visible.ts";
+import { type Chunks, COMPOSERS } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { MasterEvent } from "../../contract/types.ts";
 import type { OperatorEvent } from "../../state/effects.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { statusToWire } from "../convert/statuses.ts";
-import { decode, encodeAsRecord, type Format, recordOf } from "../http/formats.ts";
+import { decode, encodeAsRecord, type Format, toRecord } from "../http/formats.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../limits.ts";
 import { agentView, frameworkEventView, frameworkInfo, taskBasics } from "./views.ts";
 
@@ -43,7 +43,7 @@ export function masterEvent(event: OperatorEvent, state: ClusterState): MasterEv
 }
 
 /** Agent events are visible to every subscriber. */
-export function isSeen(viewer: Viewer, event: MasterEvent): boolean {
+export function isEventVisible(viewer: Viewer, event: MasterEvent): boolean {
   const { task_added, task_updated, framework_added, framework_updated, framework_removed } = event;
   const task = task_added?.task ?? task_updated;
   const framework = framework_added?.framework ?? framework_updated?.framework ?? framework_removed;
@@ -51,25 +51,27 @@ export function isSeen(viewer: Viewer, event: MasterEvent): boolean {
     ...(task === undefined ? {} : { tasks: [task] }),
     ...(framework === undefined ? {} : { frameworks: [framework] }),
   };
-  return Object.values(visibleTo(viewer, lists) as typeof lists).every((list) => list.length > 0);
+  return Object.values(filterResponse(viewer, lists) as typeof lists).every((list) => list.length > 0);
 }
 
 /**
  * Filters the SUBSCRIBED record for a subscriber with view restrictions.
  * @throws Error if the record cannot be decoded
  */
-export function seenRecord(viewer: Viewer, format: Format, record: Pieces): Pieces {
+export function filterRecord(viewer: Viewer, format: Format, record: Chunks): Chunks {
   const bytes = Buffer.concat(record);
   const event = decode(messageTypes.MasterEvent, format, bytes.subarray(bytes.indexOf("\n") + 1));
   if (!event.ok) throw new Error(event.error);
-  return [encodeAsRecord(messageTypes.MasterEvent, format, visibleTo(viewer, event.value) as MasterEvent)];
+  return [
+    encodeAsRecord(messageTypes.MasterEvent, format, filterResponse(viewer, event.value) as MasterEvent),
+  ];
 }
 
 /**
  * Builds the SUBSCRIBED record.
  * @param get_state the encoded state, as in GET_STATE
  */
-export function subscribedRecord(format: Format, get_state: Pieces): Pieces {
+export function subscribedRecord(format: Format, get_state: Chunks): Chunks {
   const composer = COMPOSERS[format];
   const head = { heartbeat_interval_seconds: HEARTBEAT_INTERVAL_MS / 1_000 };
   const subscribed = composer.message(messageTypes.MasterEventSubscribed, head, { get_state });
@@ -78,7 +80,7 @@ export function subscribedRecord(format: Format, get_state: Pieces): Pieces {
     { type: "SUBSCRIBED" },
     { subscribed },
   );
-  return recordOf(event);
+  return toRecord(event);
 }
 
 function taskUpdated(

@@ -1,6 +1,6 @@
 // The request context that the handler of an operator call receives.
 import type { ServerResponse } from "node:http";
-import type { Caller } from "../../contract/permissions.ts";
+import type { Principal } from "../../contract/permissions.ts";
 import type { MasterCall } from "../../contract/types.ts";
 import type { ApiContext } from "../context.ts";
 import type { Format } from "../http/formats.ts";
@@ -13,7 +13,7 @@ export interface OperatorExchange {
   readonly response: ServerResponse;
   /** Path and query, for redirects. */
   readonly target: string;
-  readonly caller: Caller | null;
+  readonly principal: Principal | null;
   /** The format of the response. */
   readonly format: Format;
 }

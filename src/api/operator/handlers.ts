@@ -1,41 +1,41 @@
 // The handler of each operator call. The table of master calls in src/contract declares each call's payload,
 // permissions and response type.
-import { listFiles, readPiece } from "../../contract/file-answers.ts";
-import type { Named } from "../../contract/master-calls.ts";
+import { listFiles, readFileChunk } from "../../contract/file-answers.ts";
+import type { KnownCallType } from "../../contract/master-calls.ts";
 import type { MasterCallType } from "../../contract/types.ts";
 import { setVerbosity } from "../../contract/verbosity.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import { masterInfo, versionInfo } from "../advertised.ts";
-import { confirmed, ifConfirmed, replyToOutcome } from "../context.ts";
+import { confirmReply, replyIfConfirmed, replyToOutcome } from "../context.ts";
 import { scheduleToWire } from "../convert/maintenance.ts";
 import { secondsOf } from "../convert/times.ts";
 import { CONTENT_TYPES } from "../http/formats.ts";
 import { badRequest, empty, message, text } from "../http/reply.ts";
 import { deactivateAgent, drainAgent, markAgentGone, reactivateAgent } from "./agent-orders.ts";
-import { answer, listCalled, ofState, own } from "./answers.ts";
+import { listHandler, localHandler, messageReply, stateHandler } from "./answers.ts";
 import type { CallHandler } from "./exchange.ts";
-import { maintenanceStatus, moveMachines, updateSchedule } from "./maintenance.ts";
-import { getOperations, growVolume, operateOn, shrinkVolume } from "./operations.ts";
+import { maintenanceStatus, setMaintenanceMode, updateSchedule } from "./maintenance.ts";
+import { applyAgentOperation, getOperations, growVolume, shrinkVolume } from "./operations.ts";
 import { quotaStatus, removeQuota, setQuota, updateQuota } from "./quotas.ts";
 import { subscribe } from "./subscribe.ts";
 import { updateWeights, weightInfos } from "./weights.ts";
 
-export const CALL_HANDLERS: Readonly<Record<Named<MasterCallType>, CallHandler>> = {
-  GET_HEALTH: own(() => ({ type: "GET_HEALTH", get_health: { healthy: true } })),
-  GET_VERSION: own((context) => ({
+export const CALL_HANDLERS: Readonly<Record<KnownCallType<MasterCallType>, CallHandler>> = {
+  GET_HEALTH: localHandler(() => ({ type: "GET_HEALTH", get_health: { healthy: true } })),
+  GET_VERSION: localHandler((context) => ({
     type: "GET_VERSION",
     get_version: { version_info: versionInfo(context.advertised()) },
   })),
-  GET_FLAGS: own((context) => {
+  GET_FLAGS: localHandler((context) => {
     const flags = Object.entries(context.flags).map(([name, value]) => ({ name, value }));
     return { type: "GET_FLAGS", get_flags: { flags } };
   }),
   /** Local to this master, so leadership is not confirmed. */
   GET_METRICS: async ({ context, format }) => {
     const metrics = (await context.metrics.snapshot()).map(([name, value]) => ({ name, value }));
-    return answer(format, { type: "GET_METRICS", get_metrics: { metrics } });
+    return messageReply(format, { type: "GET_METRICS", get_metrics: { metrics } });
   },
-  GET_LOGGING_LEVEL: own(({ verbosity }) => ({
+  GET_LOGGING_LEVEL: localHandler(({ verbosity }) => ({
     type: "GET_LOGGING_LEVEL",
     get_logging_level: { level: verbosity.level() },
   })),
@@ -46,40 +46,40 @@ export const CALL_HANDLERS: Readonly<Record<Named<MasterCallType>, CallHandler>>
   LIST_FILES: async ({ context, format }, { list_files }) => {
     const listed = await listFiles(context.files, list_files ?? { path: "" });
     if ("status" in listed) return text(listed.status, listed.text);
-    return answer(format, { type: "LIST_FILES", list_files: listed });
+    return messageReply(format, { type: "LIST_FILES", list_files: listed });
   },
   READ_FILE: async ({ context, format }, { read_file }) => {
-    const piece = await readPiece(context.files, read_file ?? { path: "", offset: 0 });
+    const piece = await readFileChunk(context.files, read_file ?? { path: "", offset: 0 });
     if ("status" in piece) return text(piece.status, piece.text);
-    return answer(format, { type: "READ_FILE", read_file: piece });
+    return messageReply(format, { type: "READ_FILE", read_file: piece });
   },
-  GET_STATE: listCalled("state", "GET_STATE"),
-  GET_AGENTS: listCalled("agents", "GET_AGENTS"),
-  GET_FRAMEWORKS: listCalled("frameworks", "GET_FRAMEWORKS"),
-  GET_EXECUTORS: listCalled("executors", "GET_EXECUTORS"),
-  GET_TASKS: listCalled("tasks", "GET_TASKS"),
+  GET_STATE: listHandler("state", "GET_STATE"),
+  GET_AGENTS: listHandler("agents", "GET_AGENTS"),
+  GET_FRAMEWORKS: listHandler("frameworks", "GET_FRAMEWORKS"),
+  GET_EXECUTORS: listHandler("executors", "GET_EXECUTORS"),
+  GET_TASKS: listHandler("tasks", "GET_TASKS"),
   GET_ROLES: async ({ context, format, target }) =>
-    ifConfirmed(
+    replyIfConfirmed(
       context,
-      await context.reads.ask({ kind: "roles", form: format }),
+      await context.reads.query({ kind: "roles", form: format }),
       (pieces) => message(CONTENT_TYPES[format], Buffer.concat(pieces)),
       target,
     ),
-  GET_WEIGHTS: ofState((state) => {
+  GET_WEIGHTS: stateHandler((state) => {
     const weight_infos = weightInfos(state);
     return { type: "GET_WEIGHTS", ...(weight_infos.length === 0 ? {} : { get_weights: { weight_infos } }) };
   }),
-  GET_QUOTA: ofState((state) => ({ type: "GET_QUOTA", get_quota: { status: quotaStatus(state) } })),
-  GET_OPERATIONS: ofState((state) => ({ type: "GET_OPERATIONS", get_operations: getOperations(state) })),
-  GET_MAINTENANCE_SCHEDULE: ofState(({ maintenance }) => ({
+  GET_QUOTA: stateHandler((state) => ({ type: "GET_QUOTA", get_quota: { status: quotaStatus(state) } })),
+  GET_OPERATIONS: stateHandler((state) => ({ type: "GET_OPERATIONS", get_operations: getOperations(state) })),
+  GET_MAINTENANCE_SCHEDULE: stateHandler(({ maintenance }) => ({
     type: "GET_MAINTENANCE_SCHEDULE",
     get_maintenance_schedule: { schedule: scheduleToWire(maintenance.windows) },
   })),
-  GET_MAINTENANCE_STATUS: ofState((state) => ({
+  GET_MAINTENANCE_STATUS: stateHandler((state) => ({
     type: "GET_MAINTENANCE_STATUS",
     get_maintenance_status: { status: maintenanceStatus(state) },
   })),
-  GET_MASTER: ofState(({ leader }, context) => {
+  GET_MASTER: stateHandler(({ leader }, context) => {
     const elected = leader === null ? {} : { elected_time: secondsOf(leader.electedAt) };
     const master_info = masterInfo(context.advertised());
     const start_time = context.startedAt / 1_000;
@@ -96,26 +96,38 @@ export const CALL_HANDLERS: Readonly<Record<Named<MasterCallType>, CallHandler>>
   TEARDOWN: async ({ context, target }, { teardown }) => {
     const frameworkId = asId<FrameworkId>(teardown?.framework_id.value ?? "");
     if (!context.master.state().frameworks.has(frameworkId)) {
-      return confirmed(context, badRequest("No framework found with specified ID"), target);
+      return confirmReply(context, badRequest("No framework found with specified ID"), target);
     }
     const outcome = await context.master.submit({ kind: "teardown", frameworkId });
     return replyToOutcome(context, outcome, empty(200), target);
   },
   RESERVE_RESOURCES: ({ context, target }, { reserve_resources }) => {
     const { agent_id, resources = [], source } = reserve_resources ?? {};
-    return operateOn(context, { type: "RESERVE", agentId: agent_id?.value ?? "", resources, source }, target);
+    return applyAgentOperation(
+      context,
+      { type: "RESERVE", agentId: agent_id?.value ?? "", resources, source },
+      target,
+    );
   },
   UNRESERVE_RESOURCES: ({ context, target }, { unreserve_resources }) => {
     const { agent_id, resources = [] } = unreserve_resources ?? {};
-    return operateOn(context, { type: "UNRESERVE", agentId: agent_id?.value ?? "", resources }, target);
+    return applyAgentOperation(
+      context,
+      { type: "UNRESERVE", agentId: agent_id?.value ?? "", resources },
+      target,
+    );
   },
   CREATE_VOLUMES: ({ context, target }, { create_volumes }) => {
     const { agent_id, volumes = [] } = create_volumes ?? {};
-    return operateOn(context, { type: "CREATE", agentId: agent_id?.value ?? "", resources: volumes }, target);
+    return applyAgentOperation(
+      context,
+      { type: "CREATE", agentId: agent_id?.value ?? "", resources: volumes },
+      target,
+    );
   },
   DESTROY_VOLUMES: ({ context, target }, { destroy_volumes }) => {
     const { agent_id, volumes = [] } = destroy_volumes ?? {};
-    return operateOn(
+    return applyAgentOperation(
       context,
       { type: "DESTROY", agentId: agent_id?.value ?? "", resources: volumes },
       target,
@@ -126,9 +138,9 @@ export const CALL_HANDLERS: Readonly<Record<Named<MasterCallType>, CallHandler>>
   UPDATE_MAINTENANCE_SCHEDULE: ({ context, target }, { update_maintenance_schedule }) =>
     updateSchedule(context, update_maintenance_schedule?.schedule ?? {}, target),
   START_MAINTENANCE: ({ context, target }, { start_maintenance }) =>
-    moveMachines(context, "start-maintenance", start_maintenance?.machines ?? [], target),
+    setMaintenanceMode(context, "start-maintenance", start_maintenance?.machines ?? [], target),
   STOP_MAINTENANCE: ({ context, target }, { stop_maintenance }) =>
-    moveMachines(context, "stop-maintenance", stop_maintenance?.machines ?? [], target),
+    setMaintenanceMode(context, "stop-maintenance", stop_maintenance?.machines ?? [], target),
   DRAIN_AGENT: drainAgent,
   DEACTIVATE_AGENT: deactivateAgent,
   REACTIVATE_AGENT: reactivateAgent,

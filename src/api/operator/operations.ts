@@ -12,8 +12,8 @@ import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { Conversion } from "../../state/commands.ts";
 import type { ClusterState, FinishedOperation } from "../../state/model.ts";
 import { uuidOf } from "../../state/operation-uuids.ts";
-import { type ApiContext, confirmed, replyToOutcome } from "../context.ts";
-import { conversionOf, operationToWire, resizeOf } from "../convert/operations.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import { operationToWire, toConversion, toResizeConversion } from "../convert/operations.ts";
 import { bytesOf } from "../convert/uuids.ts";
 import { badRequest, empty, type Reply } from "../http/reply.ts";
 import type { OperatorExchange } from "./exchange.ts";
@@ -30,7 +30,12 @@ export function growVolume(exchange: OperatorExchange, { grow_volume }: MasterCa
   if (grow_volume === undefined) return badRequest("No volume is specified");
   const { agent_id, volume, addition } = grow_volume;
   const wire = { type: "GROW_VOLUME", operationId: null, volume, addition } as const;
-  return operate(exchange.context, agent_id?.value ?? "", resizeOf(wire, null), exchange.target);
+  return submitOperation(
+    exchange.context,
+    agent_id?.value ?? "",
+    toResizeConversion(wire, null),
+    exchange.target,
+  );
 }
 
 export function shrinkVolume(
@@ -40,7 +45,12 @@ export function shrinkVolume(
   if (shrink_volume === undefined) return badRequest("No volume is specified");
   const { agent_id, volume, subtract } = shrink_volume;
   const wire = { type: "SHRINK_VOLUME", operationId: null, volume, subtract } as const;
-  return operate(exchange.context, agent_id?.value ?? "", resizeOf(wire, null), exchange.target);
+  return submitOperation(
+    exchange.context,
+    agent_id?.value ?? "",
+    toResizeConversion(wire, null),
+    exchange.target,
+  );
 }
 
 export function getOperations(state: ClusterState): MasterResponseGetOperations {
@@ -66,20 +76,20 @@ function operationView(operation: FinishedOperation): WireOperation {
 }
 
 /** Applies an operation from an operator call or from a legacy endpoint's form. */
-export function operateOn(
+export function applyAgentOperation(
   context: ApiContext,
   { type, agentId, resources, source }: AgentOperation,
   target: string,
 ): Promise<Reply> {
-  const operation = conversionOf({ type, operationId: null, resources, source }, null);
-  return operate(context, agentId, operation, target);
+  const operation = toConversion({ type, operationId: null, resources, source }, null);
+  return submitOperation(context, agentId, operation, target);
 }
 
 /**
  * Responds with 202 on success, 400 if the operation is invalid, and 409 if its resources are unavailable.
  * @param target path and query
  */
-async function operate(
+async function submitOperation(
   context: ApiContext,
   agentId: string,
   operation: Conversion,
@@ -89,9 +99,9 @@ async function operate(
   const agent = context.master.state().agents.get(id);
   const outcome = await context.master.submit({ kind: "operate", agentId: id, operation });
   if (outcome.kind === "rejected" && outcome.rejection.code === "operation-invalid" && agent !== undefined) {
-    const where = `${id} at ${agentPid(agent.spec)} (${agent.spec.hostname})`;
-    const text = `Invalid ${operation.type} operation on agent ${where}: ${outcome.rejection.message}`;
-    return confirmed(context, badRequest(text), target);
+    const agentDescription = `${id} at ${agentPid(agent.spec)} (${agent.spec.hostname})`;
+    const text = `Invalid ${operation.type} operation on agent ${agentDescription}: ${outcome.rejection.message}`;
+    return confirmReply(context, badRequest(text), target);
   }
   return replyToOutcome(context, outcome, empty(202), target);
 }

@@ -3,7 +3,7 @@
 
 import { formatMillis, toMillis } from "../../allocator/index.ts";
 import { NAME_CHARACTERS_MAX } from "../../allocator/limits.ts";
-import { problemOfRole } from "../../contract/role-names.ts";
+import { validateRole } from "../../contract/role-names.ts";
 import type {
   MasterCallUpdateQuota,
   QuotaConfig,
@@ -17,7 +17,7 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Outcome } from "../../master/types.ts";
 import type { QuotaAmounts } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type ApiContext, confirmed, replyToOutcome } from "../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import { badRequest, empty, type Reply, text } from "../http/reply.ts";
 import { QUOTA_AMOUNTS_MAX, QUOTAS_PER_CALL_MAX } from "../limits.ts";
 
@@ -60,7 +60,9 @@ export async function updateQuota(
   const quotas = parseConfigs(quota_configs);
   if (!quotas.ok) return badRequest(`Invalid QuotaConfig: ${quotas.error}`);
   const outcome = await context.master.submit({ kind: "update-quotas", quotas: quotas.value, force });
-  return answered(context, outcome, target, (problem) => badRequest(`Invalid QuotaConfig: ${problem}`));
+  return replyToQuotaOutcome(context, outcome, target, (error) =>
+    badRequest(`Invalid QuotaConfig: ${error}`),
+  );
 }
 
 /** The deprecated SET_QUOTA: the role must not have a quota yet, and the guarantee is also the limit. */
@@ -69,9 +71,9 @@ export async function setQuota(
   { role = "", guarantee = [], force = false }: QuotaRequest,
   target: string,
 ): Promise<Reply> {
-  const invalid = (problem: string) => badRequest(`Failed to validate set quota request: ${problem}`);
-  const problem = problemOfRequest(role, guarantee);
-  if (problem !== null) return invalid(problem);
+  const invalid = (error: string) => badRequest(`Failed to validate set quota request: ${error}`);
+  const error = validateRequest(role, guarantee);
+  if (error !== null) return invalid(error);
   const guarantees = parseAmounts(
     Object.fromEntries(guarantee.map(({ name, scalar }) => [name, scalar ?? { value: 0 }])),
   );
@@ -82,8 +84,8 @@ export async function setQuota(
     guarantees: guarantees.value.filter(isNotZero),
     force,
   });
-  return answered(context, outcome, target, (rejection, isBeyond) =>
-    isBeyond
+  return replyToQuotaOutcome(context, outcome, target, (rejection, exceedsCapacity) =>
+    exceedsCapacity
       ? text(409, `Heuristic capacity check for set quota request failed: ${rejection}`)
       : invalid(rejection),
   );
@@ -93,27 +95,27 @@ export async function setQuota(
  * Returns the prefix of the error for a failed quota removal, which includes the path for the legacy endpoint.
  * @param target path and query
  */
-export function quotaNotRemoved(target: string): string {
+export function removeQuotaErrorPrefix(target: string): string {
   const [, path] = /^(?:\/master)?(\/quota\b[^?]*)/.exec(target) ?? [];
   return path === undefined ? "Failed to remove quota" : `Failed to remove quota for path '/master${path}'`;
 }
 
 export async function removeQuota(context: ApiContext, role: string, target: string): Promise<Reply> {
   const outcome = await context.master.submit({ kind: "remove-quota", role: asId<RoleName>(role) });
-  return answered(context, outcome, target, (problem) =>
-    badRequest(`${quotaNotRemoved(target)}: ${problem}`),
+  return replyToQuotaOutcome(context, outcome, target, (error) =>
+    badRequest(`${removeQuotaErrorPrefix(target)}: ${error}`),
   );
 }
 
-async function answered(
+async function replyToQuotaOutcome(
   context: ApiContext,
   outcome: Outcome,
   target: string,
-  refusal: (problem: string, isBeyondCapacity: boolean) => Reply,
+  rejection: (error: string, exceedsCapacity: boolean) => Reply,
 ): Promise<Reply> {
   if (outcome.kind !== "rejected") return replyToOutcome(context, outcome, empty(200), target);
   const { code, message } = outcome.rejection;
-  return confirmed(context, refusal(message, code === "quota-beyond-capacity"), target);
+  return confirmReply(context, rejection(message, code === "quota-beyond-capacity"), target);
 }
 
 function parseConfigs(
@@ -132,16 +134,18 @@ function parseConfigs(
 
 /** A guarantee of zero is dropped, but a limit of zero is a real limit. */
 function parseConfig({ role, guarantees = {}, limits = {} }: QuotaConfig): Result<QuotaAmounts, string> {
-  const problem = problemOfRole(role);
-  if (problem !== null) return err(`Invalid 'QuotaConfig.role': ${problem}`);
+  const error = validateRole(role);
+  if (error !== null) return err(`Invalid 'QuotaConfig.role': ${error}`);
   const guaranteed = parseAmounts(guarantees);
   if (!guaranteed.ok) return err(`Invalid guarantee configuration ${guaranteed.error}`);
   const limited = parseAmounts(limits);
   if (!limited.ok) return err(`Invalid limit configuration ${limited.error}`);
   const limitOf = new Map(limited.value);
   if (guaranteed.value.some(([name, millis]) => millis > (limitOf.get(name) ?? millis))) {
-    const [own, allowed] = [amountsText(guaranteed.value), amountsText(limited.value)];
-    return err(`'QuotaConfig.guarantees' ${own} is not contained within the 'QuotaConfig.limits' ${allowed}`);
+    const [guaranteesText, limitsText] = [formatAmounts(guaranteed.value), formatAmounts(limited.value)];
+    return err(
+      `'QuotaConfig.guarantees' ${guaranteesText} is not contained within the 'QuotaConfig.limits' ${limitsText}`,
+    );
   }
   return ok({ guarantees: guaranteed.value.filter(isNotZero), limits: limited.value });
 }
@@ -165,10 +169,10 @@ function parseAmounts(scalars: Scalars): Result<Amounts, string> {
 }
 
 /** Validates a SET_QUOTA request. */
-function problemOfRequest(role: string, guarantee: NonNullable<QuotaRequest["guarantee"]>): string | null {
+function validateRequest(role: string, guarantee: NonNullable<QuotaRequest["guarantee"]>): string | null {
   if (role === "") return "QuotaInfo must specify a role";
-  const problem = problemOfRole(role);
-  if (problem !== null) return `QuotaInfo with invalid role: ${problem}`;
+  const error = validateRole(role);
+  if (error !== null) return `QuotaInfo with invalid role: ${error}`;
   if (guarantee.length === 0) return "QuotaInfo with empty 'guarantee'";
   const names = new Set<string>();
   for (const { name, type, reservation, reservations, disk, revocable } of guarantee) {
@@ -196,6 +200,6 @@ function scalarsOf(amounts: Amounts): Scalars {
   return Object.fromEntries(amounts.map(([name, millis]) => [name, { value: millis / 1_000 }]));
 }
 
-function amountsText(amounts: Amounts): string {
+function formatAmounts(amounts: Amounts): string {
   return `{ ${amounts.map(([name, millis]) => `${name}: ${formatMillis(millis)}`).join(", ")} }`;
 }

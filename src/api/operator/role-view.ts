@@ -2,10 +2,10 @@
 import { add } from "../../allocator/resources.ts";
 import type { Role } from "../../contract/types.ts";
 import { resourcesToWire } from "../convert/resources.ts";
-import type { RoleFacts } from "./roles.ts";
+import type { RoleInfo } from "./roles.ts";
 
 /** A role's resources are its allocated and offered scalars, without metadata. */
-export function roleView({ name, weight, frameworks, allocated, offered }: RoleFacts): Role {
+export function roleView({ name, weight, frameworks, allocated, offered }: RoleInfo): Role {
   const quantities = resourcesToWire(
     add(allocated, offered)
       .filter(({ value }) => value.kind === "scalar")

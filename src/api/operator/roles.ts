@@ -1,16 +1,16 @@
 // Collects all known roles and their ancestors. A role is known if a framework subscribes to it or holds resources in
 // it, if it has reservations, if it ever had a weight or quota, or if the operator listed it.
 import { type Quota, WEIGHT_MILLIS_DEFAULT } from "../../allocator/index.ts";
-import { factsOf, isPlain, isWithin } from "../../allocator/meta.ts";
+import { isInRoleSubtree, isPlain, traitsOf } from "../../allocator/meta.ts";
 import { add, NO_RESOURCES, type Resources } from "../../allocator/resources.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import { asId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
-import type { Moment } from "../../state/checkpoint/moment.ts";
+import type { ReadView } from "../../state/checkpoint/moment.ts";
 import type { Framework } from "../../state/model.ts";
 import type { Steps } from "../answers/answers.ts";
 import { type Usage, UsageSums } from "./usage.ts";
 
-export interface RoleFacts {
+export interface RoleInfo {
   readonly name: RoleName;
   readonly weight: number;
   /** The frameworks subscribed to the role. */
@@ -29,17 +29,17 @@ export interface RoleFacts {
 }
 
 /** Returns the roles sorted by name. */
-export function* rolesOf(moment: Moment): Steps<readonly RoleFacts[]> {
-  const { weights, quotas, policy } = moment;
-  const members = membersByRole(moment.frameworks);
-  const usage = new UsageSums(moment);
-  const reserved: Held = new Map();
-  for (const each of moment.agents()) {
+export function* collectRoles(readView: ReadView): Steps<readonly RoleInfo[]> {
+  const { weights, quotas, policy } = readView;
+  const members = membersByRole(readView.frameworks);
+  const usage = new UsageSums(readView);
+  const reserved: ResourcesByRole = new Map();
+  for (const each of readView.agents()) {
     usage.add(each);
     addReserved(reserved, each.entry?.total ?? NO_RESOURCES);
     yield;
   }
-  const { allocated, offered } = heldByRole(moment.frameworks.map(({ id }) => usage.of(id)));
+  const { allocated, offered } = heldByRole(readView.frameworks.map(({ id }) => usage.forFramework(id)));
   const consumed = consumedByRole(allocated, reserved);
   const held = [allocated, offered, reserved].flatMap((all) => [...all.keys()]);
   const listed = [...(policy.listedRoles ?? [])].map((role) => asId<RoleName>(role));
@@ -58,11 +58,11 @@ export function* rolesOf(moment: Moment): Steps<readonly RoleFacts[]> {
 }
 
 /** Reservations count once, whether allocated or not. Revocable resources do not count. */
-function consumedByRole(allocated: Held, reserved: Held): Held {
-  const consumed: Held = new Map();
+function consumedByRole(allocated: ResourcesByRole, reserved: ResourcesByRole): ResourcesByRole {
+  const consumed: ResourcesByRole = new Map();
   for (const [role, resources] of allocated) {
     for (const each of withAncestors(role)) {
-      const counted = resources.filter(({ meta }) => !countsAnyhow(each, meta));
+      const counted = resources.filter(({ meta }) => !isExcluded(each, meta));
       if (counted.length > 0) addTo(consumed, each, counted);
     }
   }
@@ -73,15 +73,15 @@ function consumedByRole(allocated: Held, reserved: Held): Held {
 }
 
 /** Whether an allocation is revocable, or is already counted as a reservation of the role or a descendant. */
-function countsAnyhow(role: RoleName, meta: string): boolean {
-  const { reservedTo, revocable } = factsOf(meta);
-  return revocable || (reservedTo !== null && isWithin(reservedTo, role));
+function isExcluded(role: RoleName, meta: string): boolean {
+  const { reservedTo, revocable } = traitsOf(meta);
+  return revocable || (reservedTo !== null && isInRoleSubtree(reservedTo, role));
 }
 
-function addReserved(reserved: Held, total: Resources): void {
+function addReserved(reserved: ResourcesByRole, total: Resources): void {
   if (isPlain(total)) return;
   for (const resource of total) {
-    const { reservedTo, revocable } = factsOf(resource.meta);
+    const { reservedTo, revocable } = traitsOf(resource.meta);
     if (reservedTo !== null && !revocable) addTo(reserved, reservedTo, [resource]);
   }
 }
@@ -90,18 +90,21 @@ function membersByRole(frameworks: readonly Framework[]): ReadonlyMap<RoleName, 
   const members = new Map<RoleName, FrameworkId[]>();
   for (const { id, spec } of frameworks) {
     for (const role of spec.roles) {
-      const known = members.get(role);
-      if (known === undefined) members.set(role, [id]);
-      else known.push(id);
+      const existing = members.get(role);
+      if (existing === undefined) members.set(role, [id]);
+      else existing.push(id);
     }
   }
   return members;
 }
 
-type Held = Map<RoleName, Resources>;
+type ResourcesByRole = Map<RoleName, Resources>;
 
-function heldByRole(frameworks: readonly Usage[]): { readonly allocated: Held; readonly offered: Held } {
-  const held = { allocated: new Map(), offered: new Map() } satisfies Record<string, Held>;
+function heldByRole(frameworks: readonly Usage[]): {
+  readonly allocated: ResourcesByRole;
+  readonly offered: ResourcesByRole;
+} {
+  const held = { allocated: new Map(), offered: new Map() } satisfies Record<string, ResourcesByRole>;
   for (const usage of frameworks) {
     for (const [role, resources] of usage.allocated) addTo(held.allocated, role, resources);
     for (const [role, resources] of usage.offered) addTo(held.offered, role, resources);
@@ -109,6 +112,6 @@ function heldByRole(frameworks: readonly Usage[]): { readonly allocated: Held; r
   return held;
 }
 
-function addTo(held: Held, role: RoleName, resources: Resources): void {
+function addTo(held: ResourcesByRole, role: RoleName, resources: Resources): void {
   held.set(role, add(held.get(role) ?? NO_RESOURCES, resources));
 }

@@ -1,11 +1,11 @@
 // The operator API's SUBSCRIBE: sends the current state, followed by a stream of events.
 import { MASTER_CALLS } from "../../contract/master-calls.ts";
-import { standingHeaders } from "../answers/from-here.ts";
-import { eyesUnlessAll, viewerUnlessAll } from "../answers/visible-reply.ts";
-import { unconfirmed } from "../context.ts";
+import { freshnessHeaders } from "../answers/from-here.ts";
+import { filterIfRestricted, viewerIfRestricted } from "../answers/visible-reply.ts";
+import { unconfirmedReply } from "../context.ts";
 import { EventStream } from "../http/event-stream.ts";
 import type { Reply } from "../http/reply.ts";
-import { seenRecord, subscribedRecord } from "./events.ts";
+import { filterRecord, subscribedRecord } from "./events.ts";
 import type { OperatorExchange } from "./exchange.ts";
 import type { Subscriber } from "./subscribers.ts";
 
@@ -16,47 +16,47 @@ import type { Subscriber } from "./subscribers.ts";
 export async function subscribe(exchange: OperatorExchange): Promise<Reply | null> {
   const { context, streams, format, target } = exchange;
   const { reads } = context;
-  const viewer = viewerUnlessAll(context, exchange.caller, MASTER_CALLS.SUBSCRIBE);
-  const subscriber = subscriberOf(exchange);
-  const built = await reads.ask(
+  const viewer = viewerIfRestricted(context, exchange.principal, MASTER_CALLS.SUBSCRIBE);
+  const subscriber = createSubscriber(exchange);
+  const built = await reads.query(
     { kind: "message", name: "state", format },
-    { feed: streams.add(subscriber), instead: () => streams.tellEffects(subscriber, viewer) },
+    { feed: streams.add(subscriber), onLocalBuild: () => streams.useLeaderEffects(subscriber, viewer) },
   );
   if (built !== null && (await built.confirmed)) {
-    const whole = subscribedRecord(format, built.made);
-    const first = viewer === null || reads.isSeen ? whole : seenRecord(viewer, format, whole);
-    streams.begin(subscriber, first, standingHeaders(reads.standing));
+    const unfiltered = subscribedRecord(format, built.value);
+    const first = viewer === null || reads.isFiltered ? unfiltered : filterRecord(viewer, format, unfiltered);
+    streams.start(subscriber, first, freshnessHeaders(reads.freshness));
     return null;
   }
   streams.remove(subscriber);
-  return unconfirmed(context, target);
+  return unconfirmedReply(context, target);
 }
 
-function subscriberOf({ context, streams, format, response, caller }: OperatorExchange): Subscriber {
+function createSubscriber({ context, streams, format, response, principal }: OperatorExchange): Subscriber {
   const { limits, backlog, reads, gate } = context;
   // Undefined while the principal may view everything. The read replica keeps filtering by the ACLs that it got at
   // subscription.
-  const rules = () => eyesUnlessAll(context, caller, MASTER_CALLS.SUBSCRIBE)?.acls;
-  const atFirst = rules();
+  const currentAcls = () => filterIfRestricted(context, principal, MASTER_CALLS.SUBSCRIBE)?.acls;
+  const initialAcls = currentAcls();
   const subscriber: Subscriber = {
     stream: new EventStream({
       response,
       backlog,
-      what: "operator event stream",
+      description: "operator event stream",
       unsentBytesMax: limits.streamUnsentBytesMax,
-      onClosed: (reason) => streams.closed(subscriber, reason),
+      onClosed: (reason) => streams.onClosed(subscriber, reason),
     }),
     format,
-    held: [],
-    heldBytes: 0,
+    buffered: [],
+    bufferedBytes: 0,
     heartbeat: null,
-    feeding: new AbortController(),
-    isLasting: reads.isFromHere,
-    async holds() {
-      if (rules() !== atFirst) return false;
+    feedAbort: new AbortController(),
+    survivesFailover: reads.isFromHere,
+    async isValid() {
+      if (currentAcls() !== initialAcls) return false;
       // This stream survives leader changes, so the client never reconnects and must be authenticated again here.
-      const identified = reads.isFromHere ? await gate.identify(response.req, false) : null;
-      return (identified?.ok !== false || identified.error.status !== 401) && (await reads.keepsUp());
+      const identity = reads.isFromHere ? await gate.authenticate(response.req, false) : null;
+      return (identity?.ok !== false || identity.error.status !== 401) && (await reads.isCaughtUp());
     },
   };
   return subscriber;

@@ -2,7 +2,7 @@
 // subscriber gets the state first. Events are buffered until that state is confirmed, so none is missed, but an event
 // may repeat what the state already shows.
 import type { Viewer } from "../../access/visible.ts";
-import type { Pieces } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/composed.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { MasterEvent } from "../../contract/types.ts";
 import type { Timer } from "../../kernel/ports.ts";
@@ -12,21 +12,21 @@ import type { EventStream } from "../http/event-stream.ts";
 import { CONTENT_TYPES, encodeAsRecord, type Format } from "../http/formats.ts";
 import { HEARTBEAT_INTERVAL_MS, STALE_HEARTBEATS_MAX } from "../limits.ts";
 import type { Feed } from "../types.ts";
-import { Audience } from "./audience.ts";
+import { EventFanout } from "./audience.ts";
 
 export interface Subscriber {
   readonly stream: EventStream;
   readonly format: Format;
   /** HTTP chunks buffered until the first record is sent; null afterwards. */
-  held: Uint8Array[] | null;
-  heldBytes: number;
+  buffered: Uint8Array[] | null;
+  bufferedBytes: number;
   heartbeat: Timer | null;
   /** Aborts the feed from the read replica. */
-  readonly feeding: AbortController;
+  readonly feedAbort: AbortController;
   /** Whether the stream continues across leader changes. */
-  isLasting: boolean;
+  survivesFailover: boolean;
   /** Whether the stream is still up to date and authorized. Checked at every heartbeat. */
-  holds(): Promise<boolean>;
+  isValid(): Promise<boolean>;
 }
 
 export class OperatorStreams {
@@ -34,8 +34,8 @@ export class OperatorStreams {
   /** Oldest first. */
   private readonly subscribers = new Set<Subscriber>();
   /** The subscribers that get their events from the leader's effects. */
-  private readonly audience = new Audience<Subscriber>();
-  private isAsked = false;
+  private readonly fanout = new EventFanout<Subscriber>();
+  private isFlushScheduled = false;
 
   constructor(context: ApiContext) {
     this.context = context;
@@ -56,8 +56,8 @@ export class OperatorStreams {
     }
     this.subscribers.add(subscriber);
     return {
-      isLasting: subscriber.isLasting,
-      over: subscriber.feeding.signal,
+      survivesFailover: subscriber.survivesFailover,
+      signal: subscriber.feedAbort.signal,
       send: (chunks) => this.send(subscriber, chunks),
       end: () => this.end(subscriber),
     };
@@ -67,72 +67,77 @@ export class OperatorStreams {
    * Switches a subscriber from the read replica to the leader's effects.
    * @param viewer null if the subscriber may view everything
    */
-  tellEffects(subscriber: Subscriber, viewer: Viewer | null): void {
+  useLeaderEffects(subscriber: Subscriber, viewer: Viewer | null): void {
     if (!this.subscribers.has(subscriber)) return;
-    subscriber.feeding.abort();
-    Object.assign(subscriber, { held: [], heldBytes: 0, isLasting: false, holds: async () => true });
-    this.release();
-    this.audience.join(subscriber, subscriber.format, viewer);
+    subscriber.feedAbort.abort();
+    Object.assign(subscriber, {
+      buffered: [],
+      bufferedBytes: 0,
+      survivesFailover: false,
+      isValid: async () => true,
+    });
+    this.flush();
+    this.fanout.add(subscriber, subscriber.format, viewer);
   }
 
   /**
    * Starts the stream once the state is confirmed: sends the state, a HEARTBEAT and the buffered events.
    * @param first the SUBSCRIBED record
    */
-  begin(subscriber: Subscriber, first: Pieces, headers: readonly string[]): void {
-    const { held, stream, format } = subscriber;
+  start(subscriber: Subscriber, first: Chunks, headers: readonly string[]): void {
+    const { buffered, stream, format } = subscriber;
     if (!this.subscribers.has(subscriber)) stream.drop("closed before the first record");
-    if (held === null || stream.isClosed) return;
-    subscriber.held = null;
+    if (buffered === null || stream.isClosed) return;
+    subscriber.buffered = null;
     stream.open([...headers, "Content-Type", CONTENT_TYPES[format]], this.context.date(), first);
-    this.beat(subscriber, 0);
-    for (const chunks of held) stream.sendChunks(chunks);
+    this.sendHeartbeat(subscriber, 0);
+    for (const chunks of buffered) stream.sendChunks(chunks);
   }
 
-  closed(subscriber: Subscriber, reason: string): void {
-    this.context.tracer.info("operator stream closed", { reason });
+  onClosed(subscriber: Subscriber, reason: string): void {
+    this.context.logger.info("operator stream closed", { reason });
     this.remove(subscriber);
   }
 
   remove(subscriber: Subscriber): void {
     subscriber.heartbeat?.cancel();
-    subscriber.feeding.abort();
-    this.audience.leave(subscriber);
+    subscriber.feedAbort.abort();
+    this.fanout.remove(subscriber);
     this.subscribers.delete(subscriber);
   }
 
   deliver(event: OperatorEvent): void {
-    if (this.audience.isEmpty) return;
-    this.audience.tell(event, this.context.master.state());
-    if (this.isAsked) return;
-    this.isAsked = true;
-    process.nextTick(() => this.release());
+    if (this.fanout.isEmpty) return;
+    this.fanout.publish(event, this.context.master.state());
+    if (this.isFlushScheduled) return;
+    this.isFlushScheduled = true;
+    process.nextTick(() => this.flush());
   }
 
   /** Ends the streams that depend on this master's leadership, so that their clients find the new leader. */
-  endLeaders(): void {
-    for (const subscriber of [...this.subscribers]) if (!subscriber.isLasting) this.end(subscriber);
+  endLeaderStreams(): void {
+    for (const subscriber of [...this.subscribers]) if (!subscriber.survivesFailover) this.end(subscriber);
   }
 
   endAll(): void {
     for (const subscriber of [...this.subscribers]) this.end(subscriber);
   }
 
-  private release(): void {
-    this.isAsked = false;
-    for (const { listeners, chunks } of this.audience.take())
+  private flush(): void {
+    this.isFlushScheduled = false;
+    for (const { listeners, chunks } of this.fanout.take())
       for (const subscriber of listeners) this.send(subscriber, chunks);
   }
 
   private send(subscriber: Subscriber, chunks: Uint8Array): void {
-    const { held, stream } = subscriber;
-    if (held === null) {
+    const { buffered, stream } = subscriber;
+    if (buffered === null) {
       stream.sendChunks(chunks);
       return;
     }
-    held.push(chunks);
-    subscriber.heldBytes += chunks.length;
-    if (subscriber.heldBytes > this.context.limits.streamUnsentBytesMax) {
+    buffered.push(chunks);
+    subscriber.bufferedBytes += chunks.length;
+    if (subscriber.bufferedBytes > this.context.limits.streamUnsentBytesMax) {
       stream.drop("too many events before the state was confirmed");
     }
   }
@@ -141,21 +146,21 @@ export class OperatorStreams {
    * Sends a HEARTBEAT now and schedules the next.
    * @param stale the number of consecutive failed validity checks
    */
-  private beat(subscriber: Subscriber, stale: number): void {
+  private sendHeartbeat(subscriber: Subscriber, stale: number): void {
     if (!this.subscribers.has(subscriber)) return;
     const heartbeat: MasterEvent = { type: "HEARTBEAT" };
     subscriber.stream.send(encodeAsRecord(messageTypes.MasterEvent, subscriber.format, heartbeat));
     subscriber.heartbeat = this.context.clock.after(HEARTBEAT_INTERVAL_MS, async () => {
-      if (await subscriber.holds().catch(() => false)) this.beat(subscriber, 0);
-      else if (stale < STALE_HEARTBEATS_MAX) this.beat(subscriber, stale + 1);
+      if (await subscriber.isValid().catch(() => false)) this.sendHeartbeat(subscriber, 0);
+      else if (stale < STALE_HEARTBEATS_MAX) this.sendHeartbeat(subscriber, stale + 1);
       else this.end(subscriber);
     });
   }
 
   /** If the stream has not started yet, the SUBSCRIBE handler sends the response. */
   private end(subscriber: Subscriber): void {
-    this.release();
+    this.flush();
     this.remove(subscriber);
-    if (subscriber.held === null) subscriber.stream.end();
+    if (subscriber.buffered === null) subscriber.stream.end();
   }
 }

@@ -2,10 +2,17 @@
 // of iterating over tasks. A shared resource counts once per agent, however many tasks use it.
 import { isPlain } from "../../allocator/meta.ts";
 import { add, NO_RESOURCES, type Resources, without } from "../../allocator/resources.ts";
-import { exclusiveOf, has, isShared, oneCopyEach, sharedOf, unite } from "../../allocator/shared.ts";
+import {
+  addSharedOnce,
+  exclusiveOf,
+  hasResource,
+  isShared,
+  oneCopyEach,
+  sharedOf,
+} from "../../allocator/shared.ts";
 import type { Resource as WireResource } from "../../contract/types.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
-import type { AgentAtMoment, Moment } from "../../state/checkpoint/moment.ts";
+import type { AgentInView, ReadView } from "../../state/checkpoint/moment.ts";
 import type { Offer } from "../../state/model.ts";
 import { resourcesToWire } from "../convert/resources.ts";
 
@@ -25,11 +32,11 @@ const NONE: Usage = { allocated: new Map(), offered: new Map() };
 const NO_OFFERS: readonly Offer[] = [];
 
 export class UsageSums {
-  readonly #clients: Moment["clients"];
+  readonly #clients: ReadView["clients"];
   readonly #offers = new Map<AgentId, Offer[]>();
   readonly #frameworks = new Map<FrameworkId, Sums>();
 
-  constructor({ clients, offers }: Pick<Moment, "clients" | "offers">) {
+  constructor({ clients, offers }: Pick<ReadView, "clients" | "offers">) {
     this.#clients = clients;
     for (const offer of offers) {
       const listed = this.#offers.get(offer.agentId);
@@ -46,39 +53,41 @@ export class UsageSums {
    * Call once for each agent.
    * @returns the resources used and offered on the agent
    */
-  add({ agent, entry }: Pick<AgentAtMoment, "agent" | "entry">): Usage {
+  add({ agent, entry }: Pick<AgentInView, "agent" | "entry">): Usage {
     if (entry === undefined) return NONE;
     const offers = this.offersOn(agent.id);
     const sums: Sums = { allocated: new Map(), offered: new Map() };
-    const single = (held: Resources): Resources =>
+    const dedupeShared = (held: Resources): Resources =>
       isPlain(held) ? held : add(exclusiveOf(held), oneCopyEach(entry, sharedOf(held)));
     for (const [number, held] of entry.allocations) {
       const client = this.#clients.get(number);
       if (client === undefined) continue;
       const { frameworkId, role } = client;
       const offered = offeredTo(offers, frameworkId, role);
-      const allocated = single(offered.length === 0 ? held : without(held, offered));
+      const allocated = dedupeShared(offered.length === 0 ? held : without(held, offered));
       if (allocated.length === 0) continue;
       addTo(this.#sumsOf(frameworkId).allocated, role, allocated);
       uniteWith(sums.allocated, role, allocated);
     }
     const copies = new Map<string, Resources>();
     for (const { frameworkId, role, resources, optimistic } of offers) {
-      const own = isPlain(resources) ? resources : newCopies(copies, `${frameworkId} ${role}`, resources);
-      addTo(this.#sumsOf(frameworkId).offered, role, own);
+      const counted = isPlain(resources)
+        ? resources
+        : withoutRepeatedShared(copies, `${frameworkId} ${role}`, resources);
+      addTo(this.#sumsOf(frameworkId).offered, role, counted);
       if (optimistic !== true) uniteWith(sums.offered, role, resources);
     }
     return sums;
   }
 
   /** Complete only after all agents have been added. */
-  of(frameworkId: FrameworkId): Usage {
+  forFramework(frameworkId: FrameworkId): Usage {
     return this.#frameworks.get(frameworkId) ?? NONE;
   }
 
   #sumsOf(frameworkId: FrameworkId): Sums {
-    const known = this.#frameworks.get(frameworkId);
-    if (known !== undefined) return known;
+    const existing = this.#frameworks.get(frameworkId);
+    if (existing !== undefined) return existing;
     const created: Sums = { allocated: new Map(), offered: new Map() };
     this.#frameworks.set(frameworkId, created);
     return created;
@@ -91,7 +100,7 @@ export function byRoleToWire(byRole: ByRole): readonly WireResource[] {
 }
 
 export function totalOf(byRole: ByRole): Resources {
-  return [...byRole.values()].reduce(unite, NO_RESOURCES);
+  return [...byRole.values()].reduce(addSharedOnce, NO_RESOURCES);
 }
 
 /** Sums the offers that the allocator counts as allocated, which excludes optimistic offers. */
@@ -110,12 +119,16 @@ function addTo(sums: Map<RoleName, Resources>, role: RoleName, resources: Resour
 
 /** Adds resources, counting each shared resource once. */
 function uniteWith(sums: Map<RoleName, Resources>, role: RoleName, resources: Resources): void {
-  if (resources.length > 0) sums.set(role, unite(sums.get(role) ?? NO_RESOURCES, resources));
+  if (resources.length > 0) sums.set(role, addSharedOnce(sums.get(role) ?? NO_RESOURCES, resources));
 }
 
 /** Removes the shared resources already offered to the same framework and role on this agent. */
-function newCopies(copies: Map<string, Resources>, to: string, resources: Resources): Resources {
-  const before = copies.get(to) ?? NO_RESOURCES;
-  copies.set(to, unite(before, sharedOf(resources)));
-  return resources.filter((each) => !isShared(each) || !has(before, each));
+function withoutRepeatedShared(
+  copies: Map<string, Resources>,
+  recipient: string,
+  resources: Resources,
+): Resources {
+  const before = copies.get(recipient) ?? NO_RESOURCES;
+  copies.set(recipient, addSharedOnce(before, sharedOf(resources)));
+  return resources.filter((each) => !isShared(each) || !hasResource(before, each));
 }

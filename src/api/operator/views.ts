@@ -1,7 +1,7 @@
 // Renders frameworks, agents, tasks and executors for the operator API.
 import { MESOS_VERSION } from "../../contract/api-version.ts";
 import { taskInfoOf } from "../../contract/encoded.ts";
-import { shownCommand } from "../../contract/shown-uri.ts";
+import { redactCommandUris } from "../../contract/shown-uri.ts";
 import type {
   AgentInfo,
   AgentInfoCapability,
@@ -17,9 +17,9 @@ import type {
   Task as WireTask,
 } from "../../contract/types.ts";
 import { withoutSecrets } from "../../contract/without-secrets.ts";
-import { addressText } from "../../kernel/address.ts";
+import { formatAddress } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import { totalOf } from "../../state/agent-resources.ts";
+import { agentTotal } from "../../state/agent-resources.ts";
 import type { FrameworkView, TaskView } from "../../state/effects.ts";
 import { isOfferable } from "../../state/evolve/availability.ts";
 import type {
@@ -67,7 +67,7 @@ export function agentView(agent: Agent, usage: Usage | null): AgentView {
     pid: agentPid(spec),
     registered_time: timeInfo(agent.registeredAt),
     ...(agent.reregisteredAt === null ? {} : { reregistered_time: timeInfo(agent.reregisteredAt) }),
-    total_resources: resourcesToWire(totalOf(agent), "both", null),
+    total_resources: resourcesToWire(agentTotal(agent), "both", null),
     ...(usage === null
       ? {}
       : {
@@ -100,7 +100,7 @@ export function drainInfo({ deactivation }: Agent): DrainInfo | null {
 
 /** `slave(1)@10.0.0.7:5051` */
 export function agentPid({ hostname, ip, port }: AgentSpec): string {
-  return `slave(1)@${addressText({ host: ip ?? hostname, port })}`;
+  return `slave(1)@${formatAddress({ host: ip ?? hostname, port })}`;
 }
 
 function agentInfo(spec: AgentSpec, id: AgentId): AgentInfo {
@@ -200,12 +200,12 @@ export function taskBasics(task: TaskView, frameworkId: FrameworkId, taskId: Tas
     state: task.state,
     resources: resourcesToWire(task.resources, "refined", task.role),
     ...(user === undefined ? {} : { user }),
-    ...carried(info),
+    ...copiedFields(info),
   };
 }
 
-type CarriedField = "labels" | "discovery" | "container" | "health_check" | "kill_policy" | "limits";
-const CARRIED: readonly CarriedField[] = [
+type CopiedField = "labels" | "discovery" | "container" | "health_check" | "kill_policy" | "limits";
+const COPIED_FIELDS: readonly CopiedField[] = [
   "labels",
   "discovery",
   "container",
@@ -215,9 +215,11 @@ const CARRIED: readonly CarriedField[] = [
 ];
 
 /** Returns the fields that are copied from the TaskInfo, with secrets removed. */
-function carried(info: TaskInfo): Partial<Pick<TaskInfo, CarriedField>> {
+function copiedFields(info: TaskInfo): Partial<Pick<TaskInfo, CopiedField>> {
   return Object.fromEntries(
-    CARRIED.flatMap((field) => (info[field] === undefined ? [] : [[field, withoutSecrets(info[field])]])),
+    COPIED_FIELDS.flatMap((field) =>
+      info[field] === undefined ? [] : [[field, withoutSecrets(info[field])]],
+    ),
   );
 }
 
@@ -229,7 +231,7 @@ export function executorView(
   return {
     executor_info: {
       ...info,
-      ...(info.command === undefined ? {} : { command: shownCommand(info.command) }),
+      ...(info.command === undefined ? {} : { command: redactCommandUris(info.command) }),
       framework_id: { value: frameworkId },
       resources: resourcesToWire(executor.resources, "refined", executor.role),
     },

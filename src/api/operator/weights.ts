@@ -1,6 +1,6 @@
 // GET_WEIGHTS and UPDATE_WEIGHTS, with Mesos' error messages. The legacy `/weights` uses them too.
 import { WEIGHT_MILLIS_MAX } from "../../allocator/index.ts";
-import { problemOfRole } from "../../contract/role-names.ts";
+import { validateRole } from "../../contract/role-names.ts";
 import type { WeightInfo } from "../../contract/types.ts";
 import { asId, compareText, type RoleName } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -37,14 +37,14 @@ export function parseWeights(infos: readonly WeightInfo[]): Result<readonly Role
   const weights = new Map<RoleName, number>();
   for (const { role = "", weight } of infos) {
     const name = role.trim();
-    const problem = problemOfRole(name);
-    if (problem !== null) {
-      return err(`Failed to validate update weights request JSON: Invalid role '${name}': ${problem}`);
+    const error = validateRole(name);
+    if (error !== null) {
+      return err(`Failed to validate update weights request JSON: Invalid role '${name}': ${error}`);
     }
-    const fault = problemOfWeight(weight);
-    if (fault !== null) {
-      const about = `Failed to validate update weights request JSON for role '${name}'`;
-      return err(`${about}: Invalid weight '${weight}': ${fault}`);
+    const weightError = validateWeight(weight);
+    if (weightError !== null) {
+      const prefix = `Failed to validate update weights request JSON for role '${name}'`;
+      return err(`${prefix}: Invalid weight '${weight}': ${weightError}`);
     }
     weights.set(asId<RoleName>(name), Math.round(weight * 1_000));
   }
@@ -53,7 +53,7 @@ export function parseWeights(infos: readonly WeightInfo[]): Result<readonly Role
   return ok([...weights].map(([role, weightMillis]) => ({ role, weightMillis })));
 }
 
-function problemOfWeight(weight: number): string | null {
+function validateWeight(weight: number): string | null {
   if (!(weight > 0)) return "Weights must be positive";
   const millis = Math.round(weight * 1_000);
   if (millis >= 1 && millis <= WEIGHT_MILLIS_MAX) return null;

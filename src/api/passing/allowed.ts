@@ -1,14 +1,14 @@
 // The allowlist of requests that a master proxies for the web UI. The upstream server authorizes them.
 import type { AgentCallName } from "../../contract/agent-calls.ts";
-import type { Named } from "../../contract/master-calls.ts";
+import type { KnownCallType } from "../../contract/master-calls.ts";
 import type { MasterCallType } from "../../contract/types.ts";
 
-export type Place = "leader" | "agents" | "services";
+export type UpstreamKind = "leader" | "agents" | "services";
 
 /** The path of the operator API on masters and agents. */
 const CALLS_PATH = "/api/v1";
 
-const LEADER_CALLS: readonly Named<MasterCallType>[] = [
+const LEADER_CALLS: readonly KnownCallType<MasterCallType>[] = [
   "DRAIN_AGENT",
   "DEACTIVATE_AGENT",
   "REACTIVATE_AGENT",
@@ -28,13 +28,13 @@ const AGENT_CALLS: readonly AgentCallName[] = [
   "WAIT_CONTAINER",
 ];
 
-const CALLS: Readonly<Record<Place, readonly string[]>> = {
+const CALLS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   leader: LEADER_CALLS,
   agents: AGENT_CALLS,
   services: [],
 };
 
-const PATHS: Readonly<Record<Place, readonly string[]>> = {
+const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   leader: ["GET /tasks", "POST /tepui/v1/can-i"],
   agents: ["GET /files/download"],
   services: [],
@@ -46,7 +46,7 @@ const SERVICES_PATHS = [
   ...["/v1/jobs", "/v1/queue"],
 ];
 
-export interface Wanted {
+export interface ProxyRequest {
   readonly method: string;
   /** Normalized, without `..` segments. */
   readonly path: string;
@@ -54,18 +54,21 @@ export interface Wanted {
 }
 
 /** Returns a description of the request if it is not on the allowlist, otherwise null. */
-export function unknownIn(place: Place, { method, path, body }: Wanted): string | null {
+export function checkAllowlist(
+  upstreamKind: UpstreamKind,
+  { method, path, body }: ProxyRequest,
+): string | null {
   const name = `${method} ${path}`;
-  if (PATHS[place].includes(name)) return null;
-  const isOfServices = SERVICES_PATHS.some((each) => path === each || path.startsWith(`${each}/`));
-  if (place === "services") return isOfServices ? null : name;
+  if (PATHS[upstreamKind].includes(name)) return null;
+  const isServicesPath = SERVICES_PATHS.some((each) => path === each || path.startsWith(`${each}/`));
+  if (upstreamKind === "services") return isServicesPath ? null : name;
   if (name !== `POST ${CALLS_PATH}`) return name;
-  const type = typeIn(body);
-  return CALLS[place].includes(type) ? null : `the call '${type}'`;
+  const type = callTypeOf(body);
+  return CALLS[upstreamKind].includes(type) ? null : `the call '${type}'`;
 }
 
 /** Returns the call's type, or "" if the body is not a call. */
-export function typeIn(body: string): string {
+export function callTypeOf(body: string): string {
   try {
     const call = JSON.parse(body) as { readonly type?: unknown } | null;
     return typeof call?.type === "string" ? call.type : "";

@@ -1,24 +1,24 @@
 // Resolves the proxy's upstream servers. Only addresses from the cluster's own state are used.
 import type { Trust } from "../../contract/cluster-request.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
-import { addressText } from "../../kernel/address.ts";
+import { formatAddress } from "../../kernel/address.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ClusterState } from "../../state/model.ts";
-import type { ApiBasics } from "../basics.ts";
+import type { BaseContext } from "../basics.ts";
 import { type Reply, text } from "../http/reply.ts";
-import type { Place } from "./allowed.ts";
-import type { FarEnd } from "./relay.ts";
+import type { UpstreamKind } from "./allowed.ts";
+import type { Upstream } from "./relay.ts";
 
 /** The framework name of the services. */
-const SERVICES = "marathon";
+const SERVICES_FRAMEWORK = "marathon";
 /**
  * In a secured cluster the services must run as this principal. Any framework could claim their name and would then
  * receive users' credentials.
  */
 const SERVICES_PRINCIPAL = "services";
 
-export interface KnownEnds extends Pick<ApiBasics, "master" | "memberApiAddress"> {
+export interface UpstreamContext extends Pick<BaseContext, "master" | "memberApiAddress"> {
   /** The TLS settings for upstream requests, or null for plain HTTP. */
   trust(): Trust | null;
 }
@@ -27,14 +27,14 @@ export interface KnownEnds extends Pick<ApiBasics, "master" | "memberApiAddress"
  * @param id the agent's id, if the upstream is an agent
  * @param isAuthenticated whether the client is authenticated
  */
-export function farEndOf(
-  context: KnownEnds,
-  place: Place,
+export function resolveUpstream(
+  context: UpstreamContext,
+  upstreamKind: UpstreamKind,
   id: string,
-  hasNames = false,
-): Result<FarEnd, Reply> {
+  isAuthenticated = false,
+): Result<Upstream, Reply> {
   const trust = context.trust();
-  switch (place) {
+  switch (upstreamKind) {
     case "leader": {
       const { leader } = context.master.status();
       const address = leader === null ? null : context.memberApiAddress(leader);
@@ -47,12 +47,12 @@ export function farEndOf(
       if (agent === undefined)
         return err(text(404, `Agent '${id}' has left the cluster, so its files are no longer available`));
       const { ip, hostname, port } = agent.spec;
-      const address = addressText({ host: ip ?? hostname, port });
+      const address = formatAddress({ host: ip ?? hostname, port });
       return ok({ name: `the agent on ${hostname}`, address, trust });
     }
     case "services": {
-      const url = servicesUrl(context.master.state(), hasNames);
-      if (url === null) return err(text(404, hasNames ? NO_TRUSTED_SERVICES : NO_SERVICES));
+      const url = servicesUrl(context.master.state(), isAuthenticated);
+      if (url === null) return err(text(404, isAuthenticated ? NO_TRUSTED_SERVICES : NO_SERVICES));
       return ok({
         name: "the services framework",
         address: url.host,
@@ -66,9 +66,10 @@ const NO_SERVICES = "No services run in this cluster; start them with tepui serv
 const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${SERVICES_PRINCIPAL}', and credentials are not forwarded to other frameworks`;
 
 /** Returns the `webui_url` that the services subscribed with, preferring a connected framework. */
-function servicesUrl({ frameworks }: ClusterState, hasNames: boolean): URL | null {
+function servicesUrl({ frameworks }: ClusterState, isAuthenticated: boolean): URL | null {
   const all = [...frameworks.values()].filter(
-    ({ spec }) => spec.name === SERVICES && (!hasNames || spec.principal === SERVICES_PRINCIPAL),
+    ({ spec }) =>
+      spec.name === SERVICES_FRAMEWORK && (!isAuthenticated || spec.principal === SERVICES_PRINCIPAL),
   );
   const found = all.find(({ connection }) => connection.kind === "connected") ?? all[0];
   const { webui_url: url = "" } = (found?.spec.wire ?? {}) as Partial<FrameworkInfo>;

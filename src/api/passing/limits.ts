@@ -1,14 +1,14 @@
 // The limits of the web UI's proxy.
 
 /** The time until the upstream's response must start. */
-export const FAR_END_SILENT_MS_MAX = 30_000;
+export const UPSTREAM_TIMEOUT_MS = 30_000;
 /** A launched session ends if the browser has not joined it within this time. */
-export const SESSION_JOIN_MS_MAX = 10_000;
+export const SESSION_JOIN_TIMEOUT_MS = 10_000;
 /** Sessions waiting to be joined. A further launch gets a 503. */
 export const SESSIONS_WAITING_MAX = 100;
 /** The size of one message of typed or pasted input. */
 export const SESSION_INPUT_BYTES_MAX = 1024 * 1024;
 /** How long a cached ticket is reused. Shorter than its lifetime, so that it is replaced before it expires. */
-export const TICKET_USED_MS_MAX = 4 * 60 * 1_000;
+export const TICKET_CACHE_TTL_MS = 4 * 60 * 1_000;
 /** The size of the ticket cache. The oldest ticket is evicted first. */
-export const TICKETS_KEPT_MAX = 1_000;
+export const TICKETS_CACHED_MAX = 1_000;

@@ -3,16 +3,16 @@
 // a ticket.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { AgentCallName } from "../../contract/agent-calls.ts";
-import type { Caller } from "../../contract/permissions.ts";
+import type { Principal } from "../../contract/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ApiContext } from "../context.ts";
 import { forbidden, type Reply, text } from "../http/reply.ts";
 import type { PathRequest } from "../paths/request.ts";
-import { type Place, typeIn, unknownIn } from "./allowed.ts";
-import { farEndOf } from "./far-ends.ts";
-import { type FarEnd, passBack, send, sentHeaders } from "./relay.ts";
+import { callTypeOf, checkAllowlist, type UpstreamKind } from "./allowed.ts";
+import { resolveUpstream } from "./far-ends.ts";
+import { forwardedHeaders, relayResponse, sendUpstream, type Upstream } from "./relay.ts";
 
-const FORM = /^\/(?:(leader|services)|(agents)\/([^/]+))(\/.*)$/;
+const PATH_PATTERN = /^\/(?:(leader|services)|(agents)\/([^/]+))(\/.*)$/;
 /**
  * On an agent: starts a command in a container, or attaches to its terminal. The browser then joins the session over a
  * WebSocket.
@@ -23,71 +23,85 @@ const SESSION_CALLS: readonly string[] = [
   "ATTACH_CONTAINER_OUTPUT",
 ] satisfies readonly AgentCallName[];
 
-export async function passOn(
+export async function proxyRequest(
   context: ApiContext,
-  { rest, method, query, body, caller }: PathRequest,
+  { rest, method, query, body, principal }: PathRequest,
   { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
 ): Promise<Reply | null> {
-  const [, lone, agents, id = "", below = ""] = FORM.exec(rest) ?? [];
-  const place = (lone ?? agents) as Place | undefined;
-  if (place === undefined) return text(404, "Expecting leader/…, agents/ID/… or services/…");
+  const [, singleton, agents, id = "", subpath = ""] = PATH_PATTERN.exec(rest) ?? [];
+  const upstreamKind = (singleton ?? agents) as UpstreamKind | undefined;
+  if (upstreamKind === undefined) return text(404, "Expecting leader/…, agents/ID/… or services/…");
   // Normalizes the path as the upstream would.
-  const { pathname: path } = new URL(`http://far${below}`);
-  const isSession = place === "agents" && `${method} ${path}` === `POST ${SESSIONS_PATH}`;
-  const isKnown = isSession && SESSION_CALLS.includes(typeIn(body));
-  const unknown = isKnown ? null : unknownIn(place, { method, path, body });
-  if (unknown !== null) return text(404, `Masters do not proxy ${unknown}`);
-  const farEnd = farEndOf(context, place, id, caller !== null);
-  if (!farEnd.ok) return farEnd.error;
-  const shown =
-    caller === null ? null : await authorizationAt(context, { place, farEnd: farEnd.value }, request, caller);
-  if (shown?.ok === false) return shown.error;
-  const headers = { ...sentHeaders(request), ...(shown === null ? {} : { authorization: shown.value }) };
-  if (isSession) return await context.sessions.launch(farEnd.value, body, headers, response);
-  const over = new AbortController();
-  response.once("close", () => over.abort());
-  const words = query.size === 0 ? "" : `?${query}`;
-  const answer = await send(farEnd.value, { method, path: path + words, body, headers }, over.signal);
-  if ("body" in answer) return answer;
-  const { statusCode = 0 } = answer;
+  const { pathname: path } = new URL(`http://far${subpath}`);
+  const isSession = upstreamKind === "agents" && `${method} ${path}` === `POST ${SESSIONS_PATH}`;
+  const isAllowedSession = isSession && SESSION_CALLS.includes(callTypeOf(body));
+  const disallowed = isAllowedSession ? null : checkAllowlist(upstreamKind, { method, path, body });
+  if (disallowed !== null) return text(404, `Masters do not proxy ${disallowed}`);
+  const upstream = resolveUpstream(context, upstreamKind, id, principal !== null);
+  if (!upstream.ok) return upstream.error;
+  const authorization =
+    principal === null
+      ? null
+      : await upstreamAuthorization(context, { upstreamKind, upstream: upstream.value }, request, principal);
+  if (authorization?.ok === false) return authorization.error;
+  const headers = {
+    ...forwardedHeaders(request),
+    ...(authorization === null ? {} : { authorization: authorization.value }),
+  };
+  if (isSession) return await context.sessions.launch(upstream.value, body, headers, response);
+  const abort = new AbortController();
+  response.once("close", () => abort.abort());
+  const search = query.size === 0 ? "" : `?${query}`;
+  const upstreamResponse = await sendUpstream(
+    upstream.value,
+    { method, path: path + search, body, headers },
+    abort.signal,
+  );
+  if ("body" in upstreamResponse) return upstreamResponse;
+  const { statusCode = 0 } = upstreamResponse;
   if (statusCode >= 300 && statusCode < 400) {
-    answer.destroy();
+    upstreamResponse.destroy();
     return text(503, "The leader has changed: try again");
   }
-  passBack(answer, response, context.date());
+  relayResponse(upstreamResponse, response, context.date());
   return null;
 }
 
 /** Returns the Authorization header to send upstream for an authenticated client. */
-async function authorizationAt(
+async function upstreamAuthorization(
   context: ApiContext,
-  { place, farEnd }: { readonly place: Place; readonly farEnd: FarEnd },
+  { upstreamKind, upstream }: { readonly upstreamKind: UpstreamKind; readonly upstream: Upstream },
   { headers }: IncomingMessage,
-  caller: Caller,
+  principal: Principal,
 ): Promise<Result<string, Reply>> {
-  const own =
-    headers.authorization === undefined ? await byCertificate(context, caller) : ok(headers.authorization);
-  return own.ok && place === "agents" ? await ticketOf(context, farEnd, own.value) : own;
+  const header =
+    headers.authorization === undefined
+      ? await tokenForCertificate(context, principal)
+      : ok(headers.authorization);
+  return header.ok && upstreamKind === "agents" ? await agentTicket(context, upstream, header.value) : header;
 }
 
 /** Only the leader can issue a token in place of a client certificate. */
-async function byCertificate(context: ApiContext, caller: Caller): Promise<Result<string, Reply>> {
-  if (!context.isLeading()) return err(forbidden(BY_CERTIFICATE));
-  return await context.tickets.inPlaceOf(caller, context.clock.monotonicMs());
+async function tokenForCertificate(
+  context: ApiContext,
+  principal: Principal,
+): Promise<Result<string, Reply>> {
+  if (!context.isLeading()) return err(forbidden(CERTIFICATE_NEEDS_LEADER));
+  return await context.tickets.forCertificate(principal, context.clock.monotonicMs());
 }
 
-async function ticketOf(
+async function agentTicket(
   context: ApiContext,
-  agent: FarEnd,
+  agent: Upstream,
   authorization: string,
 ): Promise<Result<string, Reply>> {
-  const leader = farEndOf(context, "leader", "");
+  const leader = resolveUpstream(context, "leader", "");
   if (!leader.ok) return leader;
-  return await context.tickets.at(
+  return await context.tickets.forAgent(
     { leader: leader.value, agent, authorization },
     context.clock.monotonicMs(),
   );
 }
 
-const BY_CERTIFICATE =
+const CERTIFICATE_NEEDS_LEADER =
   "You authenticated with a certificate, for which only the leader can proxy requests: use the leader's web UI, or sign in with a principal and secret";

@@ -3,9 +3,9 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:
 import { pipeline } from "node:stream";
 import { requestCluster, type Trust } from "../../contract/cluster-request.ts";
 import { type Reply, text, writeHead } from "../http/reply.ts";
-import { FAR_END_SILENT_MS_MAX } from "./limits.ts";
+import { UPSTREAM_TIMEOUT_MS } from "./limits.ts";
 
-export interface FarEnd {
+export interface Upstream {
   /** The name used in error messages. */
   readonly name: string;
   /** `host:port` */
@@ -14,7 +14,7 @@ export interface FarEnd {
   readonly trust: Trust | null;
 }
 
-export interface Errand {
+export interface UpstreamRequest {
   readonly method: string;
   /** Includes the query string. */
   readonly path: string;
@@ -26,36 +26,36 @@ export interface Errand {
  * The request headers to forward. Browser headers such as Origin are dropped, because this master has already checked
  * them.
  */
-const SENT = ["authorization", "accept", "accept-encoding", "content-type", "range"];
+const REQUEST_HEADERS = ["authorization", "accept", "accept-encoding", "content-type", "range"];
 /** The response headers to forward. */
-const TOLD = [
+const RESPONSE_HEADERS = [
   ...["content-type", "content-length", "content-encoding", "content-disposition", "content-range"],
   ...["www-authenticate", "allow"],
 ];
 /** Content from tasks and frameworks is served from the web UI's origin here, so it must not run scripts. */
-const HARMLESS = [
+const SANDBOX_HEADERS = [
   ...["Content-Security-Policy", "default-src 'none'; sandbox"],
   ...["X-Content-Type-Options", "nosniff", "Cache-Control", "no-store"],
 ];
 
-export function sentHeaders({ headers }: IncomingMessage): OutgoingHttpHeaders {
-  return only(headers, SENT);
+export function forwardedHeaders({ headers }: IncomingMessage): OutgoingHttpHeaders {
+  return pickHeaders(headers, REQUEST_HEADERS);
 }
 
 /** Resolves to the upstream's response, or to a 502 reply if there is none. */
-export function send(
-  { name, address, trust }: FarEnd,
-  { method, path, body, headers }: Errand,
-  over: AbortSignal,
+export function sendUpstream(
+  { name, address, trust }: Upstream,
+  { method, path, body, headers }: UpstreamRequest,
+  signal: AbortSignal,
 ): Promise<IncomingMessage | Reply> {
   return new Promise((resolve) => {
     const length = body === "" ? {} : { "content-length": Buffer.byteLength(body) };
-    const options = { method, headers: { ...headers, ...length }, agent: false, signal: over } as const;
+    const options = { method, headers: { ...headers, ...length }, agent: false, signal: signal } as const;
     const outgoing = requestCluster(`http://${address}${path}`, options, undefined, trust);
-    const timer = setTimeout(() => outgoing.destroy(new Error("timed out")), FAR_END_SILENT_MS_MAX);
-    outgoing.once("response", (answer) => {
+    const timer = setTimeout(() => outgoing.destroy(new Error("timed out")), UPSTREAM_TIMEOUT_MS);
+    outgoing.once("response", (upstreamResponse) => {
       clearTimeout(timer);
-      resolve(answer);
+      resolve(upstreamResponse);
     });
     outgoing.on("error", (error) => {
       clearTimeout(timer);
@@ -65,13 +65,17 @@ export function send(
   });
 }
 
-export function passBack(answer: IncomingMessage, response: ServerResponse, date: string): void {
-  const headers = Object.entries(only(answer.headers, TOLD)).flat().map(String);
-  writeHead(response, answer.statusCode ?? 502, [...headers, ...HARMLESS], date);
+export function relayResponse(
+  upstreamResponse: IncomingMessage,
+  response: ServerResponse,
+  date: string,
+): void {
+  const headers = Object.entries(pickHeaders(upstreamResponse.headers, RESPONSE_HEADERS)).flat().map(String);
+  writeHead(response, upstreamResponse.statusCode ?? 502, [...headers, ...SANDBOX_HEADERS], date);
   // If either side disconnects, the other is closed.
-  pipeline(answer, response, () => undefined);
+  pipeline(upstreamResponse, response, () => undefined);
 }
 
-function only(headers: IncomingMessage["headers"], names: readonly string[]): OutgoingHttpHeaders {
+function pickHeaders(headers: IncomingMessage["headers"], names: readonly string[]): OutgoingHttpHeaders {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => names.includes(name)));
 }

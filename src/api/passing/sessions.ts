@@ -6,10 +6,10 @@ import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:
 import { type Duplex, pipeline } from "node:stream";
 import type { WebSocket, WebSocketServer } from "ws";
 import { requestCluster } from "../../contract/cluster-request.ts";
-import { refuseUpgrade } from "../agents/upgrade.ts";
+import { rejectUpgrade } from "../agents/upgrade.ts";
 import { legacyJson, type Reply, text } from "../http/reply.ts";
-import { SESSION_INPUT_BYTES_MAX, SESSION_JOIN_MS_MAX, SESSIONS_WAITING_MAX } from "./limits.ts";
-import { type FarEnd, passBack, send } from "./relay.ts";
+import { SESSION_INPUT_BYTES_MAX, SESSION_JOIN_TIMEOUT_MS, SESSIONS_WAITING_MAX } from "./limits.ts";
+import { relayResponse, sendUpstream, type Upstream } from "./relay.ts";
 
 const JOIN_PATH = "/tepui/v1/pass/sessions/";
 const CALLS_PATH = "/api/v1";
@@ -18,8 +18,8 @@ const RECORDS_TYPE = "application/recordio";
 /** A WebSocket close code (RFC 6455, 7.4.1). */
 const POLICY_VIOLATION = 1008;
 
-interface Launched {
-  readonly agent: FarEnd;
+interface PendingSession {
+  readonly agent: Upstream;
   readonly authorization: OutgoingHttpHeaders;
   /** The command's output. */
   readonly output: IncomingMessage;
@@ -27,13 +27,13 @@ interface Launched {
 }
 
 /** Whether an upgrade request is a browser joining its session. */
-export function joinsSession({ url = "", headers }: IncomingMessage): boolean {
+export function isSessionUpgrade({ url = "", headers }: IncomingMessage): boolean {
   return url.startsWith(JOIN_PATH) && headers.upgrade?.toLowerCase() === "websocket";
 }
 
-export class Sessions {
+export class TerminalSessions {
   readonly #date: () => string;
-  readonly #waiting: Map<string, Launched> = new Map();
+  readonly #waiting: Map<string, PendingSession> = new Map();
   /** Loaded on the first session, because most masters never have one. */
   #ws: { readonly server: WebSocketServer; readonly streamOf: (socket: WebSocket) => Duplex } | null = null;
 
@@ -46,7 +46,7 @@ export class Sessions {
    * was relayed instead.
    */
   async launch(
-    agent: FarEnd,
+    agent: Upstream,
     call: string,
     { authorization }: OutgoingHttpHeaders,
     response: ServerResponse,
@@ -54,49 +54,49 @@ export class Sessions {
     if (this.#waiting.size >= SESSIONS_WAITING_MAX)
       return text(503, "Too many sessions are waiting to be joined");
     this.#ws ??= await loadWs();
-    const shown = authorization === undefined ? {} : { authorization };
+    const authHeaders = authorization === undefined ? {} : { authorization };
     const headers = {
-      ...shown,
+      ...authHeaders,
       ...{ accept: RECORDS_TYPE, "message-accept": JSON_TYPE, "content-type": JSON_TYPE },
     };
-    const errand = { method: "POST", path: CALLS_PATH, body: call, headers };
-    const output = await send(agent, errand, new AbortController().signal);
+    const upstreamRequest = { method: "POST", path: CALLS_PATH, body: call, headers };
+    const output = await sendUpstream(agent, upstreamRequest, new AbortController().signal);
     if ("body" in output) return output;
     if (output.statusCode !== 200) {
-      passBack(output, response, this.#date());
+      relayResponse(output, response, this.#date());
       return null;
     }
     const id = randomUUID();
-    const timer = setTimeout(() => this.#take(id)?.output.destroy(), SESSION_JOIN_MS_MAX);
+    const timer = setTimeout(() => this.#take(id)?.output.destroy(), SESSION_JOIN_TIMEOUT_MS);
     output.on("error", () => undefined);
-    this.#waiting.set(id, { agent, authorization: shown, output, timer });
+    this.#waiting.set(id, { agent, authorization: authHeaders, output, timer });
     return legacyJson(JSON.stringify({ session: id }), null);
   }
 
   join(request: IncomingMessage, socket: Duplex, head: Uint8Array): void {
-    const launched = this.#take((request.url ?? "").slice(JOIN_PATH.length));
-    if (launched === null || this.#ws === null) {
-      refuseUpgrade(socket, "404 Not Found");
+    const session = this.#take((request.url ?? "").slice(JOIN_PATH.length));
+    if (session === null || this.#ws === null) {
+      rejectUpgrade(socket, "404 Not Found");
       return;
     }
     const { server, streamOf } = this.#ws;
-    socket.once("close", () => launched.output.destroy());
-    server.handleUpgrade(request, socket, Buffer.from(head), (page) =>
-      connect(page, streamOf(page), launched),
+    socket.once("close", () => session.output.destroy());
+    server.handleUpgrade(request, socket, Buffer.from(head), (webSocket) =>
+      connect(webSocket, streamOf(webSocket), session),
     );
   }
 
   endAll(): void {
     for (const id of [...this.#waiting.keys()]) this.#take(id)?.output.destroy();
-    for (const page of this.#ws?.server.clients ?? []) page.terminate();
+    for (const webSocket of this.#ws?.server.clients ?? []) webSocket.terminate();
   }
 
-  #take(id: string): Launched | null {
-    const launched = this.#waiting.get(id);
-    if (launched === undefined) return null;
+  #take(id: string): PendingSession | null {
+    const session = this.#waiting.get(id);
+    if (session === undefined) return null;
     this.#waiting.delete(id);
-    clearTimeout(launched.timer);
-    return launched;
+    clearTimeout(session.timer);
+    return session;
   }
 }
 
@@ -106,16 +106,20 @@ async function loadWs() {
   return { server, streamOf: (socket: WebSocket) => createWebSocketStream(socket) };
 }
 
-function connect(page: WebSocket, stream: Duplex, { agent, authorization, output }: Launched): void {
+function connect(
+  webSocket: WebSocket,
+  stream: Duplex,
+  { agent, authorization, output }: PendingSession,
+): void {
   const headers = { ...authorization, "content-type": RECORDS_TYPE, "message-content-type": JSON_TYPE };
   const options = { method: "POST", headers, agent: false } as const;
   const input = requestCluster(`http://${agent.address}${CALLS_PATH}`, options, undefined, agent.trust);
-  input.once("response", (answer) => {
-    answer.resume();
-    const { statusCode = 0 } = answer;
-    if (statusCode >= 400) page.close(POLICY_VIOLATION, `The agent rejected the input (${statusCode})`);
+  input.once("response", (response) => {
+    response.resume();
+    const { statusCode = 0 } = response;
+    if (statusCode >= 400) webSocket.close(POLICY_VIOLATION, `The agent rejected the input (${statusCode})`);
   });
-  page.once("close", () => {
+  webSocket.once("close", () => {
     output.destroy();
     input.destroy();
   });

@@ -1,5 +1,5 @@
 // `/help`: lists every endpoint and call of a master with the permissions that it requires.
-import { MASTER_CALLS, MASTER_PATHS, type PathRow, SCHEDULER_CALLS } from "../../contract/master-calls.ts";
+import { MASTER_CALLS, MASTER_PATHS, type PathSpec, SCHEDULER_CALLS } from "../../contract/master-calls.ts";
 import type { Reply } from "../http/reply.ts";
 
 type Rows = Readonly<Record<string, { readonly needs: readonly string[] }>>;
@@ -22,7 +22,7 @@ export function help(): Reply {
 }
 
 function paths(): Rows {
-  const rows: readonly (readonly [string, PathRow])[] = Object.entries(MASTER_PATHS);
+  const rows: readonly (readonly [string, PathSpec])[] = Object.entries(MASTER_PATHS);
   return Object.fromEntries(rows.map(([name, row]) => [name.replace("ANY ", "GET "), row]));
 }
 

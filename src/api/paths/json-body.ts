@@ -1,7 +1,7 @@
 // Helpers for the JSON bodies of Tepui's own endpoints. Each handler validates the fields that it uses.
 
 /** Returns an empty object if the body is not a JSON object. */
-export function fieldsIn(body: string): Readonly<Record<string, unknown>> {
+export function parseJsonFields(body: string): Readonly<Record<string, unknown>> {
   try {
     const value: unknown = JSON.parse(body);
     return typeof value === "object" && value !== null ? { ...value } : {};
@@ -10,6 +10,6 @@ export function fieldsIn(body: string): Readonly<Record<string, unknown>> {
   }
 }
 
-export function isText(value: unknown): value is string {
+export function isString(value: unknown): value is string {
   return typeof value === "string";
 }

@@ -2,49 +2,51 @@
 import { decodeJson, encodeJson } from "../../contract/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { MachineID } from "../../contract/types.ts";
-import { type ApiContext, confirmed } from "../context.ts";
+import { type ApiContext, confirmReply } from "../context.ts";
 import { scheduleToWire } from "../convert/maintenance.ts";
 import { badRequest, legacyJson, type Reply } from "../http/reply.ts";
 import { maintenanceStatus as statusOf } from "../operator/maintenance.ts";
-import type { CallReader, PathRequest } from "./request.ts";
-import { wrappedList } from "./wrapped-list.ts";
+import type { CallParser, PathRequest } from "./request.ts";
+import { wrapList } from "./wrapped-list.ts";
 
 export function maintenanceSchedule(context: ApiContext, { target, jsonp }: PathRequest): Promise<Reply> {
   const schedule = scheduleToWire(context.master.state().maintenance.windows);
   const json = encodeJson(messageTypes.MaintenanceSchedule, schedule);
-  return confirmed(context, legacyJson(json, jsonp), target);
+  return confirmReply(context, legacyJson(json, jsonp), target);
 }
 
 export function maintenanceStatus(context: ApiContext, { target, jsonp }: PathRequest): Promise<Reply> {
   const status = encodeJson(messageTypes.MaintenanceClusterStatus, statusOf(context.master.state()));
-  return confirmed(context, legacyJson(status, jsonp), target);
+  return confirmReply(context, legacyJson(status, jsonp), target);
 }
 
-export const readSchedule: CallReader<"UPDATE_MAINTENANCE_SCHEDULE"> = ({ body }) => {
+export const parseSchedule: CallParser<"UPDATE_MAINTENANCE_SCHEDULE"> = ({ body }) => {
   const decoded = decodeJson(messageTypes.MaintenanceSchedule, body);
-  if (!decoded.ok) return badRequest(withoutHead(decoded.error));
+  if (!decoded.ok) return badRequest(stripErrorPrefix(decoded.error));
   return { type: "UPDATE_MAINTENANCE_SCHEDULE", update_maintenance_schedule: { schedule: decoded.value } };
 };
 
-export const readMachinesGoingDown: CallReader<"START_MAINTENANCE"> = (request) => {
-  const machines = machinesIn(request);
+export const parseMachineDown: CallParser<"START_MAINTENANCE"> = (request) => {
+  const machines = parseMachines(request);
   return "status" in machines ? machines : { type: "START_MAINTENANCE", start_maintenance: machines };
 };
 
-export const readMachinesComingUp: CallReader<"STOP_MAINTENANCE"> = (request) => {
-  const machines = machinesIn(request);
+export const parseMachineUp: CallParser<"STOP_MAINTENANCE"> = (request) => {
+  const machines = parseMachines(request);
   return "status" in machines ? machines : { type: "STOP_MAINTENANCE", stop_maintenance: machines };
 };
 
 /** Parses a body that is a JSON list of machines. */
-function machinesIn({ body }: PathRequest): { readonly machines: readonly MachineID[] } | Reply {
-  const wrapped = wrappedList(body, "machines");
+function parseMachines({ body }: PathRequest): { readonly machines: readonly MachineID[] } | Reply {
+  const wrapped = wrapList(body, "machines");
   if (wrapped == null) return badRequest("Failed to parse the list of machines: expecting a JSON array");
   const decoded = decodeJson(messageTypes.MasterCallStartMaintenance, wrapped);
-  return decoded.ok ? { machines: decoded.value.machines ?? [] } : badRequest(withoutHead(decoded.error));
+  return decoded.ok
+    ? { machines: decoded.value.machines ?? [] }
+    : badRequest(stripErrorPrefix(decoded.error));
 }
 
 /** Strips the prefix that these endpoints omit from decoding errors. */
-function withoutHead(error: string): string {
+function stripErrorPrefix(error: string): string {
   return error.replace(/^Failed to convert JSON into \w+ protobuf: /, "");
 }

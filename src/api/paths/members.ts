@@ -1,6 +1,6 @@
 // /tepui/v1/members, used by `tepui members`. GET lists the members and their replication progress. POST changes the
 // membership or transfers leadership. Followers redirect to the leader.
-import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../kernel/address.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
 import type { MembershipChange, MembersOutcome, TransferOutcome } from "../../master/members.ts";
 import { type ApiContext, redirectTo } from "../context.ts";
@@ -8,45 +8,45 @@ import { badRequest, legacyJson, type Reply, tooLarge } from "../http/reply.ts";
 import { ID_CHARACTERS_MAX, MEMBERS_BODY_BYTES_MAX } from "../limits.ts";
 import type { PathRequest } from "./request.ts";
 
-type Order = { readonly kind: "transfer"; readonly to: MemberId | null } | MembershipChange;
+type MembersRequest = { readonly kind: "transfer"; readonly to: MemberId | null } | MembershipChange;
 
 export async function changeMembers(
   context: ApiContext,
-  { body, target, caller }: PathRequest,
+  { body, target, principal }: PathRequest,
 ): Promise<Reply> {
   if (Buffer.byteLength(body) > MEMBERS_BODY_BYTES_MAX)
     return tooLarge(MEMBERS_BODY_BYTES_MAX, "MEMBERS_BODY_BYTES_MAX");
-  const order = orderOf(body);
-  if (typeof order === "string") return badRequest(order);
-  const { master, tracer } = context;
+  const change = parseMembersRequest(body);
+  if (typeof change === "string") return badRequest(change);
+  const { master, logger } = context;
   // Logged here because Raft's configuration entries cannot record the principal.
-  if (caller !== null) tracer.info("membership change requested", { ...order, by: caller.name });
-  if (order.kind === "transfer")
-    return transferred(context, await master.transferLeadership(order.to), target);
-  return changed(context, await master.changeMembers(order), target);
+  if (principal !== null) logger.info("membership change requested", { ...change, by: principal.name });
+  if (change.kind === "transfer")
+    return replyToTransfer(context, await master.transferLeadership(change.to), target);
+  return replyToChange(context, await master.changeMembers(change), target);
 }
 
-export function members(context: ApiContext): Reply {
+export function listMembers(context: ApiContext): Reply {
   const { self, lastIndex, groupId } = context.master.status();
   return json({ leader: self, lastIndex, groupId, members: context.master.members() });
 }
 
-function changed(context: ApiContext, outcome: MembersOutcome, target: string): Reply {
-  if (outcome.kind === "done") return members(context);
+function replyToChange(context: ApiContext, outcome: MembersOutcome, target: string): Reply {
+  if (outcome.kind === "done") return listMembers(context);
   const { reason } = outcome;
-  if (reason === "not-leader") return elsewhere(context, target);
+  if (reason === "not-leader") return redirectToLeader(context, target);
   return json({ refused: reason }, reason === "lost-leadership" || reason === "stopped" ? 503 : 409);
 }
 
-function transferred(context: ApiContext, outcome: TransferOutcome, target: string): Reply {
+function replyToTransfer(context: ApiContext, outcome: TransferOutcome, target: string): Reply {
   if (outcome.kind === "done") return json({ leader: outcome.leader });
   if (outcome.kind === "failed") return json({ refused: "transfer-failed" }, 409);
   return outcome.reason === "not-leader"
-    ? elsewhere(context, target)
+    ? redirectToLeader(context, target)
     : json({ refused: outcome.reason }, 409);
 }
 
-function elsewhere(context: ApiContext, target: string): Reply {
+function redirectToLeader(context: ApiContext, target: string): Reply {
   const { leader, self } = context.master.status();
   return redirectTo(context, leader === self ? null : leader, target);
 }
@@ -56,8 +56,8 @@ function json(value: object, status = 200): Reply {
 }
 
 /** Returns the requested change, or a validation error. */
-function orderOf(body: string): Order | string {
-  const fields = parsed(body);
+function parseMembersRequest(body: string): MembersRequest | string {
+  const fields = parseObject(body);
   if (fields === null) return "Expecting a JSON object";
   const { kind, id } = fields;
   if (kind === "transfer" && (id === undefined || id === null)) return { kind, to: null };
@@ -70,15 +70,15 @@ function orderOf(body: string): Order | string {
     case "remove":
       return { kind, id: member };
     case "add-learner":
-      return addition(member, fields);
+      return parseAddLearner(member, fields);
     default:
       return '"kind" must be add-learner, promote, remove or transfer';
   }
 }
 
-function addition(id: MemberId, fields: Fields): Order | string {
-  const raftAddress = addressIn(fields.raftAddress, DEFAULT_PORTS.raft);
-  const apiAddress = addressIn(fields.apiAddress, DEFAULT_PORTS.api);
+function parseAddLearner(id: MemberId, fields: Fields): MembersRequest | string {
+  const raftAddress = parseMemberAddress(fields.raftAddress, DEFAULT_PORTS.raft);
+  const apiAddress = parseMemberAddress(fields.apiAddress, DEFAULT_PORTS.api);
   if (raftAddress === null) return '"raftAddress" must be host:port';
   if (apiAddress === null) return '"apiAddress" must be host:port';
   return { kind: "add-learner", id, contact: { raftAddress, apiAddress } };
@@ -86,7 +86,7 @@ function addition(id: MemberId, fields: Fields): Order | string {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-function parsed(body: string): Fields | null {
+function parseObject(body: string): Fields | null {
   try {
     const value: unknown = JSON.parse(body);
     return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : null;
@@ -102,8 +102,8 @@ function isMemberName(name: string): boolean {
   return name.length <= ID_CHARACTERS_MAX && /^[^\s=,;]+$/.test(name);
 }
 
-function addressIn(value: unknown, defaultPort: number): string | null {
+function parseMemberAddress(value: unknown, defaultPort: number): string | null {
   if (typeof value !== "string" || value.length > ID_CHARACTERS_MAX) return null;
-  const address = readAddress(value, defaultPort);
-  return address.ok ? addressText(address.value) : null;
+  const address = parseAddress(value, defaultPort);
+  return address.ok ? formatAddress(address.value) : null;
 }

@@ -3,48 +3,54 @@ import { decodeJson } from "../../contract/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentID, Resource } from "../../contract/types.ts";
 import { badRequest, type Reply } from "../http/reply.ts";
-import type { CallReader, PathRequest } from "./request.ts";
-import { wrappedList } from "./wrapped-list.ts";
+import type { CallParser, PathRequest } from "./request.ts";
+import { wrapList } from "./wrapped-list.ts";
 
 interface Operation {
   readonly agent_id: AgentID;
   readonly resources: readonly Resource[];
 }
 
-export const readReservation: CallReader<"RESERVE_RESOURCES"> = (request) => {
-  const read = operationIn(request, "resources");
-  return "status" in read ? read : { type: "RESERVE_RESOURCES", reserve_resources: read };
+export const parseReserve: CallParser<"RESERVE_RESOURCES"> = (request) => {
+  const operation = parseOperationForm(request, "resources");
+  return "status" in operation ? operation : { type: "RESERVE_RESOURCES", reserve_resources: operation };
 };
 
-export const readUnreservation: CallReader<"UNRESERVE_RESOURCES"> = (request) => {
-  const read = operationIn(request, "resources");
-  return "status" in read ? read : { type: "UNRESERVE_RESOURCES", unreserve_resources: read };
+export const parseUnreserve: CallParser<"UNRESERVE_RESOURCES"> = (request) => {
+  const operation = parseOperationForm(request, "resources");
+  return "status" in operation ? operation : { type: "UNRESERVE_RESOURCES", unreserve_resources: operation };
 };
 
-export const readVolumes: CallReader<"CREATE_VOLUMES"> = (request) => {
-  const read = operationIn(request, "volumes");
-  if ("status" in read) return read;
-  return { type: "CREATE_VOLUMES", create_volumes: { agent_id: read.agent_id, volumes: read.resources } };
+export const parseCreateVolumes: CallParser<"CREATE_VOLUMES"> = (request) => {
+  const operation = parseOperationForm(request, "volumes");
+  if ("status" in operation) return operation;
+  return {
+    type: "CREATE_VOLUMES",
+    create_volumes: { agent_id: operation.agent_id, volumes: operation.resources },
+  };
 };
 
-export const readVolumesToDestroy: CallReader<"DESTROY_VOLUMES"> = (request) => {
-  const read = operationIn(request, "volumes");
-  if ("status" in read) return read;
-  return { type: "DESTROY_VOLUMES", destroy_volumes: { agent_id: read.agent_id, volumes: read.resources } };
+export const parseDestroyVolumes: CallParser<"DESTROY_VOLUMES"> = (request) => {
+  const operation = parseOperationForm(request, "volumes");
+  if ("status" in operation) return operation;
+  return {
+    type: "DESTROY_VOLUMES",
+    destroy_volumes: { agent_id: operation.agent_id, volumes: operation.resources },
+  };
 };
 
-function operationIn({ body }: PathRequest, field: "resources" | "volumes"): Operation | Reply {
+function parseOperationForm({ body }: PathRequest, field: "resources" | "volumes"): Operation | Reply {
   const form = new URLSearchParams(body);
   const agentId = form.get("slaveId");
   if (agentId === null) return badRequest("Missing 'slaveId' query parameter in the request body");
   const text = form.get(field);
   if (text === null) return badRequest(`Missing '${field}' query parameter in the request body`);
-  const refused = (problem: string) =>
-    badRequest(`Error parsing '${field}' query parameter in the request body: ${problem}`);
-  const wrapped = wrappedList(text, "resources");
-  if (wrapped === undefined) return refused("syntax error at line 1 near: ");
-  if (wrapped === null) return refused("a list is expected");
+  const invalid = (error: string) =>
+    badRequest(`Error parsing '${field}' query parameter in the request body: ${error}`);
+  const wrapped = wrapList(text, "resources");
+  if (wrapped === undefined) return invalid("syntax error at line 1 near: ");
+  if (wrapped === null) return invalid("a list is expected");
   const wire = decodeJson(messageTypes.OfferOperationReserve, wrapped);
-  if (!wire.ok) return refused(wire.error);
+  if (!wire.ok) return invalid(wire.error);
   return { agent_id: { value: agentId }, resources: wire.value.resources ?? [] };
 }

@@ -1,8 +1,8 @@
 // The request and handler types of the endpoints.
 import type { IncomingMessage, ServerResponse } from "node:http";
 
-import type { Named } from "../../contract/master-calls.ts";
-import type { Caller } from "../../contract/permissions.ts";
+import type { KnownCallType } from "../../contract/master-calls.ts";
+import type { Principal } from "../../contract/permissions.ts";
 import type { MasterCall, MasterCallType } from "../../contract/types.ts";
 import type { ApiContext } from "../context.ts";
 import type { Reply } from "../http/reply.ts";
@@ -16,19 +16,19 @@ export interface PathRequest {
   readonly jsonp: string | null;
   readonly body: string;
   /** Null for an anonymous client. */
-  readonly caller: Caller | null;
+  readonly principal: Principal | null;
   /** The part of the path after the route: empty, or starting with a slash. */
   readonly rest: string;
 }
 
 /** Returns null if the handler has written the response itself. */
-export type ReadHandler = (
+export type EndpointHandler = (
   context: ApiContext,
   request: PathRequest,
   exchange: { readonly request: IncomingMessage; readonly response: ServerResponse },
 ) => Reply | null | Promise<Reply | null>;
 
 /** Returns the operator call that a request maps to, or an error reply. */
-export type CallReader<Type extends Named<MasterCallType>> = (
+export type CallParser<Type extends KnownCallType<MasterCallType>> = (
   request: PathRequest,
 ) => (MasterCall & { readonly type: Type }) | Reply;

@@ -2,17 +2,17 @@
 import type { Resources } from "../../allocator/resources.ts";
 import { add, scalarOf } from "../../allocator/resources.ts";
 import { compareText } from "../../kernel/ids.ts";
-import type { RoleFacts } from "../operator/roles.ts";
+import type { RoleInfo } from "../operator/roles.ts";
 
 const NONE: ReadonlyMap<string, number> = new Map();
 
 type Json = { readonly [field: string]: unknown };
 
-export function rolesJson(all: readonly RoleFacts[]): string {
+export function rolesJson(all: readonly RoleInfo[]): string {
   return JSON.stringify({ roles: all.map(roleJson) });
 }
 
-function roleJson(role: RoleFacts): Json {
+function roleJson(role: RoleInfo): Json {
   const { name, weight, frameworks, allocated, offered, reserved, quota, consumed } = role;
   return {
     name,

@@ -1,6 +1,6 @@
 // Renders agents, frameworks, tasks and offers in Mesos' pre-v1 JSON, which dashboards and scripts still read. Agents
 // are called `slave`, times are in seconds, and resources are one object of numbers and strings.
-import { format } from "../../allocator/resource-text.ts";
+import { formatResources } from "../../allocator/resource-text.ts";
 import { add, NO_RESOURCES, type Resources, scalarOf } from "../../allocator/resources.ts";
 import { MESOS_VERSION } from "../../contract/api-version.ts";
 import { encodeJson } from "../../contract/codec.ts";
@@ -14,7 +14,7 @@ import type {
   TaskStatus as WireStatus,
 } from "../../contract/types.ts";
 import { withoutSecrets } from "../../contract/without-secrets.ts";
-import { totalOf as totalOfAgent } from "../../state/agent-resources.ts";
+import { agentTotal as totalOfAgent } from "../../state/agent-resources.ts";
 import { isOfferable } from "../../state/evolve/availability.ts";
 import type { Agent, Executor, Framework, Offer, Task } from "../../state/model.ts";
 import { constraintsToWire } from "../convert/constraints.ts";
@@ -32,12 +32,12 @@ function drainFields(agent: Agent): Json {
   const since = agent.deactivation?.drain?.since;
   if (info === null || since === undefined) return {};
   return {
-    ...part("drain_info", messageTypes.DrainInfo, info),
+    ...messageField("drain_info", messageTypes.DrainInfo, info),
     estimated_drain_start_time_seconds: secondsOf(since),
   };
 }
 
-export function agentOf(agent: Agent, usage: Usage): Json {
+export function agentJson(agent: Agent, usage: Usage): Json {
   const { id, spec, registeredAt, reregisteredAt } = agent;
   const total = totalOfAgent(agent);
   const { domain } = agentParts(spec);
@@ -50,11 +50,11 @@ export function agentOf(agent: Agent, usage: Usage): Json {
     pid: agentPid(spec),
     registered_time: secondsOf(registeredAt),
     ...(reregisteredAt === null ? {} : { reregistered_time: secondsOf(reregisteredAt) }),
-    resources: amounts(total),
-    used_resources: amounts(totalOf(usage.allocated)),
-    offered_resources: amounts(totalOf(usage.offered)),
+    resources: resourceAmounts(total),
+    used_resources: resourceAmounts(totalOf(usage.allocated)),
+    offered_resources: resourceAmounts(totalOf(usage.offered)),
     reserved_resources: reservedByRole(total),
-    unreserved_resources: amounts(total.filter((each) => reservationRole(each) === null)),
+    unreserved_resources: resourceAmounts(total.filter((each) => reservationRole(each) === null)),
     active: isOfferable(agent),
     deactivated: agent.deactivation !== undefined,
     version: MESOS_VERSION,
@@ -64,12 +64,15 @@ export function agentOf(agent: Agent, usage: Usage): Json {
 }
 
 /** Adds the `_full` resource lists that `/slaves` includes. */
-export function wholeAgentOf(agent: Agent, usage: Usage): Json {
+export function fullAgentJson(agent: Agent, usage: Usage): Json {
   const total = totalOfAgent(agent);
   const unreserved = total.filter((each) => reservationRole(each) === null);
-  const reserved = Object.entries(reservedBy(total)).map(([role, own]) => [role, resourcesJson(own)]);
+  const reserved = Object.entries(reservedBy(total)).map(([role, roleResources]) => [
+    role,
+    resourcesJson(roleResources),
+  ]);
   return {
-    ...agentOf(agent, usage),
+    ...agentJson(agent, usage),
     reserved_resources_full: Object.fromEntries(reserved) as Json,
     unreserved_resources_full: resourcesJson(unreserved),
     used_resources_full: byRoleToWire(usage.allocated).map(resourceJson),
@@ -92,8 +95,8 @@ export function frameworkSummary({ spec, id, connection }: Framework, usage: Usa
   return {
     id,
     name: spec.name,
-    used_resources: amounts(totalOf(usage.allocated)),
-    offered_resources: amounts(totalOf(usage.offered)),
+    used_resources: resourceAmounts(totalOf(usage.allocated)),
+    offered_resources: resourceAmounts(totalOf(usage.offered)),
     capabilities: spec.capabilities,
     hostname: info.hostname ?? "",
     webui_url: info.webui_url ?? "",
@@ -104,7 +107,7 @@ export function frameworkSummary({ spec, id, connection }: Framework, usage: Usa
 }
 
 /** The task and offer lists are placeholders that `spliceLists` fills in. */
-export function frameworkOf(framework: Framework, usage: Usage, executors: readonly Executor[]): Json {
+export function frameworkJson(framework: Framework, usage: Usage, executors: readonly Executor[]): Json {
   const { spec } = framework;
   const { labels } = spec.wire as unknown as FrameworkInfo;
   const multiRole = spec.capabilities.includes("MULTI_ROLE");
@@ -119,15 +122,15 @@ export function frameworkOf(framework: Framework, usage: Usage, executors: reado
       : { reregistered_time: secondsOf(framework.reregisteredAt) }),
     unregistered_time: framework.unregisteredAt === null ? 0 : secondsOf(framework.unregisteredAt),
     ...(spec.principal === null ? {} : { principal: spec.principal }),
-    resources: amounts([...usage.allocated.values(), ...usage.offered.values()].flat()),
+    resources: resourceAmounts([...usage.allocated.values(), ...usage.offered.values()].flat()),
     ...(multiRole ? { roles: spec.roles } : { role: spec.roles[0] ?? "*" }),
     tasks: [],
     unreachable_tasks: [],
     completed_tasks: [],
     offers: [],
-    executors: executors.map((executor) => executorOf(executor, framework)),
+    executors: executors.map((executor) => executorJson(executor, framework)),
     ...(labels === undefined ? {} : { labels: labels.labels ?? [] }),
-    ...part(
+    ...messageField(
       "offer_constraints",
       messageTypes.SchedulerOfferConstraints,
       constraintsToWire(framework.offerConstraints),
@@ -135,7 +138,7 @@ export function frameworkOf(framework: Framework, usage: Usage, executors: reado
   };
 }
 
-export function taskOf(task: Task): Json {
+export function taskJson(task: Task): Json {
   const info = taskInfoOf(task.wire, task.role);
   return {
     id: task.id,
@@ -144,74 +147,74 @@ export function taskOf(task: Task): Json {
     executor_id: task.executorId ?? "",
     slave_id: task.agentId,
     state: task.state,
-    resources: amounts(task.resources),
+    resources: resourceAmounts(task.resources),
     role: task.role,
-    statuses: task.statuses.map((status) => statusOf(status.state, statusToWire(status))),
+    statuses: task.statuses.map((status) => statusJson(status.state, statusToWire(status))),
     ...(info.labels === undefined ? {} : { labels: info.labels.labels ?? [] }),
-    ...part("discovery", messageTypes.DiscoveryInfo, info.discovery),
-    ...part("container", messageTypes.ContainerInfo, withoutSecrets(info.container)),
-    ...part("health_check", messageTypes.HealthCheck, withoutSecrets(info.health_check)),
+    ...messageField("discovery", messageTypes.DiscoveryInfo, info.discovery),
+    ...messageField("container", messageTypes.ContainerInfo, withoutSecrets(info.container)),
+    ...messageField("health_check", messageTypes.HealthCheck, withoutSecrets(info.health_check)),
     ...(info.limits === undefined ? {} : { limits: limitsOf(info.limits) }),
   };
 }
 
-function statusOf(state: string, status: WireStatus): Json {
+function statusJson(state: string, status: WireStatus): Json {
   const { container_status, healthy, labels } = status;
-  const { executor_pid: _pid, ...shown } = container_status ?? {};
+  const { executor_pid: _pid, ...containerStatus } = container_status ?? {};
   return {
     state,
     timestamp: status.timestamp ?? 0,
     ...(labels === undefined ? {} : { labels: labels.labels ?? [] }),
-    ...part(
+    ...messageField(
       "container_status",
       messageTypes.ContainerStatus,
-      container_status === undefined ? undefined : shown,
+      container_status === undefined ? undefined : containerStatus,
     ),
     ...(healthy === undefined ? {} : { healthy }),
   };
 }
 
-function executorOf({ id, agentId, role, resources, wire }: Executor, framework: Framework): Json {
+function executorJson({ id, agentId, role, resources, wire }: Executor, framework: Framework): Json {
   return {
     executor_id: id,
     name: typeof wire.name === "string" ? wire.name : "",
     framework_id: framework.id,
     slave_id: agentId,
-    resources: amounts(resources),
+    resources: resourceAmounts(resources),
     role,
     type: typeof wire.type === "string" ? wire.type : "CUSTOM",
   };
 }
 
-export function offerOf({ id, frameworkId, agentId, role, resources }: Offer): Json {
+export function offerJson({ id, frameworkId, agentId, role, resources }: Offer): Json {
   return {
     id,
     framework_id: frameworkId,
     allocation_info: { role },
     slave_id: agentId,
-    resources: amounts(resources),
+    resources: resourceAmounts(resources),
   };
 }
 
-const ALWAYS_SHOWN = ["disk", "mem", "gpus", "cpus"] as const;
+const STANDARD_RESOURCES = ["disk", "mem", "gpus", "cpus"] as const;
 
 /** Returns one number or string per resource name, ignoring reservations. */
-export function amounts(resources: Resources): Json {
-  const names = new Set([...ALWAYS_SHOWN, ...resources.map(({ name }) => name)]);
+export function resourceAmounts(resources: Resources): Json {
+  const names = new Set([...STANDARD_RESOURCES, ...resources.map(({ name }) => name)]);
   return Object.fromEntries([...names].map((name) => [name, amountOf(resources, name)]));
 }
 
 function amountOf(resources: Resources, name: string): number | string {
   const kind = resources.find((resource) => resource.name === name)?.value.kind ?? "scalar";
-  return kind === "scalar" ? scalarOf(resources, name) / 1_000 : listOf(resources, name);
+  return kind === "scalar" ? scalarOf(resources, name) / 1_000 : formatMerged(resources, name);
 }
 
 /** Merges all ranges or sets with that name into one string. */
-function listOf(resources: Resources, name: string): string {
+function formatMerged(resources: Resources, name: string): string {
   const all = resources
     .filter((resource) => resource.name === name)
     .reduce((sum, { value }) => add(sum, [{ name, meta: "", value }]), NO_RESOURCES);
-  return spaced(format(all).slice(name.length + 1));
+  return spaced(formatResources(all).slice(name.length + 1));
 }
 
 function spaced(list: string): string {
@@ -225,7 +228,12 @@ function limitsOf(limits: NonNullable<TaskInfo["limits"]>): Json {
 }
 
 function reservedByRole(resources: Resources): Json {
-  return Object.fromEntries(Object.entries(reservedBy(resources)).map(([role, own]) => [role, amounts(own)]));
+  return Object.fromEntries(
+    Object.entries(reservedBy(resources)).map(([role, roleResources]) => [
+      role,
+      resourceAmounts(roleResources),
+    ]),
+  );
 }
 
 function reservedBy(resources: Resources): Readonly<Record<string, Resources>> {
@@ -239,11 +247,11 @@ function reservedBy(resources: Resources): Readonly<Record<string, Resources>> {
 
 function reservationRole(resource: Resources[number]): string | null {
   if (resource.meta === "") return null;
-  const [shown] = resourcesToWire([resource], "refined", null);
-  return shown?.reservations?.at(-1)?.role ?? null;
+  const [wire] = resourcesToWire([resource], "refined", null);
+  return wire?.reservations?.at(-1)?.role ?? null;
 }
 
 /** Returns `{[name]: message}` in the v1 API's JSON, or an empty object if the message is undefined. */
-function part<Message>(name: string, type: MessageType<Message>, message: Message | undefined): Json {
+function messageField<Message>(name: string, type: MessageType<Message>, message: Message | undefined): Json {
   return message === undefined ? {} : { [name]: JSON.parse(encodeJson(type, message)) as unknown };
 }

@@ -1,63 +1,63 @@
 // GET /state and its parts /slaves and /frameworks, built from cached pages.
-import { type Pieces, TextPieces } from "../../contract/composed.ts";
+import { type Chunks, JsonChunkBuilder } from "../../contract/composed.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import type { Moment } from "../../state/checkpoint/moment.ts";
+import type { ReadView } from "../../state/checkpoint/moment.ts";
 import { isOfferable } from "../../state/evolve/availability.ts";
 import type { Framework, Leader, Offer, Task } from "../../state/model.ts";
 import { masterInfo, masterPid, versionInfo } from "../advertised.ts";
 import type { Steps } from "../answers/answers.ts";
 import {
-  agentKind,
+  agentListKind,
   type ClusterUsage,
   clusterUsage,
   isReachable,
-  taskKind,
+  taskListKind,
 } from "../answers/cluster-usage.ts";
-import { KeptPages, type ListKind, pagesOf } from "../answers/pages.ts";
-import type { ApiBasics } from "../basics.ts";
+import { buildPages, type ListKind, PageCache } from "../answers/pages.ts";
+import type { BaseContext } from "../basics.ts";
 import { secondsOf } from "../convert/times.ts";
-import type { OwnFacts } from "../types.ts";
-import { agentOf, frameworkOf, type Json, offerOf, taskOf, wholeAgentOf } from "./shown.ts";
+import type { OwnMasterInfo } from "../types.ts";
+import { agentJson, frameworkJson, fullAgentJson, type Json, offerJson, taskJson } from "./shown.ts";
 
-interface AboutMaster extends Pick<ApiBasics, "advertised" | "startedAt" | "flags"> {
+interface MasterDetails extends Pick<BaseContext, "advertised" | "startedAt" | "flags"> {
   /** Returns the leader's details. Absent or null if this master is the leader. */
-  leads?(): OwnFacts["advertised"] | null;
+  leaderInfo?(): OwnMasterInfo["advertised"] | null;
 }
 
 export class LegacyState {
-  readonly #context: AboutMaster;
-  readonly #kept = new KeptPages();
-  readonly #keptWholeAgents = new KeptPages();
+  readonly #context: MasterDetails;
+  readonly #cache = new PageCache();
+  readonly #fullAgentsCache = new PageCache();
 
-  constructor(context: AboutMaster) {
+  constructor(context: MasterDetails) {
     this.#context = context;
   }
 
   /** Clears the page caches. */
   forget(): void {
-    this.#kept.forget();
-    this.#keptWholeAgents.forget();
+    this.#cache.forget();
+    this.#fullAgentsCache.forget();
   }
 
-  *of(moment: Moment): Steps<Pieces> {
+  *build(readView: ReadView): Steps<Chunks> {
     const context = this.#context;
-    const cluster = yield* clusterUsage(moment);
+    const cluster = yield* clusterUsage(readView);
     const agents = cluster.agents.filter(({ agent }) => isReachable(agent));
     const active = agents.filter(({ agent }) => isOfferable(agent)).length;
-    const slaves = yield* this.#kept.of(
-      moment.agentsKey,
+    const slaves = yield* this.#cache.of(
+      readView.agentsKey,
       agents,
-      agentKind(({ agent, usage }) => item(agentOf(agent, usage))),
+      agentListKind(({ agent, usage }) => encodeListItem(agentJson(agent, usage))),
     );
-    const frameworks = yield* this.#frameworks(moment, cluster, moment.frameworks);
-    const completed_frameworks = yield* this.#frameworks(moment, cluster, moment.completedFrameworks);
-    const shown = {
-      ...aboutMaster(context, moment.leader),
+    const frameworks = yield* this.#frameworks(readView, cluster, readView.frameworks);
+    const completed_frameworks = yield* this.#frameworks(readView, cluster, readView.completedFrameworks);
+    const json = {
+      ...masterFields(context, readView.leader),
       activated_slaves: active,
       deactivated_slaves: agents.length - active,
       unreachable_slaves: cluster.agents.length - agents.length,
       ...domainOf(context.advertised()),
-      ...aboutLeader(context),
+      ...leaderFields(context),
       flags: context.flags,
       slaves: [],
       recovered_slaves: [],
@@ -66,88 +66,99 @@ export class LegacyState {
       orphan_tasks: [],
       unregistered_frameworks: [],
     };
-    return objectWith(shown, { slaves, frameworks, completed_frameworks });
+    return spliceLists(json, { slaves, frameworks, completed_frameworks });
   }
 
   /** @param wantedId selects one agent; null selects all */
-  *slaves(moment: Moment, wanted: string | null): Steps<Pieces> {
-    const { agents } = yield* clusterUsage(moment);
+  *slaves(readView: ReadView, wantedId: string | null): Steps<Chunks> {
+    const { agents } = yield* clusterUsage(readView);
     const reachable = agents.filter(({ agent }) => isReachable(agent));
     const slaves =
-      wanted === null
-        ? yield* this.#keptWholeAgents.of(moment.agentsKey, reachable, WHOLE_AGENTS)
-        : yield* unkept(
-            reachable.filter(({ agent }) => agent.id === wanted),
-            WHOLE_AGENTS,
+      wantedId === null
+        ? yield* this.#fullAgentsCache.of(readView.agentsKey, reachable, FULL_AGENTS)
+        : yield* encodeUncached(
+            reachable.filter(({ agent }) => agent.id === wantedId),
+            FULL_AGENTS,
           );
-    return objectWith({ slaves: [], recovered_slaves: [] }, { slaves });
+    return spliceLists({ slaves: [], recovered_slaves: [] }, { slaves });
   }
 
   /** @param wantedId selects one framework; null selects all */
-  *frameworks(moment: Moment, wanted: string | null): Steps<Pieces> {
-    const cluster = yield* clusterUsage(moment);
-    const isWanted = ({ id }: Framework) => wanted === null || id === wanted;
-    const [present, past] = [moment.frameworks, moment.completedFrameworks].map((all) =>
+  *frameworks(readView: ReadView, wantedId: string | null): Steps<Chunks> {
+    const cluster = yield* clusterUsage(readView);
+    const isWanted = ({ id }: Framework) => wantedId === null || id === wantedId;
+    const [active, completed] = [readView.frameworks, readView.completedFrameworks].map((all) =>
       all.filter(isWanted),
     );
-    const frameworks = yield* this.#frameworks(moment, cluster, present ?? []);
-    const completed_frameworks = yield* this.#frameworks(moment, cluster, past ?? []);
-    const shown = { frameworks: [], completed_frameworks: [], unregistered_frameworks: [] };
-    return objectWith(shown, { frameworks, completed_frameworks });
+    const frameworks = yield* this.#frameworks(readView, cluster, active ?? []);
+    const completed_frameworks = yield* this.#frameworks(readView, cluster, completed ?? []);
+    const json = { frameworks: [], completed_frameworks: [], unregistered_frameworks: [] };
+    return spliceLists(json, { frameworks, completed_frameworks });
   }
 
-  *#frameworks(moment: Moment, cluster: ClusterUsage, frameworks: readonly Framework[]): Steps<Pieces> {
+  *#frameworks(readView: ReadView, cluster: ClusterUsage, frameworks: readonly Framework[]): Steps<Chunks> {
     const pieces: Uint8Array[] = [];
     for (const framework of frameworks) {
       const { offers: list, tasks, unreachableTasks, completedTasks } = framework;
       const lists = {
-        tasks: yield* this.#tasks(moment, tasks, moment.tasksOf(framework)),
-        unreachable_tasks: yield* this.#tasks(moment, unreachableTasks, moment.unreachableTasksOf(framework)),
-        completed_tasks: yield* this.#tasks(moment, completedTasks, moment.completedTasksOf(framework)),
-        offers: yield* this.#kept.of(list, cluster.offers.get(framework.id) ?? [], OFFERS),
+        tasks: yield* this.#tasks(readView, tasks, readView.tasksOf(framework)),
+        unreachable_tasks: yield* this.#tasks(
+          readView,
+          unreachableTasks,
+          readView.unreachableTasksOf(framework),
+        ),
+        completed_tasks: yield* this.#tasks(readView, completedTasks, readView.completedTasksOf(framework)),
+        offers: yield* this.#cache.of(list, cluster.offers.get(framework.id) ?? [], OFFERS),
       };
-      const shown = frameworkOf(framework, cluster.usage.of(framework.id), moment.executorsOf(framework));
-      moment.leave(framework);
-      pushAll(pieces, [COMMA, ...objectWith(shown, lists)]);
+      const json = frameworkJson(
+        framework,
+        cluster.usage.forFramework(framework.id),
+        readView.executorsOf(framework),
+      );
+      readView.leave(framework);
+      pushAll(pieces, [COMMA, ...spliceLists(json, lists)]);
       yield;
     }
     return pieces;
   }
 
-  #tasks(moment: Moment, list: object, tasks: readonly Task[]): Steps<Pieces> {
-    return this.#kept.of(
+  #tasks(readView: ReadView, list: object, tasks: readonly Task[]): Steps<Chunks> {
+    return this.#cache.of(
       list,
       tasks,
-      taskKind(moment, (task) => item(taskOf(task))),
+      taskListKind(readView, (task) => encodeListItem(taskJson(task))),
     );
   }
 }
 
-function* unkept<Item, Then>(items: readonly Item[], kind: ListKind<Item, Then>): Steps<Pieces> {
-  return (yield* pagesOf(items, kind, [])).map(({ bytes }) => bytes);
+function* encodeUncached<Item, Snapshot>(
+  items: readonly Item[],
+  kind: ListKind<Item, Snapshot>,
+): Steps<Chunks> {
+  return (yield* buildPages(items, kind, [])).map(({ bytes }) => bytes);
 }
 
 const COMMA = Buffer.from(",");
 
-const WHOLE_AGENTS = agentKind(({ agent, usage }) => item(wholeAgentOf(agent, usage)));
+const FULL_AGENTS = agentListKind(({ agent, usage }) => encodeListItem(fullAgentJson(agent, usage)));
 
 const OFFERS: ListKind<Offer, Offer> = {
   key: (offer) => offer,
   read: (offer) => offer,
-  basis: () => [],
-  encode: (offer) => item(offerOf(offer)),
+  dependencies: () => [],
+  encode: (offer) => encodeListItem(offerJson(offer)),
 };
 
 /** Encodes a list item with a leading comma. */
-export function item(shown: Json): string {
-  return `,${JSON.stringify(shown)}`;
+export function encodeListItem(json: Json): string {
+  return `,${JSON.stringify(json)}`;
 }
 
 /** Encodes an object as JSON, replacing the given fields with lists that are already encoded. */
-export function objectWith(shown: Json, lists: { readonly [field: string]: Pieces }): Pieces {
-  const pieces = new TextPieces();
+export function spliceLists(json: Json, lists: { readonly [field: string]: Chunks }): Chunks {
+  const pieces = new JsonChunkBuilder();
   let separator = "{";
-  for (const [field, value] of Object.entries(shown)) {
+  for (const [field, value] of Object.entries(json)) {
     if (value === undefined) continue;
     pieces.text(`${separator}${JSON.stringify(field)}:`);
     separator = ",";
@@ -159,22 +170,22 @@ export function objectWith(shown: Json, lists: { readonly [field: string]: Piece
   return pieces.finish();
 }
 
-function aboutMaster(context: AboutMaster, leader: Leader | null): Json {
-  const own = context.advertised();
-  const { git_tag: _tag, ...version } = versionInfo(own);
+function masterFields(context: MasterDetails, leader: Leader | null): Json {
+  const advertised = context.advertised();
+  const { git_tag: _tag, ...version } = versionInfo(advertised);
   return {
     ...version,
     start_time: context.startedAt / 1_000,
     ...(leader === null ? {} : { elected_time: secondsOf(leader.electedAt) }),
-    id: own.id,
-    pid: masterPid(own),
-    hostname: own.host,
-    capabilities: (masterInfo(own).capabilities ?? []).map(({ type }) => type),
+    id: advertised.id,
+    pid: masterPid(advertised),
+    hostname: advertised.host,
+    capabilities: (masterInfo(advertised).capabilities ?? []).map(({ type }) => type),
   };
 }
 
-function aboutLeader(context: AboutMaster): Json {
-  const leader = context.leads?.() ?? context.advertised();
+function leaderFields(context: MasterDetails): Json {
+  const leader = context.leaderInfo?.() ?? context.advertised();
   const pid = masterPid(leader);
   return {
     leader: pid,
@@ -182,7 +193,7 @@ function aboutLeader(context: AboutMaster): Json {
   };
 }
 
-function domainOf(master: OwnFacts["advertised"]): Json {
+function domainOf(master: OwnMasterInfo["advertised"]): Json {
   const { domain } = masterInfo(master);
   return domain === undefined ? {} : { domain };
 }

@@ -58,7 +58,7 @@ function statusView(context: ApiContext): MasterStatusView {
     groupId: status.groupId,
     impediment: status.impediment,
     archive: status.archive,
-    openness: context.openness,
+    openness: context.insecureReason,
     expiries: context.expiries(),
     members: status.members,
   };

@@ -1,17 +1,17 @@
 // GET /state-summary: agents and frameworks with task counts by state instead of tasks. Dashboards poll it every few
 // seconds.
-import type { Pieces } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/composed.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
-import type { Moment } from "../../state/checkpoint/moment.ts";
+import type { ReadView } from "../../state/checkpoint/moment.ts";
 import type { Framework, Task } from "../../state/model.ts";
 import type { Steps } from "../answers/answers.ts";
-import { type AgentInUse, agentKind, clusterUsage, isReachable } from "../answers/cluster-usage.ts";
-import { KeptPages, type ListKind } from "../answers/pages.ts";
-import { agentOf, frameworkSummary } from "./shown.ts";
-import { item, objectWith } from "./state.ts";
+import { type AgentWithUsage, agentListKind, clusterUsage, isReachable } from "../answers/cluster-usage.ts";
+import { type ListKind, PageCache } from "../answers/pages.ts";
+import { agentJson, frameworkSummary } from "./shown.ts";
+import { encodeListItem, spliceLists } from "./state.ts";
 
 /** The task states that are counted, in Mesos' order. */
-const COUNTED = [
+const COUNTED_STATES = [
   "TASK_STAGING",
   "TASK_STARTING",
   "TASK_RUNNING",
@@ -29,14 +29,14 @@ type Counts = Readonly<Record<string, number>>;
 /**
  * The task counts of one agent or framework, and the ids of the frameworks or agents that those tasks also belong to.
  */
-class Tally<PartnerId extends string> {
-  readonly #counts = new Map<string, number>(COUNTED.map((state) => [state, 0]));
-  readonly partners = new Set<PartnerId>();
+class TaskCounts<RelatedId extends string> {
+  readonly #counts = new Map<string, number>(COUNTED_STATES.map((state) => [state, 0]));
+  readonly relatedIds = new Set<RelatedId>();
 
-  add(state: string, partner: PartnerId): void {
+  add(state: string, relatedId: RelatedId): void {
     const before = this.#counts.get(state);
     if (before !== undefined) this.#counts.set(state, before + 1);
-    this.partners.add(partner);
+    this.relatedIds.add(relatedId);
   }
 
   counts(): Counts {
@@ -45,67 +45,75 @@ class Tally<PartnerId extends string> {
 }
 
 interface CountedAgent {
-  readonly inUse: AgentInUse;
-  readonly tally: Tally<FrameworkId>;
+  readonly inUse: AgentWithUsage;
+  readonly tally: TaskCounts<FrameworkId>;
 }
 
 export class StateSummary {
-  readonly #kept = new KeptPages();
+  readonly #cache = new PageCache();
 
   /** Clears the page cache. */
   forget(): void {
-    this.#kept.forget();
+    this.#cache.forget();
   }
 
   /** @param hostname the hostname of the responding master */
-  *of(moment: Moment, hostname: string): Steps<Pieces> {
-    const { agents, usage } = yield* clusterUsage(moment);
-    const tallies = new Map<AgentId, Tally<FrameworkId>>();
+  *build(readView: ReadView, hostname: string): Steps<Chunks> {
+    const { agents, usage } = yield* clusterUsage(readView);
+    const tallies = new Map<AgentId, TaskCounts<FrameworkId>>();
     const frameworks: object[] = [];
-    for (const framework of moment.frameworks) {
-      const own = new Tally<AgentId>();
-      for (const task of tasksOf(moment, framework)) {
-        const { state, agentId } = moment.taskThen(task);
-        own.add(state, agentId);
+    for (const framework of readView.frameworks) {
+      const frameworkCounts = new TaskCounts<AgentId>();
+      for (const task of tasksOf(readView, framework)) {
+        const { state, agentId } = readView.readTask(task);
+        frameworkCounts.add(state, agentId);
         tallyOf(tallies, agentId).add(state, framework.id);
         yield;
       }
-      moment.leave(framework);
-      const summary = frameworkSummary(framework, usage.of(framework.id));
-      frameworks.push({ ...summary, ...own.counts(), slave_ids: [...own.partners] });
+      readView.leave(framework);
+      const summary = frameworkSummary(framework, usage.forFramework(framework.id));
+      frameworks.push({
+        ...summary,
+        ...frameworkCounts.counts(),
+        slave_ids: [...frameworkCounts.relatedIds],
+      });
     }
     const counted = agents
       .filter(({ agent }) => isReachable(agent))
       .map((inUse) => ({ inUse, tally: tallyOf(tallies, inUse.agent.id) }));
-    const slaves = yield* this.#kept.of(moment.agentsKey, counted, AGENTS);
-    return objectWith({ hostname, slaves: [], frameworks }, { slaves });
+    const slaves = yield* this.#cache.of(readView.agentsKey, counted, AGENTS);
+    return spliceLists({ hostname, slaves: [], frameworks }, { slaves });
   }
 }
 
-function* tasksOf(moment: Moment, framework: Framework): Generator<Task, void> {
-  yield* moment.tasksOf(framework);
-  yield* moment.unreachableTasksOf(framework);
-  yield* moment.completedTasksOf(framework);
+function* tasksOf(readView: ReadView, framework: Framework): Generator<Task, void> {
+  yield* readView.tasksOf(framework);
+  yield* readView.unreachableTasksOf(framework);
+  yield* readView.completedTasksOf(framework);
 }
 
-function tallyOf(tallies: Map<AgentId, Tally<FrameworkId>>, id: AgentId): Tally<FrameworkId> {
-  const known = tallies.get(id);
-  if (known !== undefined) return known;
-  const created = new Tally<FrameworkId>();
+function tallyOf(tallies: Map<AgentId, TaskCounts<FrameworkId>>, id: AgentId): TaskCounts<FrameworkId> {
+  const existing = tallies.get(id);
+  if (existing !== undefined) return existing;
+  const created = new TaskCounts<FrameworkId>();
   tallies.set(id, created);
   return created;
 }
 
-const IN_USE = agentKind(() => "");
+const AGENT_LIST_KIND = agentListKind(() => "");
 
 const AGENTS: ListKind<CountedAgent, CountedAgent> = {
   key: ({ inUse }) => inUse.key,
   read: (agent) => agent,
-  basis: ({ inUse, tally }) => [...Object.values(tally.counts()), ...tally.partners, ...IN_USE.basis(inUse)],
+  dependencies: ({ inUse, tally }) => [
+    ...Object.values(tally.counts()),
+    ...tally.relatedIds,
+    ...AGENT_LIST_KIND.dependencies(inUse),
+  ],
   encode: ({ inUse, tally }) =>
-    item({
-      ...agentOf(inUse.agent, inUse.usage),
+    encodeListItem({
+      ...agentJson(inUse.agent, inUse.usage),
       ...tally.counts(),
-      framework_ids: [...tally.partners],
+      framework_ids: [...tally.relatedIds],
     }),
 };

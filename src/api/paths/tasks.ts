@@ -1,24 +1,24 @@
 // GET /tasks: parses the query and serves one page of tasks.
 import { err, ok, type Result } from "../../kernel/result.ts";
-import type { AskedTasks } from "../answers/questions.ts";
-import { type ApiContext, ifConfirmed } from "../context.ts";
+import type { TasksQuery } from "../answers/questions.ts";
+import { type ApiContext, replyIfConfirmed } from "../context.ts";
 import { badRequest, longLegacyJson, type Reply } from "../http/reply.ts";
 import type { PathRequest } from "./request.ts";
 
 /** The page size if the query has no limit. */
 const LIMIT_DEFAULT = 100;
 
-export async function tasks(context: ApiContext, { query, target, jsonp }: PathRequest): Promise<Reply> {
-  const asked = askedIn(query);
-  if (!asked.ok) return badRequest(asked.error);
+export async function listTasks(context: ApiContext, { query, target, jsonp }: PathRequest): Promise<Reply> {
+  const page = parseTasksQuery(query);
+  if (!page.ok) return badRequest(page.error);
   const { reads, backlog } = context;
-  const built = await reads.ask({ kind: "tasks", asked: asked.value });
-  return ifConfirmed(context, built, (pieces) => longLegacyJson({ pieces, backlog }, jsonp), target);
+  const built = await reads.query({ kind: "tasks", page: page.value });
+  return replyIfConfirmed(context, built, (pieces) => longLegacyJson({ pieces, backlog }, jsonp), target);
 }
 
-function askedIn(query: URLSearchParams): Result<AskedTasks, string> {
-  const limit = countIn(query, "limit", LIMIT_DEFAULT);
-  const offset = countIn(query, "offset", 0);
+function parseTasksQuery(query: URLSearchParams): Result<TasksQuery, string> {
+  const limit = parseCount(query, "limit", LIMIT_DEFAULT);
+  const offset = parseCount(query, "offset", 0);
   if (!limit.ok) return limit;
   if (!offset.ok) return offset;
   const order = query.get("order") || "des";
@@ -33,9 +33,9 @@ function askedIn(query: URLSearchParams): Result<AskedTasks, string> {
 }
 
 /** As in Mesos, a negative value means no limit. */
-function countIn(query: URLSearchParams, name: string, otherwise: number): Result<number, string> {
+function parseCount(query: URLSearchParams, name: string, defaultValue: number): Result<number, string> {
   const text = query.get(name)?.trim() ?? "";
-  if (text === "") return ok(otherwise);
+  if (text === "") return ok(defaultValue);
   if (!/^-?\d{1,15}$/.test(text)) return err(`Invalid ${name} '${text}': expecting a whole number`);
   return ok(text.startsWith("-") ? Number.MAX_SAFE_INTEGER : Number(text));
 }

@@ -4,7 +4,7 @@
  * Returns the JSON of a message with the list in `field`. Returns null if the body is JSON but not a list, and
  * undefined if it is invalid JSON or too deeply nested to serialize.
  */
-export function wrappedList(text: string, field: string): string | null | undefined {
+export function wrapList(text: string, field: string): string | null | undefined {
   try {
     const list: unknown = JSON.parse(text);
     return Array.isArray(list) ? JSON.stringify({ [field]: list as unknown }) : null;

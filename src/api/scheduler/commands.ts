@@ -18,9 +18,14 @@ import {
 } from "../../kernel/ids.ts";
 import type { Accept, Command, Operation } from "../../state/commands.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type GroupContext, groupOf } from "../convert/groups.ts";
-import { conversionOf, resizeOf, type WireConversion, type WireResize } from "../convert/operations.ts";
-import { resourcesReader } from "../convert/resources.ts";
+import { type GroupContext, toLaunchGroup } from "../convert/groups.ts";
+import {
+  toConversion,
+  toResizeConversion,
+  type WireConversion,
+  type WireResize,
+} from "../convert/operations.ts";
+import { createResourcesParser } from "../convert/resources.ts";
 import { taskSpec } from "../convert/tasks.ts";
 import { refuseMsOf } from "../convert/times.ts";
 import { hexOf } from "../convert/uuids.ts";
@@ -33,7 +38,7 @@ export type EncodedTasks = ReadonlyMap<object, EncodedMessage> | null;
  * ACCEPT's offers and the size of the FrameworkInfo.
  * @param encoded TaskInfos missing from it are encoded here
  */
-export function commandOf(
+export function toCommand(
   call: SchedulerCall,
   frameworkId: FrameworkId,
   state: ClusterState,
@@ -47,15 +52,15 @@ export function commandOf(
     case "DECLINE":
       return declineOf(call, frameworkId);
     case "ACCEPT_INVERSE_OFFERS":
-      return inverseAnswer(frameworkId, "ACCEPT", call.accept_inverse_offers);
+      return inverseOffersCommand(frameworkId, "ACCEPT", call.accept_inverse_offers);
     case "DECLINE_INVERSE_OFFERS":
-      return inverseAnswer(frameworkId, "DECLINE", call.decline_inverse_offers);
+      return inverseOffersCommand(frameworkId, "DECLINE", call.decline_inverse_offers);
     case "REVIVE":
       return { kind: "revive", frameworkId, roles: roleNames(call.revive?.roles) };
     case "SUPPRESS":
       return { kind: "suppress", frameworkId, roles: roleNames(call.suppress?.roles) };
     case "RECONCILE":
-      return { kind: "reconcile", frameworkId, tasks: (call.reconcile?.tasks ?? []).map(reconciled) };
+      return { kind: "reconcile", frameworkId, tasks: (call.reconcile?.tasks ?? []).map(toReconcileTask) };
     case "ACKNOWLEDGE_OPERATION_STATUS":
     case "RECONCILE_OPERATIONS":
       return feedbackCommandOf(call, frameworkId);
@@ -122,7 +127,7 @@ function declineOf(call: SchedulerCall, frameworkId: FrameworkId): Command {
   };
 }
 
-function inverseAnswer(
+function inverseOffersCommand(
   frameworkId: FrameworkId,
   status: "ACCEPT" | "DECLINE",
   { inverse_offer_ids = [], filters }: SchedulerCallAcceptInverseOffers = {},
@@ -132,7 +137,7 @@ function inverseAnswer(
   return { kind: "answer-inverse-offers", frameworkId, offerIds, status, refuseMs };
 }
 
-function reconciled(task: SchedulerCallReconcileTask): {
+function toReconcileTask(task: SchedulerCallReconcileTask): {
   readonly taskId: TaskId;
   readonly agentId: AgentId | null;
 } {
@@ -181,17 +186,19 @@ function operationOf(
   const operationId = id?.value ?? null;
   if (type === "UNKNOWN") return [];
   if (type === "LAUNCH") {
-    const read = resourcesReader();
-    const tasks = (launch?.task_infos ?? []).map((info) => taskSpec(info, role, encoded?.get(info), read));
+    const parseResources = createResourcesParser();
+    const tasks = (launch?.task_infos ?? []).map((info) =>
+      taskSpec(info, role, encoded?.get(info), parseResources),
+    );
     return [{ kind: "launch", operationId, tasks }];
   }
   if (type === "LAUNCH_GROUP") {
-    return launch_group === undefined ? [] : [groupOf(launch_group, { ...context, operationId })];
+    return launch_group === undefined ? [] : [toLaunchGroup(launch_group, { ...context, operationId })];
   }
   const resize = resizeIn(operation);
-  if (resize !== null) return [resizeOf({ ...resize, operationId }, role)];
+  if (resize !== null) return [toResizeConversion({ ...resize, operationId }, role)];
   const conversion = conversionIn(operation);
-  if (conversion !== null) return [conversionOf({ ...conversion, operationId }, role)];
+  if (conversion !== null) return [toConversion({ ...conversion, operationId }, role)];
   return [{ kind: "unsupported", type, operationId }];
 }
 

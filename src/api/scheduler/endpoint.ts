@@ -4,30 +4,36 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import type { EncodedForms } from "../../contract/codec.ts";
 import { SCHEDULER_CALLS } from "../../contract/master-calls.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import type { Caller } from "../../contract/permissions.ts";
-import { type Body, takeBody } from "../../contract/request-body.ts";
+import type { Principal } from "../../contract/permissions.ts";
+import { type Body, collectBody } from "../../contract/request-body.ts";
 import type { FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import type { Outcome } from "../../master/types.ts";
-import { packedBytesAtMost } from "../../state/codec/packed-size.ts";
+import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import { packValue } from "../../state/codec/packing.ts";
 import type { Command } from "../../state/commands.ts";
 import type { Framework } from "../../state/model.ts";
-import { type ApiContext, confirmed, newStreamId, refusalUnlessLeading, replyToOutcome } from "../context.ts";
+import {
+  type ApiContext,
+  confirmReply,
+  newStreamId,
+  rejectUnlessLeader,
+  replyToOutcome,
+} from "../context.ts";
 import { constraintsFromWire } from "../convert/constraints.ts";
-import { frameworkSpec, problemOfFramework, problemOfSuppressed } from "../convert/frameworks.ts";
-import { callOf, type DecodedCall, refusalOfMethod } from "../http/calls.ts";
+import { frameworkSpec, validateFrameworkInfo, validateSuppressedRoles } from "../convert/frameworks.ts";
+import { type DecodedCall, decodeCallBody, rejectUnlessPost } from "../http/calls.ts";
 import { EventStream } from "../http/event-stream.ts";
-import { formatOfAnswer } from "../http/formats.ts";
+import { negotiateFormat } from "../http/formats.ts";
 import { badRequest, empty, notAcceptable, type Reply, send, text } from "../http/reply.ts";
 import { COMMAND_BYTES_MAX, UNMEASURED_BODY_BYTES_MAX } from "../limits.ts";
-import { deniesSecrets } from "../task-secrets/permitted.ts";
+import { authorizeSecrets } from "../task-secrets/permitted.ts";
 import { withSealedSecrets } from "../task-secrets/seal.ts";
-import { commandOf, type EncodedTasks } from "./commands.ts";
-import { type Denies, permittedAccept } from "./permitted.ts";
+import { type EncodedTasks, toCommand } from "./commands.ts";
+import { type Authorize, authorizeAccept } from "./permitted.ts";
 import type { FrameworkSessions, Subscription } from "./sessions.ts";
 import { updateCommand } from "./update-framework.ts";
-import { problemOfCall } from "./validate.ts";
+import { validateSchedulerCall } from "./validate.ts";
 
 const STREAM_ID_HEADER = "mesos-stream-id";
 
@@ -36,8 +42,8 @@ interface Exchange {
   readonly response: ServerResponse;
   /** Path and query, for redirects. */
   readonly target: string;
-  readonly caller: Caller | null;
-  readonly failed: (error: unknown) => void;
+  readonly principal: Principal | null;
+  readonly onError: (error: unknown) => void;
 }
 
 const ACCEPTED = empty(202);
@@ -60,43 +66,43 @@ export class SchedulerEndpoint {
   handle(
     request: IncomingMessage,
     response: ServerResponse,
-    caller: Caller | null,
-    failed: (error: unknown) => void,
+    principal: Principal | null,
+    onError: (error: unknown) => void,
   ): void {
-    const exchange = { request, response, target: request.url ?? "/", caller, failed };
-    const refusal = refusalUnlessLeading(this.context, exchange.target) ?? refusalOfMethod(request);
-    if (refusal !== null) this.reply(exchange, refusal);
-    else takeBody(request, this.context.limits.requestBodyBytesMax, (body) => this.take(exchange, body));
+    const exchange = { request, response, target: request.url ?? "/", principal, onError };
+    const rejection = rejectUnlessLeader(this.context, exchange.target) ?? rejectUnlessPost(request);
+    if (rejection !== null) this.reply(exchange, rejection);
+    else collectBody(request, this.context.limits.requestBodyBytesMax, (body) => this.onBody(exchange, body));
   }
 
-  private take(exchange: Exchange, body: Body): void {
+  private onBody(exchange: Exchange, body: Body): void {
     try {
       const forms: EncodedForms = { of: messageTypes.TaskInfo, found: null };
       const { limits } = this.context;
-      const decoded = callOf(messageTypes.SchedulerCall, exchange.request, body, limits, forms);
+      const decoded = decodeCallBody(messageTypes.SchedulerCall, exchange.request, body, limits, forms);
       if (decoded === null) return;
-      const lost = refusalUnlessLeading(this.context, exchange.target);
+      const notLeader = rejectUnlessLeader(this.context, exchange.target);
       if ("status" in decoded) this.reply(exchange, decoded);
-      else if (lost !== null) this.reply(exchange, lost);
-      else this.answer(exchange, decoded, forms.found);
+      else if (notLeader !== null) this.reply(exchange, notLeader);
+      else this.dispatch(exchange, decoded, forms.found);
     } catch (error) {
-      exchange.failed(error);
+      exchange.onError(error);
     }
   }
 
-  private answer(exchange: Exchange, received: DecodedCall<SchedulerCall>, tasks: EncodedTasks): void {
+  private dispatch(exchange: Exchange, received: DecodedCall<SchedulerCall>, tasks: EncodedTasks): void {
     const { call } = received;
-    const problem = problemOfCall(call);
-    if (problem !== null) {
-      this.reply(exchange, badRequest(`Failed to validate scheduler::Call: ${problem}`));
+    const error = validateSchedulerCall(call);
+    if (error !== null) {
+      this.reply(exchange, badRequest(`Failed to validate scheduler::Call: ${error}`));
       return;
     }
     this.context.watch?.("scheduler", call.type ?? "", exchange.response);
-    if (call.type === "SUBSCRIBE") this.subscribe(exchange, call).catch(exchange.failed);
-    else this.carryOut(exchange, received, tasks);
+    if (call.type === "SUBSCRIBE") this.subscribe(exchange, call).catch(exchange.onError);
+    else this.execute(exchange, received, tasks);
   }
 
-  private carryOut(
+  private execute(
     exchange: Exchange,
     { call, bodyBytes }: DecodedCall<SchedulerCall>,
     tasks: EncodedTasks,
@@ -104,34 +110,38 @@ export class SchedulerEndpoint {
     const frameworkId = asId<FrameworkId>(call.framework_id?.value ?? "");
     const state = this.context.master.state();
     const framework = state.frameworks.get(frameworkId);
-    const refusal =
-      refusalOfStream(framework, exchange.request.headers[STREAM_ID_HEADER]) ??
-      refusalOfPrincipal(exchange.caller, framework?.spec.principal ?? null);
-    if (refusal !== null) this.replyLater(exchange, confirmed(this.context, refusal, exchange.target));
+    const rejection =
+      checkStreamId(framework, exchange.request.headers[STREAM_ID_HEADER]) ??
+      checkPrincipal(exchange.principal, framework?.spec.principal ?? null);
+    if (rejection !== null) this.replyLater(exchange, confirmReply(this.context, rejection, exchange.target));
     else if (call.type === "UPDATE_FRAMEWORK" && call.update_framework !== undefined) {
-      const refused = this.refusalOfRoles(exchange, call.update_framework.framework_info);
-      if (refused !== null) {
-        this.reply(exchange, refused);
+      const denial = this.authorizeRoles(exchange, call.update_framework.framework_info);
+      if (denial !== null) {
+        this.reply(exchange, denial);
         return;
       }
       const { framework_info, ...rest } = call.update_framework;
-      const owned = { ...rest, framework_info: ownedBy(exchange.caller, framework_info) };
-      const update = updateCommand(owned, frameworkId, state.policy.regexLimits);
+      const withPrincipal = {
+        ...rest,
+        framework_info: withDefaultPrincipal(exchange.principal, framework_info),
+      };
+      const update = updateCommand(withPrincipal, frameworkId, state.policy.regexLimits);
       if (update.ok) this.submit(exchange, update.value, bodyBytes, UPDATED);
       else this.reply(exchange, badRequest(update.error));
     } else {
       const sealed = withSealedSecrets(call, framework, state, this.context.secrets);
       const hasSecrets = sealed !== call;
-      const command = commandOf(sealed, frameworkId, state, tasks);
+      const command = toCommand(sealed, frameworkId, state, tasks);
       // Encryption makes a call larger than its request body.
       const bytes = hasSecrets ? Number.POSITIVE_INFINITY : bodyBytes;
       if (command === null) this.reply(exchange, ACCEPTED);
-      else this.submit(exchange, this.permitted(exchange, sealed, command, hasSecrets), bytes, ACCEPTED);
+      else
+        this.submit(exchange, this.authorizeCommand(exchange, sealed, command, hasSecrets), bytes, ACCEPTED);
     }
   }
 
-  private permitted(
-    { caller }: Exchange,
+  private authorizeCommand(
+    { principal }: Exchange,
     { accept }: SchedulerCall,
     command: Command,
     hasSecrets: boolean,
@@ -139,19 +149,19 @@ export class SchedulerEndpoint {
     const { gate, master } = this.context;
     const { needs } = SCHEDULER_CALLS.ACCEPT;
     if (command.kind !== "accept") return command;
-    if (!hasSecrets && needs.every((permission) => gate.seesAll(caller, permission))) return command;
+    if (!hasSecrets && needs.every((permission) => gate.canViewAll(principal, permission))) return command;
     const state = master.state();
     const framework = state.frameworks.get(command.frameworkId);
     if (framework === undefined) return command;
-    const denies: Denies = (asked) => {
-      const refusal = gate.refusal(caller, asked);
-      return refusal === null ? null : String(refusal.body);
+    const authorize: Authorize = (requests) => {
+      const rejection = gate.authorize(principal, requests);
+      return rejection === null ? null : String(rejection.body);
     };
     const { spec } = framework;
-    return permittedAccept(command, accept?.operations ?? [], spec, state, {
-      needs: denies,
+    return authorizeAccept(command, accept?.operations ?? [], spec, state, {
+      needs: authorize,
       secrets: (launched) =>
-        hasSecrets ? deniesSecrets(launched, { caller, framework: spec, state }, denies) : null,
+        hasSecrets ? authorizeSecrets(launched, { principal, framework: spec, state }, authorize) : null,
     });
   }
 
@@ -167,17 +177,17 @@ export class SchedulerEndpoint {
       if (outcome.kind === "done") this.reply(exchange, done);
       else this.replyLater(exchange, replyToOutcome(this.context, outcome, done, exchange.target));
     } catch (error) {
-      exchange.failed(error);
+      exchange.onError(error);
     }
   }
 
   private replyLater(exchange: Exchange, reply: Promise<Reply>): void {
-    reply.then((ready) => this.reply(exchange, ready)).catch(exchange.failed);
+    reply.then((ready) => this.reply(exchange, ready)).catch(exchange.onError);
   }
 
   private async subscribe(exchange: Exchange, call: SchedulerCall): Promise<void> {
     const { request } = exchange;
-    const format = formatOfAnswer(request.headers.accept);
+    const format = negotiateFormat(request.headers.accept);
     const { subscribe, framework_id } = call;
     if (subscribe === undefined) return;
     if (format === null) return this.reply(exchange, notAcceptable());
@@ -187,23 +197,23 @@ export class SchedulerEndpoint {
     }
     if (this.sessions.isFull)
       return this.reply(exchange, text(503, "Too many subscriptions (FRAMEWORK_STREAMS_MAX)"));
-    const { caller } = exchange;
-    const info = ownedBy(caller, subscribe.framework_info);
-    const stranger = refusalOfPrincipal(caller, info.principal ?? null);
-    if (stranger !== null) return this.reply(exchange, stranger);
+    const { principal } = exchange;
+    const info = withDefaultPrincipal(principal, subscribe.framework_info);
+    const mismatch = checkPrincipal(principal, info.principal ?? null);
+    if (mismatch !== null) return this.reply(exchange, mismatch);
     const spec = frameworkSpec(info);
     const refined = spec.capabilities.includes("RESERVATION_REFINEMENT");
     const subscription = this.newSubscription(exchange, format, refined);
     const suppressed = subscribe.suppressed_roles ?? [];
     const { regexLimits } = this.context.master.state().policy;
     const constraints = constraintsFromWire(subscribe.offer_constraints, regexLimits);
-    const problem =
-      problemOfFramework(subscribe.framework_info) ??
+    const error =
+      validateFrameworkInfo(subscribe.framework_info) ??
       (constraints.ok ? null : constraints.error) ??
-      problemOfSuppressed(suppressed, subscribe.framework_info);
-    if (problem !== null) return this.sessions.refuse(subscription, problem);
-    const refused = this.refusalOfRoles(exchange, subscribe.framework_info);
-    if (refused !== null) return this.sessions.refuse(subscription, String(refused.body));
+      validateSuppressedRoles(suppressed, subscribe.framework_info);
+    if (error !== null) return this.sessions.reject(subscription, error);
+    const denial = this.authorizeRoles(exchange, subscribe.framework_info);
+    if (denial !== null) return this.sessions.reject(subscription, String(denial.body));
     const offerConstraints = constraints.ok ? constraints.value : undefined;
     const id = framework_id?.value ?? "";
     await this.submitSubscribe(exchange, subscription, {
@@ -213,19 +223,19 @@ export class SchedulerEndpoint {
       suppressedRoles: suppressed.map((role) => asId(role)),
       ...(offerConstraints === undefined ? {} : { offerConstraints }),
       streamId: subscription.streamId,
-      ...(caller === null ? {} : { askedBy: caller.name }),
+      ...(principal === null ? {} : { askedBy: principal.name }),
     });
   }
 
   /** The principal must be authorized for each of the framework's roles. */
-  private refusalOfRoles({ caller }: Exchange, info: FrameworkInfo): Reply | null {
-    const { roles, principal } = frameworkSpec(info);
-    const owner = principal === null ? {} : { principal };
+  private authorizeRoles({ principal }: Exchange, info: FrameworkInfo): Reply | null {
+    const { roles, principal: frameworkPrincipal } = frameworkSpec(info);
+    const owner = frameworkPrincipal === null ? {} : { principal: frameworkPrincipal };
     const needs = roles.map((role) => ({
       permission: "register_frameworks" as const,
-      subject: { role, ...owner },
+      object: { role, ...owner },
     }));
-    return this.context.gate.refusal(caller, needs);
+    return this.context.gate.authorize(principal, needs);
   }
 
   private async submitSubscribe(
@@ -236,13 +246,13 @@ export class SchedulerEndpoint {
     if (isTooLarge(command, Number.POSITIVE_INFINITY)) {
       return this.reply(exchange, tooLargeForLog("FrameworkInfo"));
     }
-    this.sessions.expect(subscription);
+    this.sessions.addPending(subscription);
     const outcome = await this.context.master.submit(command);
     if (outcome.kind === "done") return;
     if (outcome.kind === "rejected" && (await this.context.master.confirmRead())) {
-      return this.sessions.refuse(subscription, outcome.rejection.message);
+      return this.sessions.reject(subscription, outcome.rejection.message);
     }
-    this.sessions.forget(subscription.streamId);
+    this.sessions.removePending(subscription.streamId);
     this.reply(exchange, await replyToOutcome(this.context, outcome, empty(202), exchange.target));
   }
 
@@ -255,9 +265,9 @@ export class SchedulerEndpoint {
     const stream = new EventStream({
       response: exchange.response,
       backlog: this.context.backlog,
-      what: "scheduler event stream",
+      description: "scheduler event stream",
       unsentBytesMax: this.context.limits.streamUnsentBytesMax,
-      onClosed: (reason) => this.sessions.closed(streamId, reason),
+      onClosed: (reason) => this.sessions.onClosed(streamId, reason),
     });
     return { streamId, stream, format, refined };
   }
@@ -268,20 +278,20 @@ export class SchedulerEndpoint {
 }
 
 /** A framework without a `principal` gets the authenticated one. */
-function ownedBy(caller: Caller | null, info: FrameworkInfo): FrameworkInfo {
-  return caller === null || info.principal !== undefined ? info : { ...info, principal: caller.name };
+function withDefaultPrincipal(principal: Principal | null, info: FrameworkInfo): FrameworkInfo {
+  return principal === null || info.principal !== undefined ? info : { ...info, principal: principal.name };
 }
 
 /** The authenticated principal must match the framework's, if the framework has one. */
-function refusalOfPrincipal(caller: Caller | null, principal: string | null): Reply | null {
-  if (caller === null || principal === null || principal === caller.name) return null;
+function checkPrincipal(principal: Principal | null, frameworkPrincipal: string | null): Reply | null {
+  if (principal === null || frameworkPrincipal === null || frameworkPrincipal === principal.name) return null;
   return badRequest(
-    `Authenticated principal '${caller.name}' does not match principal '${principal}' set in \`FrameworkInfo\``,
+    `Authenticated principal '${principal.name}' does not match principal '${frameworkPrincipal}' set in \`FrameworkInfo\``,
   );
 }
 
 /** Every call except SUBSCRIBE must carry the id of the framework's current stream. */
-function refusalOfStream(
+function checkStreamId(
   framework: Framework | undefined,
   header: string | string[] | undefined,
 ): Reply | null {
@@ -297,9 +307,9 @@ function refusalOfStream(
   );
 }
 
-function tooLargeForLog(what: string): Reply {
-  const most = `its log entry would have more than ${COMMAND_BYTES_MAX} bytes (COMMAND_BYTES_MAX)`;
-  return text(413, `The ${what} is too large: ${most}`);
+function tooLargeForLog(objectName: string): Reply {
+  const detail = `its log entry would have more than ${COMMAND_BYTES_MAX} bytes (COMMAND_BYTES_MAX)`;
+  return text(413, `The ${objectName} is too large: ${detail}`);
 }
 
 /**
@@ -310,7 +320,7 @@ function isTooLarge(command: Command, bodyBytes: number): boolean {
   if (command.kind === "reconcile" || command.kind === "reconcile-operations") return false;
   return (
     bodyBytes > UNMEASURED_BODY_BYTES_MAX &&
-    packedBytesAtMost(command) > COMMAND_BYTES_MAX &&
+    maxPackedBytes(command) > COMMAND_BYTES_MAX &&
     packValue(command).byteLength > COMMAND_BYTES_MAX
   );
 }

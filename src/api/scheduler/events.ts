@@ -2,8 +2,8 @@
 import type { MasterInfo, OperationStatus, SchedulerEvent } from "../../contract/types.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
-import { inverseOfferToWire, type OfferForm, offerToWire } from "../convert/offers.ts";
-import { statusAfter } from "../convert/statuses.ts";
+import { inverseOfferToWire, type OfferOptions, offerToWire } from "../convert/offers.ts";
+import { inheritStatusFields } from "../convert/statuses.ts";
 import { bytesOf } from "../convert/uuids.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../limits.ts";
 
@@ -28,15 +28,15 @@ export function schedulerEvent(
         rescind_inverse_offer: { inverse_offer_id: { value: event.offerId } },
       };
     case "update":
-      return { type: "UPDATE", update: { status: statusAfter(event.status, event.before) } };
+      return { type: "UPDATE", update: { status: inheritStatusFields(event.status, event.before) } };
     case "message":
       return { type: "MESSAGE", message: { ...executorOf(event), data: event.data } };
     case "failure":
       return { type: "FAILURE", failure: failureOf(event) };
     case "operation-finished":
-      return { type: "UPDATE_OPERATION_STATUS", update_operation_status: { status: finished(event) } };
+      return { type: "UPDATE_OPERATION_STATUS", update_operation_status: { status: finishedStatus(event) } };
     case "operation-unknown":
-      return { type: "UPDATE_OPERATION_STATUS", update_operation_status: { status: unknown(event) } };
+      return { type: "UPDATE_OPERATION_STATUS", update_operation_status: { status: unknownStatus(event) } };
     case "operation-error":
       return { type: "UPDATE_OPERATION_STATUS", update_operation_status: { status: operationError(event) } };
   }
@@ -66,8 +66,8 @@ function offerOf(
   refined: boolean,
 ): ReturnType<typeof offerToWire> {
   const { multiRole, unavailability } = view;
-  const form: OfferForm = { format: refined ? "refined" : "plain", multiRole, unavailability };
-  return offerToWire(view.offer, view.agent, view.executorIds, form);
+  const options: OfferOptions = { format: refined ? "refined" : "plain", multiRole, unavailability };
+  return offerToWire(view.offer, view.agent, view.executorIds, options);
 }
 
 function executorOf({ agentId, executorId }: EventOf<"message">): {
@@ -90,7 +90,7 @@ function failureOf({
 }
 
 /** A status without a UUID needs no acknowledgement. */
-function finished({ operationId, agentId, uuid }: EventOf<"operation-finished">): OperationStatus {
+function finishedStatus({ operationId, agentId, uuid }: EventOf<"operation-finished">): OperationStatus {
   return {
     operation_id: { value: operationId },
     state: "OPERATION_FINISHED",
@@ -99,7 +99,12 @@ function finished({ operationId, agentId, uuid }: EventOf<"operation-finished">)
   };
 }
 
-function unknown({ operationId, agentId, state, message }: EventOf<"operation-unknown">): OperationStatus {
+function unknownStatus({
+  operationId,
+  agentId,
+  state,
+  message,
+}: EventOf<"operation-unknown">): OperationStatus {
   return {
     operation_id: { value: operationId },
     state,

@@ -21,38 +21,38 @@ export interface Subscription {
   readonly refined: boolean;
 }
 
-interface Bound extends Subscription {
+interface BoundSubscription extends Subscription {
   readonly frameworkId: FrameworkId;
   heartbeat: Timer | null;
 }
 
 export class FrameworkSessions {
   private readonly context: ApiContext;
-  private readonly waiting = new Map<StreamId, Subscription>();
-  private readonly byStream = new Map<StreamId, Bound>();
-  private readonly byFramework = new Map<FrameworkId, Bound>();
+  private readonly pending = new Map<StreamId, Subscription>();
+  private readonly byStream = new Map<StreamId, BoundSubscription>();
+  private readonly byFramework = new Map<FrameworkId, BoundSubscription>();
 
   constructor(context: ApiContext) {
     this.context = context;
   }
 
   get isFull(): boolean {
-    return this.waiting.size + this.byStream.size >= FRAMEWORK_STREAMS_MAX;
+    return this.pending.size + this.byStream.size >= FRAMEWORK_STREAMS_MAX;
   }
 
   /** Call before submitting the command, because the effect may arrive before the outcome. */
-  expect(subscription: Subscription): void {
-    this.waiting.set(subscription.streamId, subscription);
+  addPending(subscription: Subscription): void {
+    this.pending.set(subscription.streamId, subscription);
   }
 
   /** Discards a pending subscription that was rejected or whose client disconnected. */
-  forget(streamId: StreamId): void {
-    this.waiting.delete(streamId);
+  removePending(streamId: StreamId): void {
+    this.pending.delete(streamId);
   }
 
   /** Rejects a subscription with a stream that contains one ERROR event. */
-  refuse(subscription: Subscription, message: string): void {
-    this.forget(subscription.streamId);
+  reject(subscription: Subscription, message: string): void {
+    this.removePending(subscription.streamId);
     this.open(subscription, errorEvent(message));
     subscription.stream.end();
   }
@@ -64,9 +64,10 @@ export class FrameworkSessions {
     }
     const bound = this.byFramework.get(frameworkId);
     if (bound === undefined || bound.stream.isClosed) return;
-    if (isRepetition(event) && bound.stream.isBehind) return;
-    const record = recordAsIs(event, bound.format) ?? recordOf(schedulerEvent(event, bound.refined), bound);
-    if (isReconciliation(event)) bound.stream.answer(record);
+    if (isRetry(event) && bound.stream.isBehind) return;
+    const record =
+      passThroughRecord(event, bound.format) ?? recordOf(schedulerEvent(event, bound.refined), bound);
+    if (isReconciliation(event)) bound.stream.sendRequested(record);
     else bound.stream.send(record);
   }
 
@@ -80,13 +81,13 @@ export class FrameworkSessions {
   }
 
   /** Called when a subscription's stream has closed, from either side. */
-  closed(streamId: StreamId, reason: string): void {
-    this.forget(streamId);
+  onClosed(streamId: StreamId, reason: string): void {
+    this.removePending(streamId);
     const bound = this.byStream.get(streamId);
     if (bound === undefined) return;
     this.unbind(bound);
-    this.context.tracer.info("framework stream closed", { frameworkId: bound.frameworkId, streamId, reason });
-    this.reportGone(bound.frameworkId, streamId);
+    this.context.logger.info("framework stream closed", { frameworkId: bound.frameworkId, streamId, reason });
+    this.reportDisconnected(bound.frameworkId, streamId);
   }
 
   /**
@@ -101,23 +102,23 @@ export class FrameworkSessions {
   }
 
   /** Disconnects the pending subscriptions at shutdown. */
-  dropWaiting(): void {
-    for (const { stream } of [...this.waiting.values()]) stream.drop("shutting down");
-    this.waiting.clear();
+  dropPending(): void {
+    for (const { stream } of [...this.pending.values()]) stream.drop("shutting down");
+    this.pending.clear();
   }
 
   private bind(frameworkId: FrameworkId, streamId: StreamId): void {
-    const subscription = this.waiting.get(streamId);
-    this.waiting.delete(streamId);
+    const subscription = this.pending.get(streamId);
+    this.pending.delete(streamId);
     if (subscription === undefined || subscription.stream.isClosed) {
-      this.reportGone(frameworkId, streamId);
+      this.reportDisconnected(frameworkId, streamId);
       return;
     }
-    const bound: Bound = { ...subscription, frameworkId, heartbeat: null };
+    const bound: BoundSubscription = { ...subscription, frameworkId, heartbeat: null };
     this.byStream.set(streamId, bound);
     this.byFramework.set(frameworkId, bound);
     this.open(subscription, subscribedEvent(frameworkId, masterInfo(this.context.advertised())));
-    this.beat(bound);
+    this.sendHeartbeat(bound);
   }
 
   private open({ stream, streamId, format }: Subscription, first: SchedulerEvent): void {
@@ -125,29 +126,29 @@ export class FrameworkSessions {
     stream.open(headers, this.context.date(), [encodeAsRecord(messageTypes.SchedulerEvent, format, first)]);
   }
 
-  private sendTo(bound: Bound, event: SchedulerEvent): void {
+  private sendTo(bound: BoundSubscription, event: SchedulerEvent): void {
     if (!bound.stream.isClosed) bound.stream.send(recordOf(event, bound));
   }
 
   /** Sends a HEARTBEAT now and schedules the next. */
-  private beat(bound: Bound): void {
+  private sendHeartbeat(bound: BoundSubscription): void {
     if (this.byStream.get(bound.streamId) !== bound) return;
     this.sendTo(bound, HEARTBEAT);
-    bound.heartbeat = this.context.clock.after(HEARTBEAT_INTERVAL_MS, () => this.beat(bound));
+    bound.heartbeat = this.context.clock.after(HEARTBEAT_INTERVAL_MS, () => this.sendHeartbeat(bound));
   }
 
-  private unbind(bound: Bound): void {
+  private unbind(bound: BoundSubscription): void {
     bound.heartbeat?.cancel();
     this.byStream.delete(bound.streamId);
     if (this.byFramework.get(bound.frameworkId) === bound) this.byFramework.delete(bound.frameworkId);
   }
 
-  private reportGone(frameworkId: FrameworkId, streamId: StreamId): void {
+  private reportDisconnected(frameworkId: FrameworkId, streamId: StreamId): void {
     void this.context.master.submit({ kind: "disconnect-framework", frameworkId, streamId });
   }
 }
 
-function recordOf(event: SchedulerEvent, { format }: Bound): Uint8Array {
+function recordOf(event: SchedulerEvent, { format }: BoundSubscription): Uint8Array {
   return encodeAsRecord(messageTypes.SchedulerEvent, format, event);
 }
 
@@ -160,12 +161,12 @@ function isReconciliation(event: FrameworkEvent): boolean {
  * Whether the event is a retried update. A lagging client may not have read the original yet, and retries would only
  * increase its lag.
  */
-function isRepetition(event: FrameworkEvent): boolean {
+function isRetry(event: FrameworkEvent): boolean {
   return event.kind === "update" && event.repeated === true;
 }
 
 /** Returns a record for an update whose bytes can be forwarded unchanged, or null for any other event. */
-function recordAsIs(event: FrameworkEvent, format: Format): RecordSource | null {
+function passThroughRecord(event: FrameworkEvent, format: Format): RecordSource | null {
   if (event.kind !== "update" || event.before !== undefined || format !== "protobuf") return null;
   return updateRecord(event.status);
 }

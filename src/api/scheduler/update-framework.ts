@@ -5,7 +5,7 @@ import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { UpdateFramework } from "../../state/commands.ts";
 import { constraintsFromWire } from "../convert/constraints.ts";
-import { frameworkSpec, problemOfFramework, problemOfSuppressed } from "../convert/frameworks.ts";
+import { frameworkSpec, validateFrameworkInfo, validateSuppressedRoles } from "../convert/frameworks.ts";
 
 /** The error is the body of a 400 response. */
 export function updateCommand(
@@ -14,11 +14,11 @@ export function updateCommand(
   limits: RegexLimits,
 ): Result<UpdateFramework, string> {
   const { framework_info, suppressed_roles = [] } = update;
-  const form = problemOfFramework(framework_info);
-  if (form !== null) return err(`'FrameworkInfo' is not valid: ${form}`);
+  const infoError = validateFrameworkInfo(framework_info);
+  if (infoError !== null) return err(`'FrameworkInfo' is not valid: ${infoError}`);
   const constraints = constraintsFromWire(update.offer_constraints, limits);
   if (!constraints.ok) return invalidCall(constraints.error);
-  const suppressed = problemOfSuppressed(suppressed_roles, framework_info);
+  const suppressed = validateSuppressedRoles(suppressed_roles, framework_info);
   if (suppressed !== null) return invalidCall(suppressed);
   return ok({
     kind: "update-framework",
@@ -29,6 +29,6 @@ export function updateCommand(
   });
 }
 
-function invalidCall(problem: string): Result<never, string> {
-  return err(`'UpdateFramework' call is not valid: ${problem}`);
+function invalidCall(error: string): Result<never, string> {
+  return err(`'UpdateFramework' call is not valid: ${error}`);
 }

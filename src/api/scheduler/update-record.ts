@@ -33,18 +33,18 @@ class UpdateRecord implements RecordSource {
     this.byteLength = this.#head.length + eventSize;
   }
 
-  write(memory: Buffer, start: number): number {
-    let at = start + memory.write(this.#head, start, "latin1");
-    memory[at++] = TYPE_UPDATE[0];
-    memory[at++] = TYPE_UPDATE[1];
-    at = writeHead(memory, at, UPDATE_TAG, this.#updateSize);
-    at = writeHead(memory, at, STATUS_TAG, this.#statusSize);
-    memory.set(this.#status, at);
+  write(buffer: Buffer, start: number): number {
+    let at = start + buffer.write(this.#head, start, "latin1");
+    buffer[at++] = TYPE_UPDATE[0];
+    buffer[at++] = TYPE_UPDATE[1];
+    at = writeFieldHeader(buffer, at, UPDATE_TAG, this.#updateSize);
+    at = writeFieldHeader(buffer, at, STATUS_TAG, this.#statusSize);
+    buffer.set(this.#status, at);
     at += this.#status.length;
     const data = this.#data;
     if (data === undefined) return at;
-    at = writeHead(memory, at, DATA_TAG, data.length);
-    memory.set(data, at);
+    at = writeFieldHeader(buffer, at, DATA_TAG, data.length);
+    buffer.set(data, at);
     return at + data.length;
   }
 }
@@ -61,11 +61,11 @@ function varintSize(value: number): number {
 }
 
 /** @returns the offset of the field's content */
-function writeHead(memory: Buffer, start: number, tag: number, length: number): number {
+function writeFieldHeader(buffer: Buffer, start: number, tag: number, length: number): number {
   let at = start;
-  memory[at++] = tag;
+  buffer[at++] = tag;
   let rest = length;
-  for (; rest > 0x7f; rest >>>= 7) memory[at++] = (rest & 0x7f) | 0x80;
-  memory[at++] = rest;
+  for (; rest > 0x7f; rest >>>= 7) buffer[at++] = (rest & 0x7f) | 0x80;
+  buffer[at++] = rest;
   return at;
 }

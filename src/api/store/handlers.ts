@@ -1,48 +1,48 @@
 // /tepui/v1/stores/NAME: the HTTP API of the key-value store for frameworks. GET lists entries or, with `watch`,
 // streams changes. POST changes several keys atomically. DELETE removes a store.
-import type { Pieces } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/composed.ts";
 import { TASK_SECRETS_SINCE } from "../../state/migrations/index.ts";
 import { findStore, type Store, type StoreName, storeIdOf } from "../../state/stores.ts";
-import { type ApiContext, confirmed, replyToOutcome, unconfirmed } from "../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
-import { restsOf } from "../metrics/rests.ts";
-import type { PathRequest, ReadHandler } from "../paths/request.ts";
-import { changeIn, ownerIn, storeIn, type Wanted } from "./request.ts";
-import { placeOf, type SecretBox } from "./secrets.ts";
-import { listPieces, type Reader, wantedOf } from "./shown.ts";
+import { createTimeSlicer } from "../metrics/rests.ts";
+import type { EndpointHandler, PathRequest } from "../paths/request.ts";
+import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
+import { type SecretBox, secretLocation } from "./secrets.ts";
+import { encodeEntries, matchingEntries, type StoreReader } from "./shown.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =
   "The masters have no store key to encrypt secrets with. Create one with `openssl rand -base64 32 > store.key`, " +
   "copy it to every master, and restart the masters with --store-key store.key";
 
-export const showStores: ReadHandler = (context, request, { response }) => {
-  const { query, caller, rest } = request;
-  const name = storeIn(rest, ownerIn(query, caller));
+export const getStores: EndpointHandler = (context, request, { response }) => {
+  const { query, principal, rest: pause } = request;
+  const name = parseStoreName(pause, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
-  if (name.value === null) return listOfStores(context, request);
-  const reader = readerOf(context, request, name.value);
+  if (name.value === null) return listStores(context, request);
+  const reader = createReader(context, request, name.value);
   return query.has("watch")
     ? watch(context, request, { name: name.value, reader, response })
-    : listing(context, request, name.value, reader);
+    : listEntries(context, request, name.value, reader);
 };
 
 export async function changeStore(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { query, caller, rest, body, target } = request;
-  const name = storeIn(rest, ownerIn(query, caller));
+  const { query, principal, rest: pause, body, target } = request;
+  const name = parseStoreName(pause, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
   if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
-  const wanted = changeIn(body);
-  if (!wanted.ok) {
-    const { kind, message } = wanted.error;
-    return kind === "malformed" ? badRequest(message) : refusal(413, { kind, message });
+  const change = parseStoreChange(body);
+  if (!change.ok) {
+    const { kind, message } = change.error;
+    return kind === "malformed" ? badRequest(message) : errorJson(413, { kind, message });
   }
-  const sealed = withSealed(wanted.value, name.value, context.secrets);
+  const sealed = sealSecrets(change.value, name.value, context.secrets);
   if (sealed === null) return badRequest(NO_KEY);
   const outcome = await context.master.submit({
     kind: "change-store",
     store: name.value,
-    adopts: context.gate.isClosed,
+    adopts: context.gate.isSecured,
     ...sealed,
   });
   if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
@@ -50,53 +50,61 @@ export async function changeStore(context: ApiContext, request: PathRequest): Pr
   if (outcome.kind === "rejected") {
     const { code, message, keys } = outcome.rejection;
     if (code === "store-conflict")
-      return await confirmed(context, refusal(409, { kind: "conflict", keys, message }), target);
+      return await confirmReply(context, errorJson(409, { kind: "conflict", keys, message }), target);
     if (code === "store-full")
-      return await confirmed(context, refusal(413, { kind: "too-large", message }), target);
+      return await confirmReply(context, errorJson(413, { kind: "too-large", message }), target);
   }
   return await replyToOutcome(context, outcome, json({}), target);
 }
 
 export async function removeStore(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { query, caller, rest, target } = request;
-  const name = storeIn(rest, ownerIn(query, caller));
+  const { query, principal, rest: pause, target } = request;
+  const name = parseStoreName(pause, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
   if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
   const outcome = await context.master.submit({ kind: "remove-store", store: name.value });
   return await replyToOutcome(context, outcome, json({}), target);
 }
 
-function withSealed(wanted: Wanted, { name }: StoreName, secrets: SecretBox | null): Wanted | null {
-  if (!wanted.put.some(({ secret }) => secret === true)) return wanted;
+function sealSecrets(
+  change: StoreChangeRequest,
+  { name }: StoreName,
+  secrets: SecretBox | null,
+): StoreChangeRequest | null {
+  if (!change.put.some(({ secret }) => secret === true)) return change;
   if (secrets === null) return null;
-  const put = wanted.put.map((each) =>
-    each.secret === true ? { ...each, value: secrets.seal(each.value, placeOf(name, each.key)) } : each,
+  const put = change.put.map((each) =>
+    each.secret === true
+      ? { ...each, value: secrets.seal(each.value, secretLocation(name, each.key)) }
+      : each,
   );
-  return { ...wanted, put };
+  return { ...change, put };
 }
 
 /**
  * Lists the stores that the principal may use. `resolvesSecrets` says that every master resolves secret references in
  * tasks.
  */
-function listOfStores(context: ApiContext, { caller, target }: PathRequest): Promise<Reply> {
+function listStores(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
   const { gate, master } = context;
   const stores = [...master.state().stores.all.values()]
-    .filter(({ owner }) => gate.sees(caller, { permission: "use_stores", subject: { principal: owner } }))
+    .filter(({ owner }) =>
+      gate.canView(principal, { permission: "use_stores", object: { principal: owner } }),
+    )
     .map(({ owner, name, entries, characters, frameworkId }) => ({
       ...{ owner, name, keys: entries.size, characters },
       ...(frameworkId === undefined ? {} : { frameworkId }),
     }));
   const resolvesSecrets = master.state().format >= TASK_SECRETS_SINCE;
-  return confirmed(context, json({ stores, resolvesSecrets }), target);
+  return confirmReply(context, json({ stores, resolvesSecrets }), target);
 }
 
 /** Lists the entries that match the prefix, or the requested keys that exist. */
-async function listing(
+async function listEntries(
   context: ApiContext,
   { target, jsonp, query }: PathRequest,
   name: StoreName,
-  reader: Reader,
+  reader: StoreReader,
 ): Promise<Reply> {
   const { master, backlog, clock } = context;
   const { stores, eventCount } = master.state();
@@ -104,20 +112,20 @@ async function listing(
   const keys = query.getAll("key");
   const entries =
     keys.length === 0
-      ? wantedOf(store?.entries, reader)
+      ? matchingEntries(store?.entries, reader)
       : keys.flatMap((key) => store?.entries.get(key) ?? []);
   const isConfirmed = master.confirmRead();
-  const pieces = await listPieces(`{"revision":${eventCount},"entries":[`, entries, "]}", reader, clock);
-  return (await isConfirmed) ? longLegacyJson({ pieces, backlog }, jsonp) : unconfirmed(context, target);
+  const pieces = await encodeEntries(`{"revision":${eventCount},"entries":[`, entries, "]}", reader, clock);
+  return (await isConfirmed) ? longLegacyJson({ pieces, backlog }, jsonp) : unconfirmedReply(context, target);
 }
 
 /** Returns null once the stream has started. */
 async function watch(
   context: ApiContext,
   { query, target }: PathRequest,
-  of: {
+  options: {
     readonly name: StoreName;
-    readonly reader: Reader;
+    readonly reader: StoreReader;
     readonly response: Parameters<ApiContext["watchers"]["add"]>[2];
   },
 ): Promise<Reply | null> {
@@ -126,20 +134,20 @@ async function watch(
     return badRequest('"after" must be a whole number: the revision after which changes are sent');
   const { master, watchers } = context;
   const { stores, eventCount } = master.state();
-  const store = findStore(stores, of.name);
-  const watcher = watchers.add(storeIdOf(store ?? of.name), of.reader, of.response);
+  const store = findStore(stores, options.name);
+  const watcher = watchers.add(storeIdOf(store ?? options.name), options.reader, options.response);
   if (watcher === null) return text(503, "Too many store watches (STORE_WATCHERS_MAX)");
   const isConfirmed = master.confirmRead();
-  const isKnown = after !== null && Number(after) >= stores.forgotten && Number(after) <= eventCount;
-  const first = isKnown
+  const canResume = after !== null && Number(after) >= stores.forgotten && Number(after) <= eventCount;
+  const first = canResume
     ? [...(await changesSince(context, watcher, Number(after))), heartbeatLine(eventCount)]
-    : await wholeStore(context, store, eventCount, of.reader);
+    : await fullListing(context, store, eventCount, options.reader);
   if (await isConfirmed) {
-    watchers.begin(watcher, first, eventCount);
+    watchers.start(watcher, first, eventCount);
     return null;
   }
   watchers.remove(watcher);
-  return unconfirmed(context, target);
+  return unconfirmedReply(context, target);
 }
 
 /** Encodes the changes up to the time of the call. Later changes are buffered for the watcher. */
@@ -147,41 +155,41 @@ async function changesSince(
   { clock, master }: ApiContext,
   { storeId, reader }: Watcher,
   after: number,
-): Promise<Pieces> {
+): Promise<Chunks> {
   const changes = [...master.state().stores.recent.values()].filter(
     (change) => change.storeId === storeId && change.revision > after,
   );
-  const rest = restsOf(clock);
+  const pause = createTimeSlicer(clock);
   const lines: Uint8Array[] = [];
   for (const change of changes) {
     const line = changeLine(change, reader);
     if (line !== null) lines.push(line);
-    await rest();
+    await pause();
   }
   return lines;
 }
 
-function wholeStore(
+function fullListing(
   { clock }: ApiContext,
   store: Store | undefined,
   revision: number,
-  reader: Reader,
-): Promise<Pieces> {
+  reader: StoreReader,
+): Promise<Chunks> {
   const head = `{"kind":"listing","revision":${revision},"entries":[`;
-  return listPieces(head, wantedOf(store?.entries, reader), "]}\n", reader, clock);
+  return encodeEntries(head, matchingEntries(store?.entries, reader), "]}\n", reader, clock);
 }
 
 /** Only the owner can read secrets, whatever permissions others have on its stores. */
-function readerOf(
+function createReader(
   { secrets }: ApiContext,
-  { query, caller }: PathRequest,
+  { query, principal }: PathRequest,
   { owner, name }: StoreName,
-): Reader {
-  const isOwner = owner === (caller?.name ?? "");
+): StoreReader {
+  const isOwner = owner === (principal?.name ?? "");
   return { storeName: name, prefix: query.get("prefix") ?? "", secrets: isOwner ? secrets : null };
 }
 
-function refusal(status: number, value: object): Reply {
+function errorJson(status: number, value: object): Reply {
   return { ...json(value), status };
 }
 

@@ -1,6 +1,6 @@
 // Parses and validates store requests. Checks that need the cluster's state are left to `decide`.
 
-import type { Caller } from "../../contract/permissions.ts";
+import type { Principal } from "../../contract/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX, type UserRequest } from "../../kernel/user-request.ts";
 import type { ChangeStore } from "../../state/commands.ts";
@@ -13,13 +13,13 @@ import {
   STORE_VALUE_CHARACTERS_MAX,
 } from "../../state/limits.ts";
 import type { StoreName, StoreValue } from "../../state/stores.ts";
-import { isText } from "../paths/json-body.ts";
+import { isString } from "../paths/json-body.ts";
 
 /** The change that a request body describes. */
-export type Wanted = Omit<ChangeStore, "kind" | "store" | "adopts">;
+export type StoreChangeRequest = Omit<ChangeStore, "kind" | "store" | "adopts">;
 
 /** `too-large` is for a well-formed request that exceeds a limit. */
-export interface Fault {
+export interface StoreRequestError {
   readonly kind: "malformed" | "too-large";
   readonly message: string;
 }
@@ -27,26 +27,26 @@ export interface Fault {
 const FIELDS = ["expect", "put", "delete", "id", "frameworkId", "onBehalfOf"];
 
 /** Returns the owner named in the query, or else the client's principal, or "" for an anonymous client. */
-export function ownerIn(query: URLSearchParams, caller: Caller | null): string {
-  return query.get("owner") ?? caller?.name ?? "";
+export function resolveOwner(query: URLSearchParams, principal: Principal | null): string {
+  return query.get("owner") ?? principal?.name ?? "";
 }
 
 /**
  * Returns null if the path names no store.
  * @param rest the rest of the path: `/NAME`
  */
-export function storeIn(rest: string, owner: string): Result<StoreName | null, string> {
+export function parseStoreName(rest: string, owner: string): Result<StoreName | null, string> {
   if (rest === "" || rest === "/") return ok(null);
-  const name = decoded(rest.slice(1));
-  const isName = name !== null && name !== "" && !name.includes("/") && isWhole(name);
+  const name = tryDecodeUri(rest.slice(1));
+  const isName = name !== null && name !== "" && !name.includes("/") && isWellFormed(name);
   if (!isName || name.length > STORE_NAME_CHARACTERS_MAX)
     return err(`A store's name must have 1 to ${STORE_NAME_CHARACTERS_MAX} characters, without slashes`);
   return ok({ owner, name });
 }
 
 /** `{"expect": {"a": 3}, "put": {"a": "…", "b": {"value": "…", "secret": true}}, "delete": ["c"]}` */
-export function changeIn(body: string): Result<Wanted, Fault> {
-  const fields = objectIn(body);
+export function parseStoreChange(body: string): Result<StoreChangeRequest, StoreRequestError> {
+  const fields = parseObject(body);
   if (fields === null) return malformed('Expecting a JSON object such as {"put": {"key": "value"}}');
   const unknown = Object.keys(fields).find((name) => !FIELDS.includes(name));
   if (unknown !== undefined) return malformed(`Unknown field "${unknown}"; expecting ${FIELDS.join(", ")}`);
@@ -56,33 +56,36 @@ export function changeIn(body: string): Result<Wanted, Fault> {
       '"expect" must map each key to a version: a whole number, or 0 for a key that must not exist',
     );
   if (!isObject(put)) return malformed('"put" must be an object with a value for each key');
-  if (!Array.isArray(deleted) || !deleted.every(isText)) return malformed('"delete" must be a list of keys');
+  if (!Array.isArray(deleted) || !deleted.every(isString))
+    return malformed('"delete" must be a list of keys');
   if (id !== undefined && !isId(id))
     return malformed(
       `"id" must have 1 to ${STORE_CHANGE_ID_CHARACTERS_MAX} letters, digits, dots and dashes, and be unique to the change`,
     );
-  if (frameworkId !== undefined && !isText(frameworkId)) return malformed('"frameworkId" must be a string');
-  const requests = requestsIn(fields.onBehalfOf ?? []);
-  if (requests === null) return malformed(BAD_REQUESTS);
-  const values = valuesIn(put);
+  if (frameworkId !== undefined && !isString(frameworkId)) return malformed('"frameworkId" must be a string');
+  const requests = parseOnBehalfOf(fields.onBehalfOf ?? []);
+  if (requests === null) return malformed(INVALID_ON_BEHALF_OF);
+  const values = parseValues(put);
   if (!values.ok) return values;
-  const wanted = {
+  const change = {
     expect: Object.entries(expect) as [string, number][],
     put: values.value,
     deleted: [...new Set(deleted)],
     ...requests,
     ...(id === undefined ? {} : { changeId: id }),
-    ...(frameworkId === undefined ? {} : { frameworkId: frameworkId as NonNullable<Wanted["frameworkId"]> }),
+    ...(frameworkId === undefined
+      ? {}
+      : { frameworkId: frameworkId as NonNullable<StoreChangeRequest["frameworkId"]> }),
   };
-  const fault = faultOfKeys(wanted) ?? faultOfSize(wanted);
-  return fault === null ? ok(wanted) : err(fault);
+  const error = validateKeys(change) ?? validateSize(change);
+  return error === null ? ok(change) : err(error);
 }
 
-const BAD_REQUESTS =
+const INVALID_ON_BEHALF_OF =
   `"onBehalfOf" must be a list of at most ${USER_REQUESTS_MAX} objects with "principal", "action" and "about", ` +
   `a list of at most ${USER_REQUEST_PATHS_MAX} names`;
 
-function requestsIn(list: unknown): Pick<Wanted, "onBehalfOf"> | null {
+function parseOnBehalfOf(list: unknown): Pick<StoreChangeRequest, "onBehalfOf"> | null {
   if (!Array.isArray(list) || list.length > USER_REQUESTS_MAX || !list.every(isRequest)) return null;
   const onBehalfOf = list.map(({ principal, action, about }) => ({ principal, action, about }));
   return onBehalfOf.length === 0 ? {} : { onBehalfOf };
@@ -96,11 +99,13 @@ function isRequest(value: unknown): value is UserRequest {
   );
 }
 
-function valuesIn(put: Readonly<Record<string, unknown>>): Result<readonly StoreValue[], Fault> {
+function parseValues(
+  put: Readonly<Record<string, unknown>>,
+): Result<readonly StoreValue[], StoreRequestError> {
   const values: StoreValue[] = [];
-  for (const [key, given] of Object.entries(put)) {
-    const { value, secret = false } = isObject(given) ? given : { value: given };
-    if (!isText(value) || typeof secret !== "boolean" || !isWhole(value))
+  for (const [key, input] of Object.entries(put)) {
+    const { value, secret = false } = isObject(input) ? input : { value: input };
+    if (!isString(value) || typeof secret !== "boolean" || !isWellFormed(value))
       return malformed(
         `The value of "${key}" must be a string or {"value": a string, "secret": true}. Serialize JSON values as strings`,
       );
@@ -113,9 +118,9 @@ function valuesIn(put: Readonly<Record<string, unknown>>): Result<readonly Store
   return ok(values);
 }
 
-function faultOfKeys({ expect, put, deleted }: Wanted): Fault | null {
-  const gone = new Set(deleted);
-  const both = put.find(({ key }) => gone.has(key));
+function validateKeys({ expect, put, deleted }: StoreChangeRequest): StoreRequestError | null {
+  const deletedKeys = new Set(deleted);
+  const both = put.find(({ key }) => deletedKeys.has(key));
   if (both !== undefined)
     return { kind: "malformed", message: `"${both.key}" is in both "put" and "delete"` };
   const keys = new Set([...expect.map(([key]) => key), ...put.map(({ key }) => key), ...deleted]);
@@ -131,7 +136,7 @@ function faultOfKeys({ expect, put, deleted }: Wanted): Fault | null {
   return { kind: "too-large", message };
 }
 
-function faultOfSize({ put, deleted }: Wanted): Fault | null {
+function validateSize({ put, deleted }: StoreChangeRequest): StoreRequestError | null {
   let characters = 0;
   for (const { key, value } of put) characters += key.length + value.length;
   for (const key of deleted) characters += key.length;
@@ -145,19 +150,19 @@ function isVersion(value: unknown): boolean {
 }
 
 function isId(id: unknown): id is string {
-  return isText(id) && id.length <= STORE_CHANGE_ID_CHARACTERS_MAX && /^[\w.-]+$/.test(id);
+  return isString(id) && id.length <= STORE_CHANGE_ID_CHARACTERS_MAX && /^[\w.-]+$/.test(id);
 }
 
 function isShort(value: unknown, charactersMax: number): value is string {
-  return isText(value) && value !== "" && value.length <= charactersMax && isWhole(value);
+  return isString(value) && value !== "" && value.length <= charactersMax && isWellFormed(value);
 }
 
 /** A lone surrogate would become a different character in the log's UTF-8. */
-function isWhole(text: string): boolean {
+function isWellFormed(text: string): boolean {
   return !/\p{Surrogate}/u.test(text);
 }
 
-function decoded(text: string): string | null {
+function tryDecodeUri(text: string): string | null {
   try {
     return decodeURIComponent(text);
   } catch {
@@ -165,7 +170,7 @@ function decoded(text: string): string | null {
   }
 }
 
-function objectIn(body: string): Readonly<Record<string, unknown>> | null {
+function parseObject(body: string): Readonly<Record<string, unknown>> | null {
   try {
     const value: unknown = JSON.parse(body);
     return isObject(value) ? value : null;
@@ -178,10 +183,10 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
-function malformed(message: string): { readonly ok: false; readonly error: Fault } {
+function malformed(message: string): { readonly ok: false; readonly error: StoreRequestError } {
   return err({ kind: "malformed", message });
 }
 
-function tooLarge(message: string): { readonly ok: false; readonly error: Fault } {
+function tooLarge(message: string): { readonly ok: false; readonly error: StoreRequestError } {
   return err({ kind: "too-large", message });
 }

@@ -5,14 +5,14 @@
  * decrypted elsewhere.
  */
 export interface SecretBox {
-  seal(value: string, place: string): string;
+  seal(value: string, location: string): string;
   /** Like `seal`, but the same value, location and key always give the same result. */
-  sealDeterministically(value: string, place: string): string;
+  sealDeterministically(value: string, location: string): string;
   /** Returns null if the value was sealed with another key. */
-  open(sealed: string, place: string): string | null;
+  open(sealed: string, location: string): string | null;
 }
 
 /** Omits the owner, because a store can change owners while its name and keys stay the same. */
-export function placeOf(storeName: string, key: string): string {
+export function secretLocation(storeName: string, key: string): string {
   return `${storeName}/${key}`;
 }

@@ -1,13 +1,13 @@
 // Renders store entries as JSON. Secrets are decrypted only for their owner.
-import type { Pieces } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/composed.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { StoredEntry } from "../../state/stores.ts";
 import { PAGE_BYTES } from "../limits.ts";
-import { restsOf } from "../metrics/rests.ts";
-import { placeOf, type SecretBox } from "./secrets.ts";
+import { createTimeSlicer } from "../metrics/rests.ts";
+import { type SecretBox, secretLocation } from "./secrets.ts";
 
 /** The part of a store that one client reads. */
-export interface Reader {
+export interface StoreReader {
   readonly storeName: string;
   readonly prefix: string;
   /** Null if the client may not read secrets or the master has no key. */
@@ -15,46 +15,46 @@ export interface Reader {
 }
 
 /** `hidden` marks a secret that this client may not read or this master cannot decrypt. */
-export function entryJson(entry: StoredEntry, { storeName, secrets }: Reader): string {
+export function entryJson(entry: StoredEntry, { storeName, secrets }: StoreReader): string {
   const { key, value, version, secret } = entry;
   if (secret !== true) return JSON.stringify({ key, value, version });
-  const clear = secrets?.open(value, placeOf(storeName, key)) ?? null;
+  const plaintext = secrets?.open(value, secretLocation(storeName, key)) ?? null;
   return JSON.stringify(
-    clear === null
+    plaintext === null
       ? { key, value: "", version, secret, hidden: true }
-      : { key, value: clear, version, secret },
+      : { key, value: plaintext, version, secret },
   );
 }
 
 /** Returns the current entries that match the prefix. Entries are immutable, so the list can be encoded later. */
-export function wantedOf(
+export function matchingEntries(
   entries: ReadonlyMap<string, StoredEntry> | undefined,
-  { prefix }: Reader,
+  { prefix }: StoreReader,
 ): readonly StoredEntry[] {
-  const wanted: StoredEntry[] = [];
-  for (const entry of entries?.values() ?? []) if (entry.key.startsWith(prefix)) wanted.push(entry);
-  return wanted;
+  const matching: StoredEntry[] = [];
+  for (const entry of entries?.values() ?? []) if (entry.key.startsWith(prefix)) matching.push(entry);
+  return matching;
 }
 
 /** Encodes `head`, the comma-separated entries and `tail`, in time slices so that other work can run. */
-export async function listPieces(
+export async function encodeEntries(
   head: string,
   entries: readonly StoredEntry[],
   tail: string,
-  reader: Reader,
+  reader: StoreReader,
   clock: Clock,
-): Promise<Pieces> {
+): Promise<Chunks> {
   const pieces: Uint8Array[] = [];
   let text = head;
   let separator = "";
-  const rest = restsOf(clock);
+  const pause = createTimeSlicer(clock);
   for (const entry of entries) {
     text += separator + entryJson(entry, reader);
     separator = ",";
     if (text.length < PAGE_BYTES) continue;
     pieces.push(Buffer.from(text));
     text = "";
-    await rest();
+    await pause();
   }
   pieces.push(Buffer.from(text + tail));
   return pieces;

@@ -1,25 +1,25 @@
 // Store watches. Each watcher gets every committed change once and in order, as JSON lines. Changes that occur while
 // the initial listing is built are buffered and sent after it.
 import type { ServerResponse } from "node:http";
-import type { Pieces } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/composed.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { RecentChange } from "../../state/stores.ts";
-import type { ApiBasics } from "../basics.ts";
+import type { BaseContext } from "../basics.ts";
 import type { Backlog } from "../http/backlog.ts";
 import { EventStream } from "../http/event-stream.ts";
 import { HEARTBEAT_INTERVAL_MS, STORE_WATCHERS_MAX } from "../limits.ts";
-import { entryJson, type Reader } from "./shown.ts";
+import { entryJson, type StoreReader } from "./shown.ts";
 
-type Basics = ApiBasics & { readonly backlog: Backlog };
+type Basics = BaseContext & { readonly backlog: Backlog };
 
 export interface Watcher {
   readonly storeId: string;
-  readonly reader: Reader;
+  readonly reader: StoreReader;
   readonly stream: EventStream;
   /** Changes buffered until the initial listing is sent; null afterwards. */
-  held: RecentChange[] | null;
+  buffered: RecentChange[] | null;
   /** All changes up to this revision have been sent. */
-  toldUntil: number;
+  sentRevision: number;
   heartbeat: Timer | null;
 }
 
@@ -33,51 +33,51 @@ export class StoreWatchers {
   }
 
   /** Starts buffering changes for a new watcher. Returns null if there are too many watchers. */
-  add(storeId: string, reader: Reader, response: ServerResponse): Watcher | null {
+  add(storeId: string, reader: StoreReader, response: ServerResponse): Watcher | null {
     if (this.#count >= STORE_WATCHERS_MAX) return null;
-    const { backlog, limits, tracer } = this.#context;
+    const { backlog, limits, logger } = this.#context;
     const watcher: Watcher = {
       storeId,
       reader,
       stream: new EventStream({
         response,
         backlog,
-        what: "store watch",
+        description: "store watch",
         unsentBytesMax: limits.streamUnsentBytesMax,
         onClosed: (reason) => {
-          tracer.debug("store watch closed", { storeId, reason });
+          logger.debug("store watch closed", { storeId, reason });
           this.remove(watcher);
         },
       }),
-      held: [],
-      toldUntil: 0,
+      buffered: [],
+      sentRevision: 0,
       heartbeat: null,
     };
-    const others = this.#byStore.get(storeId) ?? new Set<Watcher>();
-    this.#byStore.set(storeId, others.add(watcher));
+    const watchers = this.#byStore.get(storeId) ?? new Set<Watcher>();
+    this.#byStore.set(storeId, watchers.add(watcher));
     this.#count += 1;
     return watcher;
   }
 
   /** @param first lines that cover everything up to `revision` */
-  begin(watcher: Watcher, first: Pieces, revision: number): void {
-    const { held, stream } = watcher;
-    if (held === null || stream.isClosed) return;
-    watcher.held = null;
-    watcher.toldUntil = revision;
+  start(watcher: Watcher, first: Chunks, revision: number): void {
+    const { buffered, stream } = watcher;
+    if (buffered === null || stream.isClosed) return;
+    watcher.buffered = null;
+    watcher.sentRevision = revision;
     stream.open(["Content-Type", "application/x-ndjson"], this.#context.date(), first);
-    for (const change of held) this.#tell(watcher, change, new Map());
+    for (const change of buffered) this.#send(watcher, change, new Map());
     // If the store was replaced in the meantime, the watcher would miss the new store's changes.
-    if (this.#byStore.get(watcher.storeId)?.has(watcher) === true) this.#beatLater(watcher);
+    if (this.#byStore.get(watcher.storeId)?.has(watcher) === true) this.#scheduleHeartbeat(watcher);
     else stream.end();
   }
 
   remove(watcher: Watcher): void {
     watcher.heartbeat?.cancel();
-    const others = this.#byStore.get(watcher.storeId);
-    if (others?.delete(watcher) !== true) return;
+    const watchers = this.#byStore.get(watcher.storeId);
+    if (watchers?.delete(watcher) !== true) return;
     this.#count -= 1;
-    if (others.size === 0) this.#byStore.delete(watcher.storeId);
+    if (watchers.size === 0) this.#byStore.delete(watcher.storeId);
   }
 
   /** @param change null ends the store's watches, so that their clients start again */
@@ -85,8 +85,8 @@ export class StoreWatchers {
     const lines = new Map<string, Uint8Array | null>();
     for (const watcher of [...(this.#byStore.get(storeId) ?? [])]) {
       if (change === null) this.#end(watcher);
-      else if (watcher.held === null) this.#tell(watcher, change, lines);
-      else watcher.held.push(change);
+      else if (watcher.buffered === null) this.#send(watcher, change, lines);
+      else watcher.buffered.push(change);
     }
   }
 
@@ -97,36 +97,39 @@ export class StoreWatchers {
   /** A watch that has not started yet ends as soon as it starts. */
   #end(watcher: Watcher): void {
     this.remove(watcher);
-    if (watcher.held === null) watcher.stream.end();
+    if (watcher.buffered === null) watcher.stream.end();
   }
 
   /** @param lines caches the encodings of this change across watchers */
-  #tell(watcher: Watcher, change: RecentChange, lines: Map<string, Uint8Array | null>): void {
-    if (change.revision <= watcher.toldUntil) return;
+  #send(watcher: Watcher, change: RecentChange, lines: Map<string, Uint8Array | null>): void {
+    if (change.revision <= watcher.sentRevision) return;
     const { reader, stream } = watcher;
-    const kind = `${reader.secrets === null} ${reader.prefix}`;
-    let line = lines.get(kind);
+    const cacheKey = `${reader.secrets === null} ${reader.prefix}`;
+    let line = lines.get(cacheKey);
     if (line === undefined) {
       line = changeLine(change, reader);
-      lines.set(kind, line);
+      lines.set(cacheKey, line);
     }
-    watcher.toldUntil = change.revision;
+    watcher.sentRevision = change.revision;
     if (line !== null) stream.send(line);
   }
 
-  #beatLater(watcher: Watcher): void {
-    watcher.heartbeat = this.#context.clock.after(HEARTBEAT_INTERVAL_MS, () => void this.#beat(watcher));
+  #scheduleHeartbeat(watcher: Watcher): void {
+    watcher.heartbeat = this.#context.clock.after(
+      HEARTBEAT_INTERVAL_MS,
+      () => void this.#sendHeartbeat(watcher),
+    );
   }
 
   /**
    * Sends the current revision, so that a watcher of an idle store can resume on another master without a full listing.
    */
-  async #beat(watcher: Watcher): Promise<void> {
+  async #sendHeartbeat(watcher: Watcher): Promise<void> {
     const { master } = this.#context;
     const revision = master.state().eventCount;
     if (!(await master.confirmRead()) || watcher.stream.isClosed) return;
     watcher.stream.send(heartbeatLine(revision));
-    this.#beatLater(watcher);
+    this.#scheduleHeartbeat(watcher);
   }
 }
 
@@ -136,7 +139,7 @@ export function heartbeatLine(revision: number): Uint8Array {
 }
 
 /** Returns null if no changed key matches the reader's prefix. */
-export function changeLine(change: RecentChange, reader: Reader): Uint8Array | null {
+export function changeLine(change: RecentChange, reader: StoreReader): Uint8Array | null {
   const put = change.put.filter(({ key }) => key.startsWith(reader.prefix));
   const deleted = change.deleted.filter((key) => key.startsWith(reader.prefix));
   if (put.length + deleted.length === 0) return null;

@@ -3,23 +3,23 @@ import type { SecretReference } from "../../contract/types.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { findStore, type Store } from "../../state/stores.ts";
 
-export interface Referenced {
+export interface SecretLocation {
   readonly storeName: string;
   readonly key: string;
   readonly store: Store | undefined;
 }
 
 /** `{name: STORE, key: KEY}`, or `{name: "STORE/KEY"}` for frameworks such as Spark that set only a name. */
-export function referenced(
+export function locateSecret(
   reference: SecretReference,
   { principal }: FrameworkSpec,
   { stores }: ClusterState,
-): Referenced {
-  const [storeName = "", ...rest] = referenceText(reference).replace(/^\//, "").split("/");
+): SecretLocation {
+  const [storeName = "", ...rest] = formatReference(reference).replace(/^\//, "").split("/");
   const store = findStore(stores, { owner: principal ?? "", name: storeName });
   return { storeName, key: rest.join("/"), store };
 }
 
-export function referenceText({ name, key }: SecretReference): string {
+export function formatReference({ name, key }: SecretReference): string {
   return key === undefined || key === "" ? name : `${name}/${key}`;
 }

@@ -10,8 +10,8 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { LAUNCH_SECRETS_BYTES_MAX } from "../limits.ts";
-import { placeOf, type SecretBox } from "../store/secrets.ts";
-import { referenced, referenceText } from "./references.ts";
+import { type SecretBox, secretLocation } from "../store/secrets.ts";
+import { formatReference, locateSecret } from "./references.ts";
 import { openValue } from "./sealed-values.ts";
 
 type Launch = RunTask | RunGroup;
@@ -26,7 +26,7 @@ export interface SecretSource {
 /** The first bytes of a Secret in protobuf: type REFERENCE with its reference, or type VALUE with its value. */
 const SECRET_STARTS = ["\x08\x01\x12", "\x08\x02\x1a"];
 /** The characters of a framework-supplied name that a status message includes. */
-const NAME_SHOWN_MAX = 200;
+const NAME_CHARACTERS_MAX = 200;
 const WRONG_KEY = "the leader has a different --store-key, or none";
 const TOO_LARGE = `The secrets of one launch are limited to ${LAUNCH_SECRETS_BYTES_MAX} bytes (LAUNCH_SECRETS_BYTES_MAX)`;
 
@@ -41,7 +41,7 @@ export function withResolvedSecrets(launch: Launch, source: SecretSource): Launc
   const resolved = resolver.resolveLaunch(launch);
   if (!resolver.hasSecrets) return launch;
   const secretError = resolver.error ?? (fitsFrame(resolved) ? null : TOO_LARGE);
-  return secretError === null ? resolved : { ...mapSecrets(launch, withheld), secretError };
+  return secretError === null ? resolved : { ...mapSecrets(launch, withoutValue), secretError };
 }
 
 class Resolver {
@@ -92,15 +92,15 @@ class Resolver {
 
 function readReference(reference: SecretReference, source: SecretSource): Result<Uint8Array, string> {
   const { framework, state, box } = source;
-  const { storeName, key, store } = referenced(reference, framework, state);
-  const name = referenceText(reference).slice(0, NAME_SHOWN_MAX);
+  const { storeName, key, store } = locateSecret(reference, framework, state);
+  const name = formatReference(reference).slice(0, NAME_CHARACTERS_MAX);
   const entry = store?.entries.get(key);
   if (entry === undefined) {
     const where = framework.principal === null ? "" : ` in the stores of principal '${framework.principal}'`;
     return err(`Secret '${name}' does not exist${where}`);
   }
   const text =
-    entry.secret === true ? (box?.open(entry.value, placeOf(storeName, key)) ?? null) : entry.value;
+    entry.secret === true ? (box?.open(entry.value, secretLocation(storeName, key)) ?? null) : entry.value;
   return text === null ? err(`Secret '${name}' cannot be decrypted: ${WRONG_KEY}`) : ok(Buffer.from(text));
 }
 
@@ -108,8 +108,8 @@ function readReference(reference: SecretReference, source: SecretSource): Result
  * Replaces a secret with a reference. Agents that do not know `secretError` reject a task with a reference, so they
  * never run one with ciphertext.
  */
-function withheld(secret: Secret): Secret {
-  const name = secret.reference === undefined ? "(passed by value)" : referenceText(secret.reference);
+function withoutValue(secret: Secret): Secret {
+  const name = secret.reference === undefined ? "(passed by value)" : formatReference(secret.reference);
   return { type: "REFERENCE", reference: { name } };
 }
 

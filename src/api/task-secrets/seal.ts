@@ -8,7 +8,7 @@ import type { ClusterState, Framework } from "../../state/model.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { openValue, sealValue } from "./sealed-values.ts";
 
-interface Sealing {
+interface SealOptions {
   readonly framework: Framework;
   readonly box: SecretBox | null;
   /** False while a master that cannot decrypt task secrets could become leader. */
@@ -24,20 +24,20 @@ export function withSealedSecrets(
 ): SchedulerCall {
   const { accept } = call;
   if (call.type !== "ACCEPT" || accept?.operations === undefined || framework === undefined) return call;
-  const sealing = { framework, box, mayEncrypt: format >= TASK_SECRETS_SINCE };
-  const operations = mapped(accept.operations, (operation) => sealOperation(operation, sealing));
+  const options = { framework, box, mayEncrypt: format >= TASK_SECRETS_SINCE };
+  const operations = mapIfChanged(accept.operations, (operation) => sealOperation(operation, options));
   return operations === accept.operations ? call : { ...call, accept: { ...accept, operations } };
 }
 
-function sealOperation(operation: OfferOperation, sealing: Sealing): OfferOperation {
+function sealOperation(operation: OfferOperation, options: SealOptions): OfferOperation {
   const { type, launch, launch_group: group } = operation;
   if (type === "LAUNCH" && launch?.task_infos !== undefined) {
-    const task_infos = mapped(launch.task_infos, (task) => sealTask(task, sealing));
+    const task_infos = mapIfChanged(launch.task_infos, (task) => sealTask(task, options));
     return task_infos === launch.task_infos ? operation : { ...operation, launch: { task_infos } };
   }
   if (type !== "LAUNCH_GROUP" || group?.task_group.tasks?.[0] === undefined) return operation;
-  const tasks = mapped(group.task_group.tasks, (task) => sealTask(task, sealing));
-  const executor = sealExecutor(group.executor, group.task_group.tasks[0], sealing);
+  const tasks = mapIfChanged(group.task_group.tasks, (task) => sealTask(task, options));
+  const executor = sealExecutor(group.executor, group.task_group.tasks[0], options);
   if (tasks === group.task_group.tasks && executor === group.executor) return operation;
   return { ...operation, launch_group: { executor, task_group: { tasks } } };
 }
@@ -45,14 +45,14 @@ function sealOperation(operation: OfferOperation, sealing: Sealing): OfferOperat
 /** The fields of a TaskInfo, other than its executor, that can hold a Secret. Most tasks have few of them. */
 const SECRET_FIELDS = ["command", "container", "health_check", "check"] as const;
 
-function sealTask(task: TaskInfo, sealing: Sealing): TaskInfo {
+function sealTask(task: TaskInfo, options: SealOptions): TaskInfo {
   let sealed = task;
   for (const name of SECRET_FIELDS) {
-    const field = mapSecrets(task[name], (secret) => sealSecret(secret, sealing));
+    const field = mapSecrets(task[name], (secret) => sealSecret(secret, options));
     if (field !== task[name]) sealed = { ...sealed, [name]: field };
   }
   if (task.executor === undefined) return sealed;
-  const executor = sealExecutor(task.executor, task, sealing);
+  const executor = sealExecutor(task.executor, task, options);
   return executor === task.executor ? sealed : { ...sealed, executor };
 }
 
@@ -60,18 +60,18 @@ function sealTask(task: TaskInfo, sealing: Sealing): TaskInfo {
  * A task joins a running executor only if both ExecutorInfos are equal. That executor may date from before an upgrade or a key
  * rotation, so its values keep the form in which it was logged.
  */
-function sealExecutor(executor: ExecutorInfo, { agent_id }: TaskInfo, sealing: Sealing): ExecutorInfo {
-  const { framework, box } = sealing;
+function sealExecutor(executor: ExecutorInfo, { agent_id }: TaskInfo, options: SealOptions): ExecutorInfo {
+  const { framework, box } = options;
   const executorId = asId<ExecutorId>(executor.executor_id.value);
   const logged = new Map<string, Secret>();
   mapSecrets(findExecutor(framework, asId<AgentId>(agent_id.value), executorId)?.wire, (secret) => {
-    const clear = secret.value === undefined ? null : openValue(secret.value.data, framework.id, box);
-    if (clear !== null) logged.set(base64Of(clear), secret);
+    const plaintext = secret.value === undefined ? null : openValue(secret.value.data, framework.id, box);
+    if (plaintext !== null) logged.set(base64Of(plaintext), secret);
     return secret;
   });
   const loggedAs = ({ value }: Secret) =>
     value === undefined ? undefined : logged.get(base64Of(value.data));
-  return mapSecrets(executor, (secret) => loggedAs(secret) ?? sealSecret(secret, sealing));
+  return mapSecrets(executor, (secret) => loggedAs(secret) ?? sealSecret(secret, options));
 }
 
 function base64Of(data: Uint8Array): string {
@@ -82,7 +82,7 @@ function base64Of(data: Uint8Array): string {
  * Always returns a new message with its type set. That forces the task to be encoded again, in the form that
  * `mayHoldSecrets` looks for.
  */
-function sealSecret(secret: Secret, { framework, box, mayEncrypt }: Sealing): Secret {
+function sealSecret(secret: Secret, { framework, box, mayEncrypt }: SealOptions): Secret {
   if (secret.value === undefined) return { ...secret, type: "REFERENCE" };
   const { data } = secret.value;
   const logged = box !== null && mayEncrypt ? sealValue(data, framework.id, box) : data;
@@ -90,7 +90,7 @@ function sealSecret(secret: Secret, { framework, box, mayEncrypt }: Sealing): Se
 }
 
 /** Like `map`, but returns the same array if no item changes. */
-function mapped<Item>(items: readonly Item[], replace: (item: Item) => Item): readonly Item[] {
+function mapIfChanged<Item>(items: readonly Item[], replace: (item: Item) => Item): readonly Item[] {
   const replaced = items.map(replace);
   return replaced.every((item, at) => item === items[at]) ? items : replaced;
 }

@@ -6,7 +6,7 @@ const MARKER = Buffer.from("\0tepui-sealed\0");
 
 /** Equal values of one framework give equal bytes, because masters compare the ExecutorInfos of its tasks. */
 export function sealValue(data: Uint8Array, frameworkId: FrameworkId, box: SecretBox): Uint8Array {
-  const sealed = box.sealDeterministically(Buffer.from(data).toString("base64"), placeOf(frameworkId));
+  const sealed = box.sealDeterministically(Buffer.from(data).toString("base64"), locationOf(frameworkId));
   return Buffer.concat([MARKER, Buffer.from(sealed, "base64")]);
 }
 
@@ -18,11 +18,11 @@ export function openValue(
 ): Uint8Array | null {
   if (!MARKER.equals(data.subarray(0, MARKER.length))) return data;
   const sealed = Buffer.from(data.subarray(MARKER.length)).toString("base64");
-  const opened = box?.open(sealed, placeOf(frameworkId)) ?? null;
+  const opened = box?.open(sealed, locationOf(frameworkId)) ?? null;
   return opened === null ? null : Buffer.from(opened, "base64");
 }
 
 /** Store names are never empty, so this cannot collide with the location of a store entry. */
-function placeOf(frameworkId: FrameworkId): string {
+function locationOf(frameworkId: FrameworkId): string {
   return `/${frameworkId}`;
 }

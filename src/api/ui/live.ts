@@ -3,31 +3,31 @@
 // buffer.
 import type { ServerResponse } from "node:http";
 import type { Timer } from "../../kernel/ports.ts";
-import type { ApiBasics } from "../basics.ts";
+import type { BaseContext } from "../basics.ts";
 import type { Backlog } from "../http/backlog.ts";
-import { chunksOf, EventStream } from "../http/event-stream.ts";
+import { EventStream, encodeChunks } from "../http/event-stream.ts";
 import { type Reply, text } from "../http/reply.ts";
-import type { PastReader } from "../types.ts";
+import type { HistoryService } from "../types.ts";
 
 /** The number of clients per master. A further client gets a 503. */
-const PAGES_MAX = 1_000;
+const CLIENTS_MAX = 1_000;
 /** The heartbeat interval while nothing changes. */
-const BEAT_MS = 5_000;
+const HEARTBEAT_MS = 5_000;
 /**
  * A client that falls this far behind is probably a suspended tab. It is disconnected and reconnects when it resumes.
  */
 const UNSENT_BYTES_MAX = 64 * 1024;
 const HEADERS = ["Content-Type", "text/event-stream", "Cache-Control", "no-store", "X-Accel-Buffering", "no"];
 
-export class OpenPages {
-  readonly #history: PastReader;
-  readonly #basics: ApiBasics;
+export class LiveUpdates {
+  readonly #history: HistoryService;
+  readonly #basics: BaseContext;
   readonly #backlog: Backlog;
-  readonly #pages = new Set<EventStream>();
-  #endFollowing: () => void = () => undefined;
-  #beat: Timer | null = null;
+  readonly #clients = new Set<EventStream>();
+  #unfollow: () => void = () => undefined;
+  #heartbeat: Timer | null = null;
 
-  constructor(history: PastReader, basics: ApiBasics, backlog: Backlog) {
+  constructor(history: HistoryService, basics: BaseContext, backlog: Backlog) {
     this.#history = history;
     this.#basics = basics;
     this.#backlog = backlog;
@@ -35,53 +35,53 @@ export class OpenPages {
 
   /** Returns null if the stream has started. It stays open until the client disconnects. */
   add(response: ServerResponse): Reply | null {
-    if (this.#pages.size >= PAGES_MAX)
-      return text(503, `This master already serves ${PAGES_MAX} web UI clients; use another master`);
-    const page: EventStream = new EventStream({
+    if (this.#clients.size >= CLIENTS_MAX)
+      return text(503, `This master already serves ${CLIENTS_MAX} web UI clients; use another master`);
+    const client: EventStream = new EventStream({
       response,
       backlog: this.#backlog,
-      what: "page",
+      description: "page",
       unsentBytesMax: UNSENT_BYTES_MAX,
-      onClosed: () => this.#remove(page),
+      onClosed: () => this.#remove(client),
     });
-    this.#pages.add(page);
-    if (this.#pages.size === 1) this.#begin();
-    page.open(HEADERS, this.#basics.date(), [this.#record({})]);
+    this.#clients.add(client);
+    if (this.#clients.size === 1) this.#start();
+    client.open(HEADERS, this.#basics.date(), [this.#record({})]);
     return null;
   }
 
-  #begin(): void {
-    this.#endFollowing = this.#history.follow(
-      (news) => this.#tell(news),
+  #start(): void {
+    this.#unfollow = this.#history.follow(
+      (changes) => this.#broadcast(changes),
       // Clients reconnect and refetch what has changed in the meantime.
       () => {
-        for (const page of [...this.#pages]) page.end();
+        for (const client of [...this.#clients]) client.end();
       },
     );
-    this.#beatLater();
+    this.#scheduleHeartbeat();
   }
 
-  #remove(page: EventStream): void {
-    this.#pages.delete(page);
-    if (this.#pages.size > 0) return;
-    this.#endFollowing();
-    this.#beat?.cancel();
+  #remove(client: EventStream): void {
+    this.#clients.delete(client);
+    if (this.#clients.size > 0) return;
+    this.#unfollow();
+    this.#heartbeat?.cancel();
   }
 
-  #tell(news: object): void {
-    const chunks = chunksOf([this.#record(news)]);
-    for (const page of [...this.#pages]) page.sendChunks(chunks);
-    this.#beat?.cancel();
-    if (this.#pages.size > 0) this.#beatLater();
+  #broadcast(changes: object): void {
+    const chunks = encodeChunks([this.#record(changes)]);
+    for (const client of [...this.#clients]) client.sendChunks(chunks);
+    this.#heartbeat?.cancel();
+    if (this.#clients.size > 0) this.#scheduleHeartbeat();
   }
 
-  #beatLater(): void {
-    this.#beat = this.#basics.clock.after(BEAT_MS, () => this.#tell({}));
+  #scheduleHeartbeat(): void {
+    this.#heartbeat = this.#basics.clock.after(HEARTBEAT_MS, () => this.#broadcast({}));
   }
 
-  #record(news: object): Buffer {
+  #record(changes: object): Buffer {
     return Buffer.from(
-      `data: ${JSON.stringify({ ...news, leader: this.#basics.master.status().leader })}\n\n`,
+      `data: ${JSON.stringify({ ...changes, leader: this.#basics.master.status().leader })}\n\n`,
     );
   }
 }

@@ -1,28 +1,28 @@
 // Caches history responses for the web UI. After a change, all open tabs send the same queries. A request that names a
 // log index gets a cached response that is at least that recent. The bytes are shared too, so they are compressed once.
 import { legacyJson, type Reply, text } from "../http/reply.ts";
-import type { PastQuestion, PastReader } from "../types.ts";
+import type { HistoryRequest, HistoryService } from "../types.ts";
 
 /** A request header with a log index. Any response that includes that entry is acceptable. */
 export const AS_OF_HEADER = "tepui-as-of";
 /** The oldest response is evicted first. */
-const ANSWERS_KEPT_MAX = 50;
+const CACHED_RESPONSES_MAX = 50;
 const INDEX = /^\d{1,15}$/;
 
-interface Shared {
+interface CacheEntry {
   readonly reply: Promise<Reply>;
   /** The response includes at least this log entry. */
   readonly asOf: number;
   /** The clients that have not disconnected while waiting. The query is aborted when none is left. */
-  askers: number;
-  readonly over: AbortController;
+  waiters: number;
+  readonly abort: AbortController;
 }
 
-export class SharedAnswers {
-  readonly #history: PastReader;
-  readonly #answers = new Map<string, Shared>();
+export class ResponseCache {
+  readonly #history: HistoryService;
+  readonly #entries = new Map<string, CacheEntry>();
 
-  constructor(history: PastReader) {
+  constructor(history: HistoryService) {
     this.#history = history;
   }
 
@@ -30,35 +30,35 @@ export class SharedAnswers {
    * @param asOf the value of the request header; without it, the cache is bypassed
    * @param disconnected aborted when the client disconnects
    */
-  async to(question: PastQuestion, asOf: string | undefined, gone?: AbortSignal): Promise<Reply> {
-    if (asOf === undefined || !INDEX.test(asOf)) return await this.#ask(question, gone);
-    const key = JSON.stringify(question);
-    const known = this.#answers.get(key);
-    const isGood = known !== undefined && known.asOf >= Number(asOf) && !known.over.signal.aborted;
-    const shared = isGood ? known : this.#begin(key, question);
-    shared.askers += 1;
-    gone?.addEventListener("abort", () => {
-      shared.askers -= 1;
-      if (shared.askers === 0) shared.over.abort();
+  async get(query: HistoryRequest, asOf: string | undefined, disconnected?: AbortSignal): Promise<Reply> {
+    if (asOf === undefined || !INDEX.test(asOf)) return await this.#fetch(query, disconnected);
+    const key = JSON.stringify(query);
+    const cached = this.#entries.get(key);
+    const isFresh = cached !== undefined && cached.asOf >= Number(asOf) && !cached.abort.signal.aborted;
+    const entry = isFresh ? cached : this.#start(key, query);
+    entry.waiters += 1;
+    disconnected?.addEventListener("abort", () => {
+      entry.waiters -= 1;
+      if (entry.waiters === 0) entry.abort.abort();
     });
-    const reply = await shared.reply;
+    const reply = await entry.reply;
     // Errors are not cached, because a retry may succeed.
-    if (reply.status !== 200 && this.#answers.get(key) === shared) this.#answers.delete(key);
+    if (reply.status !== 200 && this.#entries.get(key) === entry) this.#entries.delete(key);
     return reply;
   }
 
-  #begin(key: string, question: PastQuestion): Shared {
-    const over = new AbortController();
-    const shared = { asOf: this.#history.asOf(), reply: this.#ask(question, over.signal), askers: 0, over };
-    this.#answers.delete(key);
-    this.#answers.set(key, shared);
-    const [oldest] = this.#answers.keys();
-    if (this.#answers.size > ANSWERS_KEPT_MAX && oldest !== undefined) this.#answers.delete(oldest);
-    return shared;
+  #start(key: string, query: HistoryRequest): CacheEntry {
+    const abort = new AbortController();
+    const entry = { asOf: this.#history.asOf(), reply: this.#fetch(query, abort.signal), waiters: 0, abort };
+    this.#entries.delete(key);
+    this.#entries.set(key, entry);
+    const [oldest] = this.#entries.keys();
+    if (this.#entries.size > CACHED_RESPONSES_MAX && oldest !== undefined) this.#entries.delete(oldest);
+    return entry;
   }
 
-  async #ask(question: PastQuestion, over: AbortSignal | undefined): Promise<Reply> {
-    const { status, body } = await this.#history.ask(question, over);
+  async #fetch(query: HistoryRequest, signal: AbortSignal | undefined): Promise<Reply> {
+    const { status, body } = await this.#history.query(query, signal);
     return status === 200 ? legacyJson(body, null) : text(status, body);
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { NotFoundError, type ServicesClient } from "./services.ts";
 
-export interface JobShown {
+export interface JobView {
   readonly id: string;
   readonly description?: string;
   readonly dependencies?: readonly { readonly id: string }[];
@@ -15,12 +15,12 @@ export interface JobShown {
     readonly docker?: { readonly image: string };
     readonly ucr?: { readonly image: { readonly id: string } };
   };
-  readonly schedules: readonly ScheduleShown[];
-  readonly activeRuns?: readonly RunShown[];
-  readonly history?: HistoryShown;
+  readonly schedules: readonly ScheduleView[];
+  readonly activeRuns?: readonly RunView[];
+  readonly history?: HistoryView;
 }
 
-export interface ScheduleShown {
+export interface ScheduleView {
   readonly id: string;
   readonly cron?: string;
   readonly dayMatch?: string;
@@ -30,14 +30,14 @@ export interface ScheduleShown {
   readonly nextRunAt?: string;
 }
 
-interface HistoryShown {
+interface HistoryView {
   readonly successCount: number;
   readonly failureCount: number;
-  readonly successfulFinishedRuns: readonly EndedRunShown[];
-  readonly failedFinishedRuns: readonly EndedRunShown[];
+  readonly successfulFinishedRuns: readonly FinishedRunView[];
+  readonly failedFinishedRuns: readonly FinishedRunView[];
 }
 
-interface EndedRunShown {
+interface FinishedRunView {
   readonly id: string;
   readonly createdAt: string;
   readonly finishedAt: string;
@@ -45,7 +45,7 @@ interface EndedRunShown {
   readonly message?: string;
 }
 
-export interface RunShown {
+export interface RunView {
   readonly id: string;
   readonly status: "INITIAL" | "STARTING" | "ACTIVE" | "SUCCESS" | "FAILED";
   readonly createdAt: string;
@@ -60,7 +60,7 @@ export interface RunShown {
 }
 
 /** The framework name under which jobs run. */
-export const FRAMEWORK = "jobs";
+export const JOBS_FRAMEWORK = "jobs";
 const POLL_MS = 300;
 const WITH_RUNS = "embed=activeRuns&embed=history";
 
@@ -71,13 +71,13 @@ export function jobPath(name: string, rest = ""): string {
   return `/v1/jobs/${encodeURIComponent(name)}${rest}`;
 }
 
-export function allJobs(client: ServicesClient): Promise<readonly JobShown[]> {
+export function fetchJobs(client: ServicesClient): Promise<readonly JobView[]> {
   return client.get(`/v1/jobs?${WITH_RUNS}`);
 }
 
 /** Includes the job's runs. @throws NotFoundError */
-export async function jobCalled(client: ServicesClient, name: string): Promise<JobShown> {
-  return await client.get<JobShown>(jobPath(name, `?${WITH_RUNS}`)).catch((error: unknown) => {
+export async function fetchJob(client: ServicesClient, name: string): Promise<JobView> {
+  return await client.get<JobView>(jobPath(name, `?${WITH_RUNS}`)).catch((error: unknown) => {
     throw error instanceof NotFoundError
       ? new NotFoundError(`job ${name} not found; see tepui job ls`)
       : error;
@@ -85,30 +85,30 @@ export async function jobCalled(client: ServicesClient, name: string): Promise<J
 }
 
 /** @param onChange called whenever the run changes, including when it finishes */
-export async function untilEnded(
+export async function waitForRun(
   client: ServicesClient,
   job: string,
   runId: string,
-  look: (run: RunShown) => void = () => undefined,
-): Promise<RunShown> {
-  for (let seen = ""; ; ) {
-    const run = await client.get<RunShown>(jobPath(job, `/runs/${runId}`));
-    const now = JSON.stringify(run);
-    if (now !== seen) look(run);
-    seen = now;
+  onChange: (run: RunView) => void = () => undefined,
+): Promise<RunView> {
+  for (let previous = ""; ; ) {
+    const run = await client.get<RunView>(jobPath(job, `/runs/${runId}`));
+    const current = JSON.stringify(run);
+    if (current !== previous) onChange(run);
+    previous = current;
     if (run.completedAt !== null) return run;
     await sleep(POLL_MS);
   }
 }
 
 /** Returns the job IDs in topological order, dependencies first. */
-export function parentsFirst(jobs: readonly Pick<JobShown, "id" | "dependencies">[]): string[] {
+export function sortByDependencies(jobs: readonly Pick<JobView, "id" | "dependencies">[]): string[] {
   const byId = new Map(jobs.map((job) => [job.id, job]));
   const sorted = new Set<string>();
-  const visit = (id: string, below: ReadonlySet<string>): void => {
+  const visit = (id: string, visiting: ReadonlySet<string>): void => {
     const job = byId.get(id);
-    if (job === undefined || sorted.has(id) || below.has(id)) return;
-    for (const parent of job.dependencies ?? []) visit(parent.id, new Set([...below, id]));
+    if (job === undefined || sorted.has(id) || visiting.has(id)) return;
+    for (const parent of job.dependencies ?? []) visit(parent.id, new Set([...visiting, id]));
     sorted.add(id);
   };
   for (const { id } of jobs) visit(id, new Set());
@@ -116,6 +116,6 @@ export function parentsFirst(jobs: readonly Pick<JobShown, "id" | "dependencies"
 }
 
 /** Formats an ISO timestamp as `2026-12-24 18:00:00`, in UTC. */
-export function shortTime(text: string | null | undefined): string {
+export function formatTimestamp(text: string | null | undefined): string {
   return (text ?? "").slice(0, "yyyy-mm-ddThh:mm:ss".length).replace("T", " ");
 }

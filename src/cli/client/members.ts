@@ -41,7 +41,7 @@ export type MembershipChange =
   | { readonly kind: "transfer"; readonly id?: string };
 
 export type MembershipResult =
-  | { readonly kind: "done"; readonly answer: unknown }
+  | { readonly kind: "done"; readonly response: unknown }
   | { readonly kind: "refused"; readonly reason: string };
 
 /** Retries while the responding leader has been removed but has not yet transferred leadership. */
@@ -68,7 +68,7 @@ export function changeMembers(change: MembershipChange, target: ClusterTarget): 
       if (hasLostLeadership(response)) return NOT_ACCEPTED;
       if (reason === "busy") return BUSY;
       if (reason !== null) return { kind: "refused", reason };
-      return { kind: "done", answer: JSON.parse(expectOk(response)) };
+      return { kind: "done", response: JSON.parse(expectOk(response)) };
     },
   );
 }

@@ -1,6 +1,6 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Detail, RefusalBody } from "../../frameworks/services/definitions/index.ts";
+import type { Detail, RejectionBody } from "../../frameworks/services/definitions/index.ts";
 import { withFeatureHint } from "../feature-hint.ts";
 import {
   AccessDeniedError,
@@ -13,7 +13,7 @@ import {
 import { type ClusterTarget, queryLeader } from "./masters.ts";
 import type { ServiceFlags } from "./settings.ts";
 
-const PATIENCE_MS = 15_000;
+const WRITE_TIMEOUT_MS = 15_000;
 /** How long to wait for a standby to take over. That is slowest when the leading master fails at the same time. */
 const TAKEOVER_MS = 30_000;
 const POLL_MS = 300;
@@ -21,53 +21,53 @@ const POLL_MS = 300;
 const START_SECONDS_MAX = 30;
 const UPTIME = "master/uptime_secs";
 /** The framework name under which services run. */
-export const FRAMEWORK = "marathon";
+export const SERVICES_FRAMEWORK = "marathon";
 
 export interface ServicesClient {
   /** @throws NotFoundError, RejectedError, or Error if the API is unreachable */
-  readonly get: <Shown>(path: string) => Promise<Shown>;
+  readonly get: <T>(path: string) => Promise<T>;
   /** Never retried, because a request without a response may have been applied. @throws as `get` */
-  readonly send: <Shown>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) => Promise<Shown>;
+  readonly send: <T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) => Promise<T>;
 }
 
-export async function servicesClient(flags: ServiceFlags): Promise<ServicesClient> {
-  let addresses = flags.services ?? [await addressFromMasters(flags.master)];
+export async function createServicesClient(flags: ServiceFlags): Promise<ServicesClient> {
+  let addresses = flags.services ?? [await discoverAddress(flags.master)];
   let active = 0;
-  const at = (path: string) => `http://${addresses[active % addresses.length]}${path}`;
+  const urlFor = (path: string) => `http://${addresses[active % addresses.length]}${path}`;
   const get = async (path: string): Promise<HttpResponse> => {
     let deadlineMs: number | undefined;
     for (;;) {
-      const answer = await request(at(path)).catch((error: Error) => error);
-      if (!(answer instanceof Error) && answer.status !== 503) return answer;
+      const response = await request(urlFor(path)).catch((error: Error) => error);
+      if (!(response instanceof Error) && response.status !== 503) return response;
       deadlineMs ??= performance.now() + TAKEOVER_MS;
       active++;
       // If the discovered host is down, a standby takes over within seconds and the masters report its address.
-      const mayMove = flags.services === undefined && !isConnectionRefused(answer);
-      const hasTriedAll = answer instanceof Error && active === addresses.length && !mayMove;
+      const mayFailOver = flags.services === undefined && !isConnectionRefused(response);
+      const hasTriedAll = response instanceof Error && active === addresses.length && !mayFailOver;
       if (performance.now() > deadlineMs || hasTriedAll) {
         throw new Error(
-          `cannot reach the services API (${answer instanceof Error ? answer.message : answer.text}); start it with ` +
+          `cannot reach the services API (${response instanceof Error ? response.message : response.text}); start it with ` +
             "tepui services, or set its address with --services host:port",
         );
       }
       await sleep(POLL_MS);
       if (flags.services === undefined)
-        addresses = await addressFromMasters(flags.master).then(
+        addresses = await discoverAddress(flags.master).then(
           (address) => [address],
           () => addresses,
         );
     }
   };
   return {
-    get: async <Shown>(path: string) => shownIn<Shown>(await get(path)),
-    async send<Shown>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) {
+    get: async <T>(path: string) => parseResponse<T>(await get(path)),
+    async send<T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) {
       await get("/ping");
-      return shownIn<Shown>(await request(at(path), { method, body, timeoutMs: PATIENCE_MS }));
+      return parseResponse<T>(await request(urlFor(path), { method, body, timeoutMs: WRITE_TIMEOUT_MS }));
     },
   };
 }
 
-interface FrameworksShown {
+interface FrameworksResponse {
   readonly frameworks: readonly {
     readonly name: string;
     readonly principal?: string;
@@ -76,18 +76,18 @@ interface FrameworksShown {
   }[];
 }
 
-async function addressFromMasters(masters: readonly string[]): Promise<string> {
+async function discoverAddress(masters: readonly string[]): Promise<string> {
   for (;;) {
-    const patience = { masters, deadlineMs: performance.now() };
-    const { frameworks } = (await queryLeader("/frameworks", patience)) as FrameworksShown;
-    const named = frameworks.filter(({ name }) => name === FRAMEWORK);
+    const target = { masters, deadlineMs: performance.now() };
+    const { frameworks } = (await queryLeader("/frameworks", target)) as FrameworksResponse;
+    const named = frameworks.filter(({ name }) => name === SERVICES_FRAMEWORK);
     // Any framework can register under this name, and would then receive the user's credentials.
     const trusted = named.filter(({ principal }) => principal === "services");
     const urls = (trusted.length > 0 ? trusted : named).sort((a, b) => +b.active - +a.active);
     const url = urls[0]?.webui_url ?? "";
     if (URL.canParse(url)) return new URL(url).host;
-    if (!(await isNew(patience))) {
-      await refuseIfHidden(patience);
+    if (!(await isRecentlyStarted(target))) {
+      await throwIfAccessDenied(target);
       throw new Error("the services API is not running in this cluster; start it with tepui services");
     }
     await sleep(POLL_MS);
@@ -98,15 +98,15 @@ async function addressFromMasters(masters: readonly string[]): Promise<string> {
  * `/frameworks` omits the services framework if the user may not view it. The services API's own error names the ACL.
  * @throws AccessDeniedError
  */
-async function refuseIfHidden(patience: ClusterTarget): Promise<void> {
-  await queryLeader("/tepui/v1/pass/services/v2/deployments", patience).catch((error: unknown) => {
-    if (error instanceof AccessDeniedError) throw new AccessDeniedError(messageIn(error.message));
+async function throwIfAccessDenied(target: ClusterTarget): Promise<void> {
+  await queryLeader("/tepui/v1/pass/services/v2/deployments", target).catch((error: unknown) => {
+    if (error instanceof AccessDeniedError) throw new AccessDeniedError(errorMessage(error.message));
   });
 }
 
 /** Whether the leader started so recently that the services may not have registered yet. */
-async function isNew(patience: ClusterTarget): Promise<boolean> {
-  const metrics = await queryLeader("/metrics/snapshot", patience).catch(() => ({}));
+async function isRecentlyStarted(target: ClusterTarget): Promise<boolean> {
+  const metrics = await queryLeader("/metrics/snapshot", target).catch(() => ({}));
   const { [UPTIME]: seconds = Number.POSITIVE_INFINITY } = metrics as Readonly<Record<string, number>>;
   return seconds < START_SECONDS_MAX;
 }
@@ -114,40 +114,40 @@ async function isNew(patience: ClusterTarget): Promise<boolean> {
 /** The app, pod, group, job or version does not exist. */
 export class NotFoundError extends Error {}
 
-function shownIn<Shown>({ status, text }: HttpResponse): Shown {
-  if (status < 300) return (text === "" ? undefined : JSON.parse(text)) as Shown;
-  if (isAccessDenied(status)) throw new AccessDeniedError(messageIn(text));
-  const message = messageIn(text);
+function parseResponse<T>({ status, text }: HttpResponse): T {
+  if (status < 300) return (text === "" ? undefined : JSON.parse(text)) as T;
+  if (isAccessDenied(status)) throw new AccessDeniedError(errorMessage(text));
+  const message = errorMessage(text);
   throw status === 404 ? new NotFoundError(message) : new RejectedError(message);
 }
 
-function messageIn(text: string): string {
+function errorMessage(text: string): string {
   try {
-    const body = JSON.parse(text) as RefusalBody & {
+    const body = JSON.parse(text) as RejectionBody & {
       readonly deployments?: readonly { readonly id: string }[];
     };
     const locked = body.deployments?.map(({ id }) => id).join(", ");
     if (locked !== undefined) return `deployment ${locked} is in progress; use --force to cancel it`;
-    return refusalText(body);
+    return formatValidationError(body);
   } catch {
     return text;
   }
 }
 
 /** Formats a validation error as `/cpus: is too small; /id: …`. */
-export function refusalText({ details, message }: RefusalBody): string {
+export function formatValidationError({ details, message }: RejectionBody): string {
   if (details === undefined || details.length === 0) return message;
   if (typeof details === "string") return `${message}: ${details}`;
-  return details.map(detailText).join("; ");
+  return details.map(formatDetail).join("; ");
 }
 
-function detailText({ errors, path }: Detail): string {
-  const words = errors.map((error) => WORDS[error] ?? withFeatureHint(error)).join(", ");
-  return path === "/" ? words : `${path}: ${words}`;
+function formatDetail({ errors, path }: Detail): string {
+  const messages = errors.map((error) => MESSAGES[error] ?? withFeatureHint(error)).join(", ");
+  return path === "/" ? messages : `${path}: ${messages}`;
 }
 
 /** Readable versions of Marathon's validation errors. */
-const WORDS: Readonly<Record<string, string>> = {
+const MESSAGES: Readonly<Record<string, string>> = {
   "Persistent volumes can not be changed!": "persistent volumes cannot be changed",
   "Resident apps cannot have the role *":
     'a persistent volume needs the role of the top-level group: "role: data" for /data/db',

@@ -1,6 +1,6 @@
 // The flags shared by the commands that call the masters or the services API.
 import { InvalidArgumentError } from "commander";
-import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../kernel/address.ts";
 import { mastersSetting } from "../common-settings.ts";
 import { type Setting, wholeNumber } from "../settings.ts";
 
@@ -41,7 +41,7 @@ export interface ServiceFlags {
 }
 
 function parseServicesAddress(text: string): string {
-  const address = readAddress(text, DEFAULT_PORTS.services);
-  if (address.ok) return addressText(address.value);
+  const address = parseAddress(text, DEFAULT_PORTS.services);
+  if (address.ok) return formatAddress(address.value);
   throw new InvalidArgumentError(`${address.error}.`);
 }

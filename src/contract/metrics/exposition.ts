@@ -1,7 +1,7 @@
 // Renders metrics in the Prometheus text format with prom-client, and adds its process metrics (CPU time, memory,
 // garbage collection). The library is loaded on the first scrape.
 import type { Metric, Registry } from "prom-client";
-import type { Family } from "./families.ts";
+import type { MetricFamily } from "./families.ts";
 
 export interface Exposition {
   readonly contentType: string;
@@ -9,26 +9,29 @@ export interface Exposition {
 }
 
 /** Default metrics to drop: gauges that are misnamed as totals, duplicates, and Node internals. */
-const LEFT_OUT = /^nodejs_(active_(handles|requests|resources)|eventloop_lag|heap_space)/;
+const EXCLUDED_METRICS = /^nodejs_(active_(handles|requests|resources)|eventloop_lag|heap_space)/;
 
-const DO_NOT_REST = () => Promise.resolve();
+const NO_PAUSE = () => Promise.resolve();
 
-export class Exposer {
+export class PrometheusRenderer {
   #process: Promise<Registry> | null = null;
 
   /** @param pause awaited after each metric, to yield to the event loop */
-  async expose(families: readonly Family[], rest: () => Promise<void> = DO_NOT_REST): Promise<Exposition> {
+  async render(
+    families: readonly MetricFamily[],
+    pause: () => Promise<void> = NO_PAUSE,
+  ): Promise<Exposition> {
     this.#process ??= processMetrics();
-    const [{ Registry }, ofProcess] = await Promise.all([client(), this.#process]);
+    const [{ Registry }, processRegistry] = await Promise.all([client(), this.#process]);
     const registry = new Registry();
     // prom-client only needs a metric's `get` method to render it.
     for (const family of families) registry.registerMetric(asMetric(family));
     const texts: string[] = [];
     for (const { name } of families) {
       texts.push(`${await registry.getSingleMetricAsString(name)}\n`);
-      await rest();
+      await pause();
     }
-    texts.push(await ofProcess.metrics());
+    texts.push(await processRegistry.metrics());
     return { contentType: registry.contentType, text: texts.join("\n") };
   }
 }
@@ -42,12 +45,12 @@ async function processMetrics(): Promise<Registry> {
   const register = new Registry();
   collectDefaultMetrics({ register });
   for (const { name } of register.getMetricsAsArray()) {
-    if (LEFT_OUT.test(name)) register.removeSingleMetric(name);
+    if (EXCLUDED_METRICS.test(name)) register.removeSingleMetric(name);
   }
   return register;
 }
 
-function asMetric({ name, help, type, samples }: Family): Metric {
+function asMetric({ name, help, type, samples }: MetricFamily): Metric {
   const values = samples.map(({ labels, value, suffix = "" }) => ({
     metricName: name + suffix,
     labels,

@@ -1,11 +1,11 @@
 // The metric model of masters and agents. The Prometheus text, `/metrics/snapshot` and GET_METRICS are all derived from
 // it.
-import { BUCKET_SECONDS, type Measured } from "../../kernel/durations.ts";
+import { BUCKET_SECONDS, type HistogramSnapshot } from "../../kernel/durations.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
 /** All samples of one metric name. */
-export interface Family {
+export interface MetricFamily {
   /** Ends with the base unit (seconds, bytes), or with `_total` for a counter. */
   readonly name: string;
   readonly help: string;
@@ -23,25 +23,25 @@ export interface Sample {
 /** One value per label set, or a single value for a metric without labels. */
 export type Values = number | readonly (readonly [Labels, number])[];
 
-export function gauge(name: string, help: string, values: Values): Family {
+export function gauge(name: string, help: string, values: Values): MetricFamily {
   return { name, help, type: "gauge", samples: samplesOf(values) };
 }
 
 /** Counts from process start, unless the help text says otherwise. */
-export function counter(name: string, help: string, values: Values): Family {
+export function counter(name: string, help: string, values: Values): MetricFamily {
   return { name, help, type: "counter", samples: samplesOf(values) };
 }
 
 export function histogram(
   name: string,
   help: string,
-  measured: readonly (readonly [Labels, Measured])[],
-): Family {
+  measured: readonly (readonly [Labels, HistogramSnapshot])[],
+): MetricFamily {
   return {
     name,
     help,
     type: "histogram",
-    samples: measured.flatMap(([labels, each]) => partsOf(labels, each)),
+    samples: measured.flatMap(([labels, each]) => histogramSamples(labels, each)),
   };
 }
 
@@ -51,15 +51,15 @@ function samplesOf(values: Values): readonly Sample[] {
     : values.map(([labels, value]) => ({ labels, value }));
 }
 
-function partsOf(labels: Labels, { buckets, sumMs }: Measured): readonly Sample[] {
+function histogramSamples(labels: Labels, { buckets, sumMs }: HistogramSnapshot): readonly Sample[] {
   let count = 0;
-  const cumulated = buckets.map((inBucket, at): Sample => {
+  const cumulative = buckets.map((inBucket, at): Sample => {
     count += inBucket;
     const le = BUCKET_SECONDS[at]?.toString() ?? "+Inf";
     return { labels: { ...labels, le }, value: count, suffix: "_bucket" };
   });
   return [
-    ...cumulated,
+    ...cumulative,
     { labels, value: sumMs / 1_000, suffix: "_sum" },
     { labels, value: count, suffix: "_count" },
   ];

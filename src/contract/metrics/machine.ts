@@ -1,10 +1,10 @@
 // Host metrics, shared by masters and agents.
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
-import { type Family, gauge } from "./families.ts";
+import { gauge, type MetricFamily } from "./families.ts";
 
 /** Timeout for statfs, which never returns on a hung disk. Milliseconds. */
-const DISK_MS_MAX = 500;
+const STATFS_TIMEOUT_MS = 500;
 
 /** In Mesos' units: CPUs, bytes, and the 1, 5 and 15 minute load averages. */
 export interface MachineLoad {
@@ -30,16 +30,16 @@ export function machineLoad(): MachineLoad {
 }
 
 /** Returns the space of the file system that contains the directory, or null on an error or timeout. */
-export async function diskSpace(folder: string): Promise<DiskSpace | null> {
+export async function diskSpace(dir: string): Promise<DiskSpace | null> {
   let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), DISK_MS_MAX);
+  const timeout = new Promise<null>((resolve) => {
+    timer = setTimeout(() => resolve(null), STATFS_TIMEOUT_MS);
   });
-  const asked = statfs(folder).then(
+  const lookup = statfs(dir).then(
     ({ blocks, bavail, bsize }) => ({ sizeBytes: blocks * bsize, freeBytes: bavail * bsize }),
     () => null,
   );
-  const space = await Promise.race([asked, late]);
+  const space = await Promise.race([lookup, timeout]);
   clearTimeout(timer);
   return space;
 }
@@ -62,12 +62,12 @@ export function machineMetrics({
 }
 
 /** @param disk the file system of the data directory */
-export function machineFamilies(
+export function machinePrometheusMetrics(
   { cpus, load, memFreeBytes, memTotalBytes }: MachineLoad,
   disk: DiskSpace | null,
-): readonly Family[] {
+): readonly MetricFamily[] {
   const [one = 0, five = 0, fifteen = 0] = load;
-  const ofDisk =
+  const diskMetrics =
     disk === null
       ? []
       : [
@@ -91,6 +91,6 @@ export function machineFamilies(
     ]),
     gauge("tepui_machine_memory_bytes", "Total memory of this machine.", memTotalBytes),
     gauge("tepui_machine_memory_free_bytes", "Free memory of this machine.", memFreeBytes),
-    ...ofDisk,
+    ...diskMetrics,
   ];
 }

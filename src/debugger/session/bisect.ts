@@ -1,11 +1,11 @@
 // Finds the log entry at which a condition changed, by binary search like `git bisect`.
 import type { Event } from "../../state/events.ts";
 import { inspect } from "../replay.ts";
-import { type Expression, holds } from "./expression.ts";
-import { entriesAfter, type Past } from "./past.ts";
-import { findStop } from "./stops.ts";
+import { type Expression, isTruthy } from "./expression.ts";
+import { type DebugLog, entriesAfter } from "./past.ts";
+import { findBreakpointHit } from "./stops.ts";
 
-export interface Break {
+export interface Transition {
   readonly index: number;
   /** The value of the condition from this entry on; before it, the condition had the opposite value. */
   readonly isTrue: boolean;
@@ -19,48 +19,55 @@ export interface Break {
  * ends, scans for the first change and returns null if there is none.
  */
 export async function bisect(
-  past: Past,
+  log: DebugLog,
   condition: Expression,
   from: number,
   to: number,
-): Promise<Break | null> {
+): Promise<Transition | null> {
   const holdsAfter = (index: number): Promise<boolean> =>
-    past.look(index, (state) => holds(condition.of(state)));
+    log.readState(index, (state) => isTruthy(condition.evaluate(state)));
   const atStart = await holdsAfter(from);
-  if ((await holdsAfter(to)) === atStart) return await firstBreak(past, condition, from, to, atStart);
-  let [same, other] = [from, to];
-  while (other - same > 1) {
-    await past.pause();
-    const middle = Math.floor((same + other) / 2);
-    if ((await holdsAfter(middle)) === atStart) same = middle;
-    else other = middle;
+  if ((await holdsAfter(to)) === atStart) return await findFirstTransition(log, condition, from, to, atStart);
+  let [low, high] = [from, to];
+  while (high - low > 1) {
+    await log.pause();
+    const middle = Math.floor((low + high) / 2);
+    if ((await holdsAfter(middle)) === atStart) low = middle;
+    else high = middle;
   }
-  return await breakAt(past, condition, other, !atStart);
+  return await transitionAt(log, condition, high, !atStart);
 }
 
-async function firstBreak(
-  past: Past,
+async function findFirstTransition(
+  log: DebugLog,
   condition: Expression,
   from: number,
   to: number,
   atStart: boolean,
-): Promise<Break | null> {
+): Promise<Transition | null> {
   const watched = {
     text: condition.text,
-    of: (state: Parameters<Expression["of"]>[0]) => holds(condition.of(state)),
+    evaluate: (state: Parameters<Expression["evaluate"]>[0]) => isTruthy(condition.evaluate(state)),
   };
   // Limits the search to `to`.
-  const hit = await findStop({ ...past, last: to }, from, 1, [{ events: null, condition: null, watched }]);
-  return hit === null || hit.index > to ? null : await breakAt(past, condition, hit.index, !atStart);
+  const hit = await findBreakpointHit({ ...log, last: to }, from, 1, [
+    { events: null, condition: null, watched },
+  ]);
+  return hit === null || hit.index > to ? null : await transitionAt(log, condition, hit.index, !atStart);
 }
 
-async function breakAt(past: Past, condition: Expression, index: number, isTrue: boolean): Promise<Break> {
-  for await (const { index: at, content } of entriesAfter(past, index - 1)) {
+async function transitionAt(
+  log: DebugLog,
+  condition: Expression,
+  index: number,
+  isTrue: boolean,
+): Promise<Transition> {
+  for await (const { index: at, content } of entriesAfter(log, index - 1)) {
     if (at !== index) break;
-    const event = await past.look(index - 1, (before) => {
+    const event = await log.readState(index - 1, (before) => {
       let position = 0;
       for (const { state } of inspect(before, [content])) {
-        if (holds(condition.of(state)) === isTrue) return position;
+        if (isTruthy(condition.evaluate(state)) === isTrue) return position;
         position++;
       }
       return 0;

@@ -3,7 +3,7 @@
 import { maxOf } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { storeIdOf } from "../../state/stores.ts";
-import { FACTS, TABLES, type Value } from "./tables.ts";
+import { CLUSTER_VARIABLES, TABLES, type Value } from "./tables.ts";
 
 export interface Difference {
   /** The object's kind: `task`, `agent`, `leader` and so on. */
@@ -16,46 +16,46 @@ export interface Difference {
 }
 
 /** The compared columns of every object, by kind and ID. Unlike the state, it can be retained. */
-export type Sight = ReadonlyMap<string, Seen>;
+export type StateSummary = ReadonlyMap<string, ObjectSummary>;
 
-interface Seen {
+interface ObjectSummary {
   readonly what: string;
   readonly id: string | null;
   readonly fields: Readonly<Record<string, Value>>;
 }
 
 /** Usage columns are left out, because they only repeat the changes of tasks and offers. */
-const COMPARED: Readonly<Record<string, readonly string[]>> = {
+const COMPARED_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   agents: ["host", "state", "kept_out", "cpus", "mem", "disk", "gpus"],
   frameworks: ["name", "state", "roles", "suppressed"],
   tasks: ["state", "framework", "agent", "kill_asked"],
   roles: ["weight"],
 };
 
-export function sightOf(state: ClusterState): Sight {
-  const seen = new Map<string, Seen>();
+export function summarizeState(state: ClusterState): StateSummary {
+  const summary = new Map<string, ObjectSummary>();
   for (const name of ["leader", "term", "format"])
-    seen.set(name, { what: name, id: null, fields: { value: FACTS[name]?.(state) ?? null } });
-  for (const [name, columns] of Object.entries(COMPARED)) {
+    summary.set(name, { what: name, id: null, fields: { value: CLUSTER_VARIABLES[name]?.(state) ?? null } });
+  for (const [name, columns] of Object.entries(COMPARED_COLUMNS)) {
     const table = TABLES[name];
     if (table === undefined) continue;
     for (const row of table.rows(state)) {
       const id = String(row.cell("id") ?? row.cell("name"));
       const fields = Object.fromEntries(columns.map((column) => [column, row.cell(column)]));
-      seen.set(`${table.one} ${id}`, { what: table.one, id, fields });
+      summary.set(`${table.singular} ${id}`, { what: table.singular, id, fields });
     }
   }
   for (const store of state.stores.all.values()) {
     const versions = [...store.entries.values()].map(({ version }) => version);
     const fields = { keys: versions.length, version: maxOf(versions, 0) };
-    seen.set(`store ${storeIdOf(store)}`, { what: "store", id: store.name, fields });
+    summary.set(`store ${storeIdOf(store)}`, { what: "store", id: store.name, fields });
   }
   const { size } = state.offers;
-  return seen.set("offers", { what: "offers", id: null, fields: { value: size } });
+  return summary.set("offers", { what: "offers", id: null, fields: { value: size } });
 }
 
-export function differencesOf(before: Sight, after: Sight): readonly Difference[] {
-  const found: Difference[] = [];
+export function diffSummaries(before: StateSummary, after: StateSummary): readonly Difference[] {
+  const differences: Difference[] = [];
   for (const [key, { what, id, fields }] of after) {
     const old = before.get(key);
     const names = Object.keys(fields).filter((name) => old?.fields[name] !== fields[name]);
@@ -64,7 +64,7 @@ export function differencesOf(before: Sight, after: Sight): readonly Difference[
       name,
       { from: old?.fields[name] ?? null, to: fields[name] ?? null },
     ]);
-    found.push({
+    differences.push({
       what,
       id,
       change: old === undefined ? "came" : "changed",
@@ -73,30 +73,30 @@ export function differencesOf(before: Sight, after: Sight): readonly Difference[
   }
   for (const [key, { what, id, fields }] of before) {
     if (after.has(key)) continue;
-    const had = Object.entries(fields).map(([name, from]) => [name, { from, to: null }]);
-    found.push({ what, id, change: "went", fields: Object.fromEntries(had) });
+    const oldFields = Object.entries(fields).map(([name, from]) => [name, { from, to: null }]);
+    differences.push({ what, id, change: "went", fields: Object.fromEntries(oldFields) });
   }
-  return found;
+  return differences;
 }
 
 /** `task pi-3: state running → failed` */
-export function differenceText({ what, id, change, fields }: Difference): string {
+export function formatDifference({ what, id, change, fields }: Difference): string {
   const name = id === null ? what : `${what} ${id}`;
   if (change !== "changed") {
     const side = change === "came" ? "to" : "from";
     const parts = Object.entries(fields).flatMap(([field, value]) => {
-      const said = value[side];
-      return said === null || said === false || said === "" || said === "no" ? [] : [`${field} ${said}`];
+      const cell = value[side];
+      return cell === null || cell === false || cell === "" || cell === "no" ? [] : [`${field} ${cell}`];
     });
     return `${change === "came" ? "+" : "-"} ${name}: ${parts.join(", ")}`;
   }
   const parts = Object.entries(fields).map(([field, { from, to }]) => {
-    const values = `${valueText(from)} → ${valueText(to)}`;
+    const values = `${formatValue(from)} → ${formatValue(to)}`;
     return field === "value" ? values : `${field} ${values}`;
   });
   return `  ${name}: ${parts.join(", ")}`;
 }
 
-function valueText(value: Value): string {
+function formatValue(value: Value): string {
   return value === null || value === "" ? "none" : String(value);
 }

@@ -1,7 +1,7 @@
 // Parses debugger expressions with jsep. The language differs from JavaScript in three ways: strings have no escapes, quotes are
 // optional in `task(web-1)` and `state == failed`, and `!` binds more weakly than a comparison.
 import jsep from "jsep";
-import { FACTS, TABLES, type Table, tableOf, type Value } from "./tables.ts";
+import { CLUSTER_VARIABLES, findTableBySingular, TABLES, type Table, type Value } from "./tables.ts";
 
 /** The jsep nodes that the language uses. jsep also produces others, such as arrays, which the compiler rejects. */
 export type SyntaxNode =
@@ -54,7 +54,7 @@ jsep.addUnaryOp("-");
 jsep.addLiteral("none", null);
 
 const ROW_NAMES = Object.values(TABLES)
-  .map(({ one }) => one)
+  .map(({ singular: one }) => one)
   .join("|");
 const NON_JAVASCRIPT = new RegExp(
   String.raw`"[^"]*"|'[^']*'|(?<![a-z_])(${ROW_NAMES})\s*\(\s*([^\s"'()][^"'()]*?)\s*\)|\s`,
@@ -139,8 +139,15 @@ class Parser extends (jsep as unknown as { Jsep: new (text: string) => Jsep }).J
   /** A word is a string unless it starts with a name that is in scope. */
   #gobbleUnquotedString(): string | undefined {
     const [name = ""] = /^\w*/.exec(this.expr.slice(this.index)) ?? [];
-    const names = [KEYWORDS, Object.keys(TABLES), Object.keys(FACTS), this.#table?.columns ?? []].flat();
-    return names.includes(name) || tableOf(name) !== undefined ? undefined : this.#gobble(/^[a-z_][\w.-]*/i);
+    const names = [
+      KEYWORDS,
+      Object.keys(TABLES),
+      Object.keys(CLUSTER_VARIABLES),
+      this.#table?.columns ?? [],
+    ].flat();
+    return names.includes(name) || findTableBySingular(name) !== undefined
+      ? undefined
+      : this.#gobble(/^[a-z_][\w.-]*/i);
   }
 
   #gobble(pattern: RegExp): string | undefined {

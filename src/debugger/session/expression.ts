@@ -1,34 +1,34 @@
 // Compiles debugger expressions such as `tasks.running >= 3`, `task("web").state == "failed"` and
 // `agents[state != "connected"].cpus` into functions over the tables of tables.ts. The input is never run as code.
-import { nearestOf } from "../../kernel/nearest.ts";
+import { closestMatch } from "../../kernel/nearest.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { ExpressionError, findTable, parseSyntax, type SyntaxNode } from "./expression-parser.ts";
 import {
-  FACTS,
-  type NamesTask,
+  CLUSTER_VARIABLES,
+  findTableBySingular,
   type Row,
-  shortState,
+  shortenState,
   TABLES,
   type Table,
-  tableOf,
+  type TaskNameMatcher,
   type Value,
 } from "./tables.ts";
 
 export interface Expression {
   /** The source text. */
   readonly text: string;
-  of(state: ClusterState): Value;
+  evaluate(state: ClusterState): Value;
 }
 
 const CHARACTERS_MAX = 2_000;
 
-export function readExpression(text: string, namesTask: NamesTask): Result<Expression, string> {
+export function parseExpression(text: string, matchTaskName: TaskNameMatcher): Result<Expression, string> {
   if (text.trim() === "") return err("expected a condition, such as tasks.running >= 3");
   if (text.length > CHARACTERS_MAX) return err(`a condition can have at most ${CHARACTERS_MAX} characters`);
   try {
-    const evaluate = compile(parseSyntax(text), { namesTask, columns: [] });
-    return ok({ text: text.trim(), of: (state) => evaluate(state, null) });
+    const evaluate = compile(parseSyntax(text), { matchTaskName, columns: [] });
+    return ok({ text: text.trim(), evaluate: (state) => evaluate(state, null) });
   } catch (error) {
     if (error instanceof ExpressionError) return err(error.message);
     throw error;
@@ -36,7 +36,7 @@ export function readExpression(text: string, namesTask: NamesTask): Result<Expre
 }
 
 /** 0, "", false and null are false. */
-export function holds(value: Value): boolean {
+export function isTruthy(value: Value): boolean {
   return Boolean(value);
 }
 
@@ -44,7 +44,7 @@ export function holds(value: Value): boolean {
 type Evaluator = (state: ClusterState, row: Row | null) => Value;
 
 interface Scope {
-  readonly namesTask: NamesTask;
+  readonly matchTaskName: TaskNameMatcher;
   /** The columns of the table being filtered; empty outside a filter. */
   readonly columns: readonly string[];
 }
@@ -52,12 +52,12 @@ interface Scope {
 function compile(node: SyntaxNode, scope: Scope): Evaluator {
   switch (node.type) {
     case "Literal": {
-      const value = typeof node.value === "string" ? shortState(node.value) : node.value;
+      const value = typeof node.value === "string" ? shortenState(node.value) : node.value;
       return () => value;
     }
     case "UnaryExpression": {
       const operand = compile(node.argument, scope);
-      if (node.operator === "!") return (state, row) => !holds(operand(state, row));
+      if (node.operator === "!") return (state, row) => !isTruthy(operand(state, row));
       return (state, row) => -Number(operand(state, row));
     }
     case "BinaryExpression":
@@ -84,18 +84,18 @@ function compileReference(node: SyntaxNode, column: string | null, scope: Scope)
       ? node.property
       : null;
   const isName = node.type === "Identifier";
-  const fact = Object.hasOwn(FACTS, name) ? FACTS[name] : undefined;
+  const variable = Object.hasOwn(CLUSTER_VARIABLES, name) ? CLUSTER_VARIABLES[name] : undefined;
   if (isName && column === null && scope.columns.includes(name))
     return (_state, row) => row?.cell(name) ?? null;
-  if (isName && column === null && fact !== undefined) return fact;
-  const rowTable = tableOf(name);
+  if (isName && column === null && variable !== undefined) return variable;
+  const rowTable = findTableBySingular(name);
   if (rowTable !== undefined) return compileLookup(rowTable, node, column, scope);
   const table = findTable(name);
   if (table !== undefined && (isName || filter !== null)) {
     const where = filter && compile(filter, { ...scope, columns: table.columns });
     return compileSum(table, where, column);
   }
-  const names = [...scope.columns, ...Object.keys(TABLES), ...Object.keys(FACTS)];
+  const names = [...scope.columns, ...Object.keys(TABLES), ...Object.keys(CLUSTER_VARIABLES)];
   if (names.includes(name)) throw new ExpressionError(`unexpected ".", "(" or "[" after "${name}"`);
   throw unknownName(`unknown name "${name}"`, name, names);
 }
@@ -112,18 +112,18 @@ function compileLookup(
   table: Table,
   node: SyntaxNode,
   column: string | null,
-  { namesTask }: Scope,
+  { matchTaskName }: Scope,
 ): Evaluator {
   const [argument, extra] =
     node.type === "CallExpression" && node.callee.type === "Identifier" ? node.arguments : [];
   if (argument?.type !== "Literal" || typeof argument.value !== "string" || extra !== undefined)
-    throw new ExpressionError(`specify which ${table.one}: ${table.one}("NAME")`);
+    throw new ExpressionError(`specify which ${table.singular}: ${table.singular}("NAME")`);
   const name = argument.value;
   validateColumn(table, column, table.columns);
   return (state) => {
     let found: Row | null = null;
     for (const row of table.rows(state)) {
-      if (!row.isCalled(name, namesTask)) continue;
+      if (!row.hasName(name, matchTaskName)) continue;
       found = row;
       if (row.cell("is_over") !== true) break;
     }
@@ -139,12 +139,12 @@ function compileSum(table: Table, where: Evaluator | null, column: string | null
   const isState = column !== null && !table.columns.includes(column);
   if (column !== null && !isState && TEXT_COLUMNS.includes(column))
     throw new ExpressionError(
-      `cannot sum the text column ${table.one}s.${column}; use ${table.one}("NAME").${column}`,
+      `cannot sum the text column ${table.singular}s.${column}; use ${table.singular}("NAME").${column}`,
     );
   return (state) => {
     let sum = 0;
     for (const row of table.rows(state)) {
-      if (where !== null && !holds(where(state, row))) continue;
+      if (where !== null && !isTruthy(where(state, row))) continue;
       if (column === null) sum += 1;
       else sum += isState ? Number(row.cell("state") === column) : Number(row.cell(column));
     }
@@ -154,11 +154,11 @@ function compileSum(table: Table, where: Evaluator | null, column: string | null
 
 function validateColumn(table: Table, column: string | null, valid: readonly string[]): void {
   if (column !== null && !valid.includes(column))
-    throw unknownName(`${table.one}s have no column "${column}"`, column, valid);
+    throw unknownName(`${table.singular}s have no column "${column}"`, column, valid);
 }
 
 function unknownName(message: string, name: string, valid: readonly string[]): ExpressionError {
-  const nearest = nearestOf(name, valid);
+  const nearest = closestMatch(name, valid);
   return new ExpressionError(
     `${message}; ${nearest === null ? `expected one of ${valid.join(", ")}` : `did you mean ${nearest}?`}`,
   );
@@ -168,10 +168,10 @@ function compileOperator(operator: string, left: Evaluator, right: Evaluator): E
   switch (operator) {
     case "&&":
     case "and":
-      return (state, row) => holds(left(state, row)) && holds(right(state, row));
+      return (state, row) => isTruthy(left(state, row)) && isTruthy(right(state, row));
     case "||":
     case "or":
-      return (state, row) => holds(left(state, row)) || holds(right(state, row));
+      return (state, row) => isTruthy(left(state, row)) || isTruthy(right(state, row));
     case "==":
     case "=":
       return (state, row) => left(state, row) === right(state, row);

@@ -1,7 +1,7 @@
 // Exposes the state as queryable tables: agents, frameworks, tasks, offers and roles. Cells are computed lazily,
 // because a table can have hundreds of thousands of rows. The frameworks' key-value stores are not included.
 import { type Resources, scalarOf } from "../../allocator/index.ts";
-import { addressText } from "../../kernel/address.ts";
+import { formatAddress } from "../../kernel/address.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../state/model.ts";
 import { digest } from "../../state/snapshot.ts";
 import { isTerminal } from "../../state/statuses.ts";
@@ -11,7 +11,7 @@ export type Value = number | string | boolean | null;
 
 export interface Table {
   /** The singular of the table's name: `task`. */
-  readonly one: string;
+  readonly singular: string;
   readonly columns: readonly string[];
   /** The possible values of the `state` column. */
   readonly states: readonly string[];
@@ -21,29 +21,29 @@ export interface Table {
 export interface Row {
   cell(column: string): Value;
   /** Whether the row has this ID, name or address. */
-  isCalled(name: string, namesTask: NamesTask): boolean;
+  hasName(name: string, matchTaskName: TaskNameMatcher): boolean;
 }
 
 /** Matches tasks by name. Injected, because the name is in the TaskInfo, which only the API layer decodes. */
-export type NamesTask = (name: string) => (task: Task) => boolean;
+export type TaskNameMatcher = (name: string) => (task: Task) => boolean;
 
 type Columns<Item> = Readonly<Record<string, (item: Item, state: ClusterState) => Value>>;
 
-interface Definition<Item> {
-  readonly one: string;
+interface TableDefinition<Item> {
+  readonly singular: string;
   readonly states?: readonly string[];
   readonly columns: Columns<Item>;
   items(state: ClusterState): Iterable<Item>;
   names(item: Item): readonly string[];
-  isNamed?(item: Item, name: string, namesTask: NamesTask): boolean;
+  isNamed?(item: Item, name: string, matchTaskName: TaskNameMatcher): boolean;
 }
 
 class ItemRow<Item> implements Row {
   readonly #item: Item;
   readonly #state: ClusterState;
-  readonly #definition: Definition<Item>;
+  readonly #definition: TableDefinition<Item>;
 
-  constructor(item: Item, state: ClusterState, definition: Definition<Item>) {
+  constructor(item: Item, state: ClusterState, definition: TableDefinition<Item>) {
     this.#item = item;
     this.#state = state;
     this.#definition = definition;
@@ -53,15 +53,15 @@ class ItemRow<Item> implements Row {
     return this.#definition.columns[column]?.(this.#item, this.#state) ?? null;
   }
 
-  isCalled(name: string, namesTask: NamesTask): boolean {
+  hasName(name: string, matchTaskName: TaskNameMatcher): boolean {
     const { names, isNamed } = this.#definition;
-    return names(this.#item).includes(name) || isNamed?.(this.#item, name, namesTask) === true;
+    return names(this.#item).includes(name) || isNamed?.(this.#item, name, matchTaskName) === true;
   }
 }
 
-function table<Item>(definition: Definition<Item>): Table {
+function defineTable<Item>(definition: TableDefinition<Item>): Table {
   return {
-    one: definition.one,
+    singular: definition.singular,
     columns: Object.keys(definition.columns),
     states: definition.states ?? [],
     *rows(state) {
@@ -78,25 +78,25 @@ const TASK_STATES = [
 const SHORT_STATES = new Map(TASK_STATES.map((state) => [`TASK_${state.toUpperCase()}`, state]));
 
 /** Turns `TASK_RUNNING` into `running`, as in `tepui ps`. Returns any other string unchanged. */
-export function shortState(state: string): string {
+export function shortenState(state: string): string {
   return SHORT_STATES.get(state) ?? state;
 }
 
-function amount(resources: Resources, name: string): number {
+function scalarAmount(resources: Resources, name: string): number {
   return scalarOf(resources, name) / MILLIS;
 }
 
-function used(state: ClusterState, agent: Agent, name: string): number {
+function agentUsage(state: ClusterState, agent: Agent, name: string): number {
   let millis = 0;
   for (const resources of usesOf(state, agent)) millis += scalarOf(resources, name);
   return millis / MILLIS;
 }
 
-function held({ holdsResources, resources }: Task, name: string): number {
-  return holdsResources ? amount(resources, name) : 0;
+function taskUsage({ holdsResources, resources }: Task, name: string): number {
+  return holdsResources ? scalarAmount(resources, name) : 0;
 }
 
-function heldBy({ tasks }: Framework, name: string): number {
+function frameworkUsage({ tasks }: Framework, name: string): number {
   let millis = 0;
   for (const task of tasks.values()) if (task.holdsResources) millis += scalarOf(task.resources, name);
   return millis / MILLIS;
@@ -108,10 +108,10 @@ function hostOf(state: ClusterState, agentId: Agent["id"]): Value {
 }
 
 function addressOf({ spec }: Agent): string {
-  return addressText({ host: spec.hostname, port: spec.port });
+  return formatAddress({ host: spec.hostname, port: spec.port });
 }
 
-function nameOf(state: ClusterState, frameworkId: Framework["id"]): string {
+function frameworkName(state: ClusterState, frameworkId: Framework["id"]): string {
   const framework = state.frameworks.get(frameworkId) ?? state.completedFrameworks.get(frameworkId);
   return framework?.spec.name ?? frameworkId;
 }
@@ -129,8 +129,8 @@ function* tasksOf(state: ClusterState): Generator<Task> {
   }
 }
 
-const agents = table<Agent>({
-  one: "agent",
+const agents = defineTable<Agent>({
+  singular: "agent",
   states: ["connected", "disconnected", "unreachable"],
   items: ({ agents }) => agents.values(),
   names: (agent) => [agent.id, agent.spec.hostname, addressOf(agent)],
@@ -142,18 +142,18 @@ const agents = table<Agent>({
       deactivation === undefined ? "no" : (deactivation.drain?.state ?? "deactivated"),
     tasks: ({ tasks }) => [...tasks.values()].reduce((sum, { size }) => sum + size, 0),
     offers: ({ offers }) => offers.size,
-    cpus: ({ spec }) => amount(spec.resources, "cpus"),
-    cpus_used: (agent, state) => used(state, agent, "cpus"),
-    mem: ({ spec }) => amount(spec.resources, "mem"),
-    mem_used: (agent, state) => used(state, agent, "mem"),
-    disk: ({ spec }) => amount(spec.resources, "disk"),
-    gpus: ({ spec }) => amount(spec.resources, "gpus"),
-    gpus_used: (agent, state) => used(state, agent, "gpus"),
+    cpus: ({ spec }) => scalarAmount(spec.resources, "cpus"),
+    cpus_used: (agent, state) => agentUsage(state, agent, "cpus"),
+    mem: ({ spec }) => scalarAmount(spec.resources, "mem"),
+    mem_used: (agent, state) => agentUsage(state, agent, "mem"),
+    disk: ({ spec }) => scalarAmount(spec.resources, "disk"),
+    gpus: ({ spec }) => scalarAmount(spec.resources, "gpus"),
+    gpus_used: (agent, state) => agentUsage(state, agent, "gpus"),
   },
 });
 
-const frameworks = table<Framework>({
-  one: "framework",
+const frameworks = defineTable<Framework>({
+  singular: "framework",
   states: ["connected", "disconnected", "completed"],
   items: frameworksOf,
   names: ({ id, spec }) => [id, spec.name],
@@ -165,51 +165,51 @@ const frameworks = table<Framework>({
     suppressed: ({ suppressedRoles }) => suppressedRoles.join(","),
     tasks: ({ tasks }) => tasks.size,
     offers: ({ offers }) => offers.size,
-    cpus: (framework) => heldBy(framework, "cpus"),
-    mem: (framework) => heldBy(framework, "mem"),
-    gpus: (framework) => heldBy(framework, "gpus"),
+    cpus: (framework) => frameworkUsage(framework, "cpus"),
+    mem: (framework) => frameworkUsage(framework, "mem"),
+    gpus: (framework) => frameworkUsage(framework, "gpus"),
   },
 });
 
-const tasks = table<Task>({
-  one: "task",
+const tasks = defineTable<Task>({
+  singular: "task",
   states: TASK_STATES,
   items: tasksOf,
   names: ({ id }) => [id],
-  isNamed: (task, name, namesTask) => namesTask(name)(task),
+  isNamed: (task, name, matchTaskName) => matchTaskName(name)(task),
   columns: {
     id: ({ id }) => id,
-    state: ({ state }) => shortState(state),
+    state: ({ state }) => shortenState(state),
     is_over: ({ state }) => isTerminal(state),
-    framework: ({ frameworkId }, state) => nameOf(state, frameworkId),
+    framework: ({ frameworkId }, state) => frameworkName(state, frameworkId),
     agent: ({ agentId }, state) => hostOf(state, agentId),
     role: ({ role }) => role,
-    cpus: (task) => held(task, "cpus"),
-    mem: (task) => held(task, "mem"),
-    gpus: (task) => held(task, "gpus"),
+    cpus: (task) => taskUsage(task, "cpus"),
+    mem: (task) => taskUsage(task, "mem"),
+    gpus: (task) => taskUsage(task, "gpus"),
     kill_asked: ({ kill }) => kill !== null,
   },
 });
 
-const offers = table<Offer>({
-  one: "offer",
+const offers = defineTable<Offer>({
+  singular: "offer",
   items: ({ offers }) => offers.values(),
   names: ({ id }) => [id],
   columns: {
     id: ({ id }) => id,
-    framework: ({ frameworkId }, state) => nameOf(state, frameworkId),
+    framework: ({ frameworkId }, state) => frameworkName(state, frameworkId),
     agent: ({ agentId }, state) => hostOf(state, agentId),
     role: ({ role }) => role,
-    cpus: ({ resources }) => amount(resources, "cpus"),
-    mem: ({ resources }) => amount(resources, "mem"),
-    gpus: ({ resources }) => amount(resources, "gpus"),
+    cpus: ({ resources }) => scalarAmount(resources, "cpus"),
+    mem: ({ resources }) => scalarAmount(resources, "mem"),
+    gpus: ({ resources }) => scalarAmount(resources, "gpus"),
     /** Seconds. */
     age: ({ madeAt }, { time }) => (time - madeAt) / MILLIS,
   },
 });
 
-const roles = table<{ readonly name: string; readonly weight: number }>({
-  one: "role",
+const roles = defineTable<{ readonly name: string; readonly weight: number }>({
+  singular: "role",
   *items({ weights }) {
     for (const [name, millis] of weights) yield { name, weight: millis / MILLIS };
   },
@@ -220,12 +220,12 @@ const roles = table<{ readonly name: string; readonly weight: number }>({
 export const TABLES: Readonly<Record<string, Table>> = { agents, frameworks, tasks, offers, roles };
 
 /** Finds a table by its singular name. */
-export function tableOf(one: string): Table | undefined {
-  return Object.values(TABLES).find((table) => table.one === one);
+export function findTableBySingular(singular: string): Table | undefined {
+  return Object.values(TABLES).find((candidate) => candidate.singular === singular);
 }
 
 /** Cluster-wide values that expressions can use by name. */
-export const FACTS: Readonly<Record<string, (state: ClusterState) => Value>> = {
+export const CLUSTER_VARIABLES: Readonly<Record<string, (state: ClusterState) => Value>> = {
   leader: ({ leader }) => leader?.memberId ?? null,
   term: ({ leader }) => leader?.term ?? 0,
   events: ({ eventCount }) => eventCount,

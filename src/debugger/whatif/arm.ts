@@ -12,17 +12,17 @@ import {
   type TaskId,
 } from "../../kernel/ids.ts";
 import type { Context } from "../../state/commands.ts";
-import { rescindedForUse } from "../../state/decide/conflicts.ts";
+import { rescindConflictingOffers } from "../../state/decide/conflicts.ts";
 import { decide } from "../../state/decide.ts";
 import type { Event } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
 import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
-import { type Run, Tally } from "./figures.ts";
-import { refuseMsAt, UNKNOWN_HABITS } from "./habits.ts";
-import { Life } from "./life.ts";
+import { type RunResult, StatsCollector } from "./figures.ts";
+import { DEFAULT_BEHAVIOR, refuseMsAt } from "./habits.ts";
+import { Lifecycle } from "./life.ts";
 import {
-  FRUITLESS_CYCLES_MAX,
+  IDLE_CYCLES_MAX,
   IDLE_DOUBLINGS_MAX,
   IDLE_INTERVAL_MS,
   STEPS_PER_REPORT,
@@ -31,7 +31,7 @@ import {
 import { keyOf, type RecordedTask, type Recording } from "./recording.ts";
 import { TimedQueue } from "./timed-queue.ts";
 
-interface TaskEnd {
+interface TaskExit {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
 }
@@ -47,59 +47,59 @@ export function* simulate(
   recording: Recording,
   policy: readonly Event[],
   policyOf: (event: Event) => Event | null,
-): Generator<number, Run> {
-  const arm = new Arm(state, recording, policyOf);
-  arm.begin(policy);
-  for (let steps = 0; arm.next <= recording.until; steps++) {
-    if (steps % STEPS_PER_REPORT === 0) yield arm.next - recording.from;
-    arm.step();
+): Generator<number, RunResult> {
+  const simulator = new Simulator(state, recording, policyOf);
+  simulator.start(policy);
+  for (let steps = 0; simulator.next <= recording.until; steps++) {
+    if (steps % STEPS_PER_REPORT === 0) yield simulator.next - recording.from;
+    simulator.step();
   }
-  return arm.end();
+  return simulator.finish();
 }
 
-class Arm {
+class Simulator {
   readonly #state: ClusterState;
   readonly #recording: Recording;
   readonly #policyOf: (event: Event) => Event | null;
-  readonly #tally: Tally;
-  readonly #life: Life;
+  readonly #stats: StatsCollector;
+  readonly #lifecycle: Lifecycle;
   readonly #arrivals: TimedQueue<RecordedTask> = new TimedQueue();
-  readonly #ends: TimedQueue<TaskEnd> = new TimedQueue();
-  readonly #answers: TimedQueue<OfferId> = new TimedQueue();
+  readonly #exits: TimedQueue<TaskExit> = new TimedQueue();
+  readonly #responses: TimedQueue<OfferId> = new TimedQueue();
   /** Pending tasks by framework and role, in recorded order. */
-  readonly #waiting: Map<string, RecordedTask[]> = new Map();
+  readonly #pending: Map<string, RecordedTask[]> = new Map();
   #now: Millis;
-  #lifeAt = 0;
+  #lifecycleIndex = 0;
   #started = 0;
   #cycleAt: number;
   /** The number of allocation cycles since anything other than a declined offer happened. */
-  #fruitless = 0;
+  #idleCycles = 0;
   #pausedUntil = 0;
 
   constructor(state: ClusterState, recording: Recording, policyOf: (event: Event) => Event | null) {
     this.#state = state;
     this.#recording = recording;
     this.#policyOf = policyOf;
-    this.#tally = new Tally(recording.from, recording.until);
+    this.#stats = new StatsCollector(recording.from, recording.until);
     this.#now = recording.from;
     this.#cycleAt = recording.from;
-    this.#life = new Life(state, (frameworkId, role) => this.#waits(frameworkId, role));
+    this.#lifecycle = new Lifecycle(state, (frameworkId, role) => this.#hasPendingTasks(frameworkId, role));
     for (const task of recording.tasks) this.#arrivals.add(task.wantedAt, task);
-    for (const { frameworkId, taskId, at } of recording.ends) this.#ends.add(at, { frameworkId, taskId });
+    for (const { frameworkId, taskId, at } of recording.ends) this.#exits.add(at, { frameworkId, taskId });
   }
 
   /** Rescinds outstanding offers, in the baseline too, because they were made under the earlier policy. */
-  begin(policy: readonly Event[]): void {
+  start(policy: readonly Event[]): void {
     for (const event of policy) evolve(this.#state, event, this.#now);
-    this.#life.rescind(() => true, this.#now);
+    this.#lifecycle.rescind(() => true, this.#now);
   }
 
   get next(): number {
     return Math.min(
-      this.#recording.life[this.#lifeAt]?.at ?? Number.POSITIVE_INFINITY,
+      this.#recording.lifecycleEvents[this.#lifecycleIndex]?.at ?? Number.POSITIVE_INFINITY,
       this.#arrivals.next,
-      this.#ends.next,
-      this.#answers.next,
+      this.#exits.next,
+      this.#responses.next,
       nextFilterExpiry(this.#state.allocator) ?? Number.POSITIVE_INFINITY,
       this.#nextTimeout,
       this.#cycleAt,
@@ -117,10 +117,10 @@ class Arm {
   /** Processes everything that is due at the next timestamp, then runs an allocation cycle if one is due. */
   step(): void {
     const now = asMillis(Math.max(this.#now, this.next));
-    this.#tally.advance(this.#state, now);
+    this.#stats.advance(this.#state, now);
     this.#now = now;
-    this.#liveOn();
-    this.#endTasks();
+    this.#applyLifecycleEvents();
+    this.#finishTasks();
     for (let task = this.#arrivals.takeDue(now); task !== undefined; task = this.#arrivals.takeDue(now))
       this.#arrive(task);
     const expiry = nextFilterExpiry(this.#state.allocator);
@@ -128,65 +128,65 @@ class Arm {
       evolve(this.#state, { kind: "FiltersExpired", until: now }, now);
       this.#cycleAt = Math.min(this.#cycleAt, Math.max(now, this.#pausedUntil));
     }
-    this.#answerDue();
-    this.#timeOut();
-    this.#life.carryOutDeferred(now);
+    this.#respondToDueOffers();
+    this.#expireOffers();
+    this.#lifecycle.applyDeferred(now);
     if (this.#cycleAt <= now) this.#cycle();
-    if (this.#life.carryOutDeferred(now)) this.#wakes();
+    if (this.#lifecycle.applyDeferred(now)) this.#cycleNow();
   }
 
-  end(): Run {
-    this.#tally.advance(this.#state, this.#recording.until);
-    for (const tasks of this.#waiting.values())
-      for (const task of tasks) this.#tally.stillWaiting(task, task.wantedAt);
-    return this.#tally.finish(this.#state);
+  finish(): RunResult {
+    this.#stats.advance(this.#state, this.#recording.until);
+    for (const tasks of this.#pending.values())
+      for (const task of tasks) this.#stats.stillWaiting(task, task.wantedAt);
+    return this.#stats.finish(this.#state);
   }
 
-  #timeOut(): void {
+  #expireOffers(): void {
     const timeoutMs = this.#state.policy.offerTimeoutMs;
     if (timeoutMs === null || this.#nextTimeout > this.#now) return;
-    this.#life.rescind(({ madeAt }) => madeAt + timeoutMs <= this.#now, this.#now, "timeout");
+    this.#lifecycle.rescind(({ madeAt }) => madeAt + timeoutMs <= this.#now, this.#now, "timeout");
     this.#cycleSoon();
   }
 
-  #wakes(): void {
+  #cycleNow(): void {
     this.#cycleAt = this.#now;
-    this.#fruitless = 0;
+    this.#idleCycles = 0;
   }
 
-  #liveOn(): void {
-    const { life } = this.#recording;
+  #applyLifecycleEvents(): void {
+    const { lifecycleEvents: life } = this.#recording;
     for (
-      let next = life[this.#lifeAt];
+      let next = life[this.#lifecycleIndex];
       next !== undefined && next.at <= this.#now;
-      next = life[this.#lifeAt]
+      next = life[this.#lifecycleIndex]
     ) {
-      this.#lifeAt += 1;
+      this.#lifecycleIndex += 1;
       const event = this.#policyOf(next.event);
-      if (event !== null) this.#life.apply(event, this.#now);
-      this.#wakes();
+      if (event !== null) this.#lifecycle.apply(event, this.#now);
+      this.#cycleNow();
     }
   }
 
-  #endTasks(): void {
-    for (let end = this.#ends.takeDue(this.#now); end !== undefined; end = this.#ends.takeDue(this.#now)) {
-      this.#life.endTask(end.frameworkId, end.taskId, this.#now);
-      this.#wakes();
+  #finishTasks(): void {
+    for (let end = this.#exits.takeDue(this.#now); end !== undefined; end = this.#exits.takeDue(this.#now)) {
+      this.#lifecycle.finishTask(end.frameworkId, end.taskId, this.#now);
+      this.#cycleNow();
     }
   }
 
   #arrive(task: RecordedTask): void {
-    this.#fruitless = 0;
+    this.#idleCycles = 0;
     this.#pausedUntil = 0;
     this.#cycleSoon();
     const key = keyOf(task.frameworkId, task.role);
-    const tasks = this.#waiting.get(key);
-    if (tasks === undefined) this.#waiting.set(key, [task]);
+    const tasks = this.#pending.get(key);
+    if (tasks === undefined) this.#pending.set(key, [task]);
     else tasks.push(task);
   }
 
-  #waits(frameworkId: FrameworkId, role: string): boolean {
-    return (this.#waiting.get(keyOf(frameworkId, role))?.length ?? 0) > 0;
+  #hasPendingTasks(frameworkId: FrameworkId, role: string): boolean {
+    return (this.#pending.get(keyOf(frameworkId, role))?.length ?? 0) > 0;
   }
 
   #cycle(): void {
@@ -195,26 +195,26 @@ class Arm {
     const events = decision.kind === "accepted" ? decision.events : [];
     for (const event of events) {
       evolve(this.#state, event, this.#now);
-      if (event.kind === "OffersMade") for (const offer of event.offers) this.#offered(offer);
+      if (event.kind === "OffersMade") for (const offer of event.offers) this.#onOffer(offer);
     }
-    this.#fruitless += 1;
-    this.#pausedUntil = this.#now + idleIntervalMs(this.#fruitless);
-    this.#answerDue();
+    this.#idleCycles += 1;
+    this.#pausedUntil = this.#now + idleIntervalMs(this.#idleCycles);
+    this.#respondToDueOffers();
     if (events.length > 0) this.#cycleSoon();
-    this.#cycleAt = Math.min(this.#cycleAt, this.#patienceEnds());
+    this.#cycleAt = Math.min(this.#cycleAt, this.#nextOptimisticOfferAt());
   }
 
   /** The next time that a framework has waited, or held an offer, long enough to trigger optimistic offers. */
-  #patienceEnds(): number {
+  #nextOptimisticOfferAt(): number {
     const { allocator, offers, policy } = this.#state;
     const { optimisticAfterMs: afterMs } = policy;
     if (afterMs === null) return Number.POSITIVE_INFINITY;
     let next = Number.POSITIVE_INFINITY;
-    const note = (since: Millis): void => {
+    const consider = (since: Millis): void => {
       if (since + afterMs > this.#now) next = Math.min(next, since + afterMs);
     };
-    for (const { waitsSince } of allocator.clients.values()) if (waitsSince !== null) note(waitsSince);
-    for (const { madeAt } of offers.values()) note(madeAt);
+    for (const { waitsSince } of allocator.clients.values()) if (waitsSince !== null) consider(waitsSince);
+    for (const { madeAt } of offers.values()) consider(madeAt);
     return next;
   }
 
@@ -223,42 +223,46 @@ class Arm {
     this.#cycleAt = Math.min(this.#cycleAt, soon);
   }
 
-  #offered(offer: Offer): void {
-    this.#tally.offered(offer);
-    const { answerMs } = this.#habits(offer.frameworkId);
-    if (answerMs !== null) this.#answers.add(asMillis(this.#now + answerMs), offer.id);
+  #onOffer(offer: Offer): void {
+    this.#stats.offered(offer);
+    const { responseMs: answerMs } = this.#behavior(offer.frameworkId);
+    if (answerMs !== null) this.#responses.add(asMillis(this.#now + answerMs), offer.id);
   }
 
-  #answerDue(): void {
-    for (let id = this.#answers.takeDue(this.#now); id !== undefined; id = this.#answers.takeDue(this.#now)) {
+  #respondToDueOffers(): void {
+    for (
+      let id = this.#responses.takeDue(this.#now);
+      id !== undefined;
+      id = this.#responses.takeDue(this.#now)
+    ) {
       const offer = this.#state.offers.get(id);
       if (offer === undefined) continue;
-      this.#answer(offer);
+      this.#respond(offer);
       this.#cycleSoon();
     }
   }
 
-  #answer(offer: Offer): void {
+  #respond(offer: Offer): void {
     const { frameworkId, agentId, role, id } = offer;
-    const { taken, left } = this.#take(offer);
-    const { accepts, declines } = this.#habits(frameworkId);
-    const own = taken.length > 0 ? accepts : declines;
-    const refuseMs = refuseMsAt(own.length > 0 ? own : declines, this.#now);
+    const { taken, left: remaining } = this.#matchTasks(offer);
+    const { accepts, declines } = this.#behavior(frameworkId);
+    const filters = taken.length > 0 ? accepts : declines;
+    const refuseMs = refuseMsAt(filters.length > 0 ? filters : declines, this.#now);
     const refuseUntil = this.#refuseUntil(refuseMs);
     if (taken.length === 0) {
       evolve(this.#state, { kind: "OffersDeclined", frameworkId, offerIds: [id], refuseUntil }, this.#now);
       return;
     }
-    this.#endOverlapping(offer, left);
-    const accepted = { frameworkId, agentId, role, offerIds: [id], unused: left, refuseUntil };
+    this.#rescindOverlapping(offer, remaining);
+    const accepted = { frameworkId, agentId, role, offerIds: [id], unused: remaining, refuseUntil };
     evolve(this.#state, { kind: "OffersAccepted", ...accepted }, this.#now);
-    for (const task of taken) this.#start(task, offer);
+    for (const task of taken) this.#launch(task, offer);
   }
 
   /** Rescinds optimistic offers of the resources that are now used, as a real ACCEPT does. */
-  #endOverlapping({ id, agentId, resources }: Offer, left: Resources): void {
+  #rescindOverlapping({ id, agentId, resources }: Offer, remaining: Resources): void {
     const agent = agentOf(this.#state, agentId);
-    for (const event of rescindedForUse(this.#state, agent, [id], resources, left))
+    for (const event of rescindConflictingOffers(this.#state, agent, [id], resources, remaining))
       evolve(this.#state, event, this.#now);
   }
 
@@ -270,36 +274,36 @@ class Arm {
   }
 
   /** First fit, in recorded order. */
-  #take(offer: Offer): { readonly taken: readonly RecordedTask[]; readonly left: Resources } {
-    const waiting = this.#waiting.get(keyOf(offer.frameworkId, offer.role)) ?? [];
+  #matchTasks(offer: Offer): { readonly taken: readonly RecordedTask[]; readonly left: Resources } {
+    const waiting = this.#pending.get(keyOf(offer.frameworkId, offer.role)) ?? [];
     const taken = new Set<RecordedTask>();
-    let left = offer.resources;
+    let remaining = offer.resources;
     for (const task of waiting.slice(0, TASKS_TRIED_PER_OFFER_MAX)) {
-      if (left.length === 0) break;
-      if (!contains(left, task.demand)) continue;
-      left = without(left, task.demand);
+      if (remaining.length === 0) break;
+      if (!contains(remaining, task.demand)) continue;
+      remaining = without(remaining, task.demand);
       taken.add(task);
     }
     if (taken.size > 0) {
       const rest = waiting.filter((task) => !taken.has(task));
-      this.#waiting.set(keyOf(offer.frameworkId, offer.role), rest);
+      this.#pending.set(keyOf(offer.frameworkId, offer.role), rest);
     }
-    return { taken: [...taken], left };
+    return { taken: [...taken], left: remaining };
   }
 
-  #start(task: RecordedTask, { agentId, role, frameworkId }: Offer): void {
+  #launch(task: RecordedTask, { agentId, role, frameworkId }: Offer): void {
     const taskId = asId<TaskId>(`${task.taskId}#${this.#started++}`);
     const { demand: resources, durationMs } = task;
     const launch = { frameworkId, taskId, agentId, role, resources, wire: {}, executor: null };
     evolve(this.#state, { kind: "TaskLaunched", ...launch }, this.#now);
-    this.#tally.started(task, task.wantedAt, this.#now);
-    this.#fruitless = 0;
+    this.#stats.started(task, task.wantedAt, this.#now);
+    this.#idleCycles = 0;
     this.#pausedUntil = 0;
-    if (durationMs !== null) this.#ends.add(asMillis(this.#now + durationMs), { frameworkId, taskId });
+    if (durationMs !== null) this.#exits.add(asMillis(this.#now + durationMs), { frameworkId, taskId });
   }
 
-  #habits(frameworkId: FrameworkId) {
-    return this.#recording.habits.get(frameworkId) ?? UNKNOWN_HABITS;
+  #behavior(frameworkId: FrameworkId) {
+    return this.#recording.behaviors.get(frameworkId) ?? DEFAULT_BEHAVIOR;
   }
 
   #context(): Context {
@@ -309,7 +313,7 @@ class Arm {
 }
 
 /** A log can be idle for weeks, so the interval between cycles doubles until something happens. */
-function idleIntervalMs(fruitless: number): number {
-  const idle = fruitless - FRUITLESS_CYCLES_MAX;
+function idleIntervalMs(idleCycles: number): number {
+  const idle = idleCycles - IDLE_CYCLES_MAX;
   return idle <= 0 ? 0 : IDLE_INTERVAL_MS * 2 ** Math.min(idle - 1, IDLE_DOUBLINGS_MAX);
 }

@@ -5,7 +5,7 @@ import { type AgentId, compareText, type FrameworkId, type RoleName } from "../.
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { OFFERS_COMPARED_MAX, SAMPLES_COUNT } from "./limits.ts";
 
-export interface Row {
+export interface StatsRow {
   readonly role: RoleName;
   /** Null for the role's total. The share of a total includes the child roles. */
   readonly frameworkId: FrameworkId | null;
@@ -28,21 +28,21 @@ export interface Row {
 }
 
 /** Records that a framework received an offer from an agent. */
-export interface OfferNote {
+export interface OfferRecord {
   readonly at: number;
   readonly agentId: AgentId;
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
 }
 
-export interface Figures {
-  readonly rows: readonly Row[];
+export interface RunStats {
+  readonly rows: readonly StatsRow[];
 }
 
-export interface Run {
-  readonly figures: Figures;
+export interface RunResult {
+  readonly figures: RunStats;
   /** The first OFFERS_COMPARED_MAX offers, in order. */
-  readonly offers: readonly OfferNote[];
+  readonly offers: readonly OfferRecord[];
 }
 
 interface Counts {
@@ -59,14 +59,14 @@ interface Counts {
   readonly waitingChanges: number[];
 }
 
-export interface Whose {
+export interface FrameworkRole {
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
 }
 
-export class Tally {
+export class StatsCollector {
   readonly #counts: Map<string, Counts> = new Map();
-  readonly #offers: OfferNote[] = [];
+  readonly #offers: OfferRecord[] = [];
   readonly #from: number;
   readonly #until: number;
   #samples = 0;
@@ -78,21 +78,21 @@ export class Tally {
 
   offered({ madeAt: at, agentId, frameworkId, role }: Offer): void {
     if (this.#offers.length < OFFERS_COMPARED_MAX) this.#offers.push({ at, agentId, frameworkId, role });
-    for (const counts of this.#both({ frameworkId, role })) counts.offers += 1;
+    for (const counts of this.#roleAndFrameworkCounts({ frameworkId, role })) counts.offers += 1;
   }
 
-  started(whose: Whose, wantedAt: number, at: number): void {
-    for (const counts of this.#both(whose)) {
+  started(owner: FrameworkRole, wantedAt: number, at: number): void {
+    for (const counts of this.#roleAndFrameworkCounts(owner)) {
       counts.started += 1;
-      this.#waited(counts, wantedAt, at);
+      this.#recordWait(counts, wantedAt, at);
     }
   }
 
   /** Counts a task that is still pending at the end of the run. */
-  stillWaiting(whose: Whose, wantedAt: number): void {
-    for (const counts of this.#both(whose)) {
+  stillWaiting(owner: FrameworkRole, wantedAt: number): void {
+    for (const counts of this.#roleAndFrameworkCounts(owner)) {
       counts.waiting += 1;
-      this.#waited(counts, wantedAt, this.#until + 1);
+      this.#recordWait(counts, wantedAt, this.#until + 1);
     }
   }
 
@@ -101,9 +101,9 @@ export class Tally {
     while (this.#samples < SAMPLES_COUNT && this.#timeOf(this.#samples) < time) this.#sample(state);
   }
 
-  finish(state: ClusterState): Run {
+  finish(state: ClusterState): RunResult {
     while (this.#samples < SAMPLES_COUNT) this.#sample(state);
-    const rows = [...this.#counts.values()].sort(compareCounts).map(rowOf);
+    const rows = [...this.#counts.values()].sort(compareCounts).map(toRow);
     return { figures: { rows }, offers: this.#offers };
   }
 
@@ -117,7 +117,7 @@ export class Tally {
     return Math.max(0, Math.ceil(((time - this.#from) * (SAMPLES_COUNT - 1)) / span));
   }
 
-  #waited({ waits, waitingChanges }: Counts, wantedAt: number, until: number): void {
+  #recordWait({ waits, waitingChanges }: Counts, wantedAt: number, until: number): void {
     waits.push(Math.min(until, this.#until) - wantedAt);
     const [first, last] = [this.#sampleAt(wantedAt), this.#sampleAt(until)];
     waitingChanges[first] = (waitingChanges[first] ?? 0) + 1;
@@ -130,35 +130,37 @@ export class Tally {
     const roles = new Set<RoleName>();
     for (const { frameworkId, role } of allocator.clients.values()) {
       roles.add(role);
-      const counts = this.#of(role, frameworkId);
+      const counts = this.#countsFor(role, frameworkId);
       counts.name = state.frameworks.get(frameworkId)?.spec.name ?? counts.name;
-      this.#note(state, counts, allocatedOf(allocator, { frameworkId, role }), offered);
+      this.#recordShares(state, counts, allocatedOf(allocator, { frameworkId, role }), offered);
     }
     for (const role of roles)
-      this.#note(state, this.#of(role, null), allocatedOf(allocator, { role }), offered);
+      this.#recordShares(state, this.#countsFor(role, null), allocatedOf(allocator, { role }), offered);
     this.#samples += 1;
   }
 
-  #note(
+  #recordShares(
     state: ClusterState,
     counts: Counts,
     allocated: ReadonlyMap<string, number>,
     offered: ReadonlyMap<string, ReadonlyMap<string, number>>,
   ): void {
-    const only = offered.get(keyOf(counts)) ?? NOTHING;
-    const used = new Map([...allocated].map(([name, millis]) => [name, millis - (only.get(name) ?? 0)]));
-    counts.shares[this.#samples] = largestPart(state, used);
-    counts.offered[this.#samples] = largestPart(state, only);
+    const outstanding = offered.get(keyOf(counts)) ?? EMPTY;
+    const used = new Map(
+      [...allocated].map(([name, millis]) => [name, millis - (outstanding.get(name) ?? 0)]),
+    );
+    counts.shares[this.#samples] = dominantShare(state, used);
+    counts.offered[this.#samples] = dominantShare(state, outstanding);
   }
 
-  #both({ role, frameworkId }: Whose): readonly Counts[] {
-    return [this.#of(role, null), this.#of(role, frameworkId)];
+  #roleAndFrameworkCounts({ role, frameworkId }: FrameworkRole): readonly Counts[] {
+    return [this.#countsFor(role, null), this.#countsFor(role, frameworkId)];
   }
 
-  #of(role: RoleName, frameworkId: FrameworkId | null): Counts {
+  #countsFor(role: RoleName, frameworkId: FrameworkId | null): Counts {
     const key = keyOf({ role, frameworkId });
-    const known = this.#counts.get(key);
-    if (known !== undefined) return known;
+    const existing = this.#counts.get(key);
+    if (existing !== undefined) return existing;
     const numbers = { name: null, offers: 0, started: 0, waiting: 0 };
     const lists = { waits: [], shares: [], offered: [], waitingChanges: [] };
     const counts = { role, frameworkId, ...numbers, ...lists };
@@ -167,32 +169,32 @@ export class Tally {
   }
 }
 
-const NOTHING: ReadonlyMap<string, number> = new Map();
+const EMPTY: ReadonlyMap<string, number> = new Map();
 
 /**
  * Sums the scalars of outstanding offers in thousandths, by framework within a role and by role including its children.
  * Optimistic offers hold no resources and are skipped.
  */
 function offeredAmounts({ offers }: ClusterState): ReadonlyMap<string, ReadonlyMap<string, number>> {
-  const found = new Map<string, Map<string, number>>();
+  const sums = new Map<string, Map<string, number>>();
   for (const { role, frameworkId, resources, optimistic } of offers.values()) {
     if (optimistic === true) continue;
     const owners = [
       { role, frameworkId },
-      ...[...withAncestors(role)].map((each) => ({ role: each, frameworkId: null })),
+      ...[...withAncestors(role)].map((ancestor) => ({ role: ancestor, frameworkId: null })),
     ];
     for (const key of owners.map(keyOf)) {
-      const amounts = found.get(key) ?? new Map<string, number>();
-      found.set(key, amounts);
+      const amounts = sums.get(key) ?? new Map<string, number>();
+      sums.set(key, amounts);
       for (const { name, value } of resources)
         if (value.kind === "scalar") amounts.set(name, (amounts.get(name) ?? 0) + value.millis);
     }
   }
-  return found;
+  return sums;
 }
 
 /** The largest fraction of a cluster total, among the resources that count for fair sharing. */
-function largestPart({ allocator, policy }: ClusterState, amounts: ReadonlyMap<string, number>): number {
+function dominantShare({ allocator, policy }: ClusterState, amounts: ReadonlyMap<string, number>): number {
   let largest = 0;
   for (const [name, total] of totals(allocator)) {
     if (total === 0 || policy.fairShareExcluded.has(name)) continue;
@@ -215,7 +217,7 @@ function compareCounts(a: Counts, b: Counts): number {
   return compareText(a.role, b.role) || compareText(a.frameworkId ?? "", b.frameworkId ?? "");
 }
 
-function rowOf({ waits, shares, offered, waitingChanges, ...counts }: Counts): Row {
+function toRow({ waits, shares, offered, waitingChanges, ...counts }: Counts): StatsRow {
   const sorted = waits.sort((a, b) => a - b);
   const filled = Array.from({ length: SAMPLES_COUNT }, (_, at) => shares[at] ?? 0);
   let waitingNow = 0;

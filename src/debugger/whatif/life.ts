@@ -11,7 +11,7 @@ import { isTerminal } from "../../state/statuses.ts";
 
 type IsWaiting = (frameworkId: FrameworkId, role: RoleName) => boolean;
 
-export class Life {
+export class Lifecycle {
   readonly #state: ClusterState;
   readonly #isWaiting: IsWaiting;
   readonly #removals: Map<FrameworkId, EventOf<"FrameworkRemoved">> = new Map();
@@ -23,7 +23,7 @@ export class Life {
   }
 
   apply(event: Event, now: Millis): void {
-    if (!this.#isPossible(event)) return;
+    if (!this.#isApplicable(event)) return;
     if (event.kind === "FrameworkSuppressed") {
       const roles = this.#suppressions.get(event.frameworkId) ?? new Set();
       for (const role of event.roles) roles.add(role);
@@ -38,18 +38,18 @@ export class Life {
       const roles = this.#suppressions.get(event.frameworkId);
       for (const role of event.roles) roles?.delete(role);
     }
-    this.#makeWay(event, now);
+    this.#clearConflicts(event, now);
     if (event.kind === "AgentResourcesConverted" && !this.#isFree(event)) return;
     if (event.kind === "AgentDrained" && !this.#isEmpty(event)) return;
-    evolve(this.#state, this.#fitting(event), now);
+    evolve(this.#state, this.#withKnownExecutors(event), now);
   }
 
   /**
    * Applies the deferred suppressions and removals that no longer have to wait. @returns whether a framework was
    * removed
    */
-  carryOutDeferred(now: Millis): boolean {
-    let left = false;
+  applyDeferred(now: Millis): boolean {
+    let wasRemoved = false;
     for (const [frameworkId, roles] of this.#suppressions) {
       const done = [...roles].filter((role) => !this.#isWaiting(frameworkId, role));
       for (const role of done) roles.delete(role);
@@ -61,12 +61,12 @@ export class Life {
       if (this.#isBusy(frameworkId)) continue;
       this.#removals.delete(frameworkId);
       if (this.#state.frameworks.has(frameworkId)) evolve(this.#state, event, now);
-      left = true;
+      wasRemoved = true;
     }
-    return left;
+    return wasRemoved;
   }
 
-  endTask(frameworkId: FrameworkId, taskId: TaskId, now: Millis): void {
+  finishTask(frameworkId: FrameworkId, taskId: TaskId, now: Millis): void {
     const task = findTask(this.#state, frameworkId, taskId);
     if (task === undefined || !task.holdsResources) return;
     const status: TaskStatus = { state: "TASK_FINISHED", uuid: null, at: now, wire: {} };
@@ -76,18 +76,18 @@ export class Life {
   }
 
   rescind(
-    isMeant: (offer: Offer) => boolean,
+    predicate: (offer: Offer) => boolean,
     now: Millis,
     cause: "weights-updated" | "timeout" = "weights-updated",
   ): void {
-    const meant = [...this.#state.offers.values()].filter(isMeant);
-    if (meant.length === 0) return;
-    const offers = meant.map(({ id, frameworkId }) => ({ frameworkId, offerId: id }));
+    const matching = [...this.#state.offers.values()].filter(predicate);
+    if (matching.length === 0) return;
+    const offers = matching.map(({ id, frameworkId }) => ({ frameworkId, offerId: id }));
     evolve(this.#state, { kind: "OffersRescinded", cause, offers }, now);
   }
 
   /** Whether the framework or agent that the event refers to is in a state that allows the event. */
-  #isPossible(event: Event): boolean {
+  #isApplicable(event: Event): boolean {
     const { agents, frameworks } = this.#state;
     if (event.kind === "AgentRegistered") return !agents.has(event.agentId);
     if (event.kind === "FrameworkSubscribed") return !this.#state.completedFrameworks.has(event.frameworkId);
@@ -100,14 +100,14 @@ export class Life {
     return true;
   }
 
-  #makeWay(event: Event, now: Millis): void {
+  #clearConflicts(event: Event, now: Millis): void {
     switch (event.kind) {
       case "AgentUnreachable":
       case "AgentRemoved":
       case "AgentDrained":
         this.rescind(({ agentId }) => agentId === event.agentId, now);
         for (const [frameworkId, taskIds] of [...(this.#state.agents.get(event.agentId)?.tasks ?? [])])
-          for (const taskId of [...taskIds.keys()]) this.endTask(frameworkId, taskId, now);
+          for (const taskId of [...taskIds.keys()]) this.finishTask(frameworkId, taskId, now);
         return;
       case "AgentDeactivated":
       case "AgentDrainStarted":
@@ -143,7 +143,7 @@ export class Life {
   }
 
   /** Drops lost executors that do not exist in the simulated cluster. */
-  #fitting(event: Event): Event {
+  #withKnownExecutors(event: Event): Event {
     if (event.kind !== "AgentReregistered" && event.kind !== "AgentCorrected") return event;
     const lostExecutors = event.lostExecutors.filter(({ frameworkId, executorId }) =>
       this.#state.frameworks.get(frameworkId)?.executors.get(event.agentId)?.has(executorId),

@@ -10,7 +10,7 @@ export const SAMPLES_COUNT = 400;
 export const TASKS_TRIED_PER_OFFER_MAX = 1_000;
 
 /** The number of declined offers per framework and role that are used to estimate when a task was requested. */
-export const REFUSALS_REMEMBERED_MAX = 64;
+export const DECLINES_RETAINED_MAX = 64;
 
 /** A framework that never responded, and held an offer at least this long, is assumed to hold every offer. */
 export const HOLDS_OFFERS_AFTER_MS = 10_000;
@@ -24,7 +24,7 @@ export const STEPS_PER_REPORT = 2_000;
 /**
  * Allocation backs off after this many consecutive cycles in which all offers were declined and nothing else happened.
  */
-export const FRUITLESS_CYCLES_MAX = 20;
+export const IDLE_CYCLES_MAX = 20;
 
 /** The initial backoff. Without it, a framework that declines without a filter would receive the same offer forever. */
 export const IDLE_INTERVAL_MS = 60_000;

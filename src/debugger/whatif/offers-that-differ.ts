@@ -1,7 +1,7 @@
 // Compares the offers of two runs. The runs are identical until the first difference and mostly diverge after it, so
 // the first differences are the most informative.
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
-import type { OfferNote } from "./figures.ts";
+import type { OfferRecord } from "./figures.ts";
 import { DIFFERENCES_LISTED_MAX } from "./limits.ts";
 
 export interface OfferHolder {
@@ -27,39 +27,38 @@ export interface OfferDifferences {
   readonly first: readonly OfferDifference[];
 }
 
-interface Moment {
+interface OfferSlot {
   readonly at: number;
   readonly agentId: AgentId;
   readonly before: OfferHolder[];
   readonly after: OfferHolder[];
 }
 
-export function offersThatDiffer(
-  before: readonly OfferNote[],
-  after: readonly OfferNote[],
-): OfferDifferences {
-  const moments = new Map<string, Moment>();
-  for (const note of before) momentOf(moments, note).before.push(holderOf(note));
-  for (const note of after) momentOf(moments, note).after.push(holderOf(note));
-  const differing = [...moments.values()].filter((each) => !isAlike(each)).sort((a, b) => a.at - b.at);
+export function diffOffers(before: readonly OfferRecord[], after: readonly OfferRecord[]): OfferDifferences {
+  const slots = new Map<string, OfferSlot>();
+  for (const offer of before) slotFor(slots, offer).before.push(holderOf(offer));
+  for (const offer of after) slotFor(slots, offer).after.push(holderOf(offer));
+  const differing = [...slots.values()]
+    .filter((slot) => !hasSameRecipients(slot))
+    .sort((a, b) => a.at - b.at);
   return {
-    moments: moments.size,
+    moments: slots.size,
     differing: differing.length,
     first: differing.slice(0, DIFFERENCES_LISTED_MAX),
   };
 }
 
-function momentOf(moments: Map<string, Moment>, { at, agentId }: OfferNote): Moment {
+function slotFor(slots: Map<string, OfferSlot>, { at, agentId }: OfferRecord): OfferSlot {
   const key = `${at} ${agentId}`;
-  const known = moments.get(key) ?? { at, agentId, before: [], after: [] };
-  moments.set(key, known);
-  return known;
+  const slot = slots.get(key) ?? { at, agentId, before: [], after: [] };
+  slots.set(key, slot);
+  return slot;
 }
 
-function holderOf({ frameworkId, role }: OfferNote): OfferHolder {
+function holderOf({ frameworkId, role }: OfferRecord): OfferHolder {
   return { frameworkId, role };
 }
 
-function isAlike({ before, after }: Moment): boolean {
+function hasSameRecipients({ before, after }: OfferSlot): boolean {
   return JSON.stringify(before) === JSON.stringify(after);
 }

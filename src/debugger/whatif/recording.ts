@@ -11,9 +11,9 @@ import { evolve } from "../../state/evolve.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";
-import { type Run, Tally } from "./figures.ts";
-import { type Habits, HabitsReader } from "./habits.ts";
-import { REFUSALS_REMEMBERED_MAX, STEPS_PER_REPORT } from "./limits.ts";
+import { type RunResult, StatsCollector } from "./figures.ts";
+import { type OfferBehavior, OfferBehaviorReader } from "./habits.ts";
+import { DECLINES_RETAINED_MAX, STEPS_PER_REPORT } from "./limits.ts";
 
 export interface RecordedTask {
   readonly frameworkId: FrameworkId;
@@ -30,7 +30,7 @@ export interface RecordedTask {
 }
 
 /** The exit of a task that was already running at the start of the recording. */
-interface EndOfTask {
+interface RecordedExit {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly at: Millis;
@@ -40,16 +40,16 @@ export interface Recording {
   readonly from: Millis;
   readonly until: Millis;
   /** Changes to frameworks, agents, weights, quotas and settings. Excludes offer and task events. */
-  readonly life: readonly { readonly at: Millis; readonly event: Event }[];
+  readonly lifecycleEvents: readonly { readonly at: Millis; readonly event: Event }[];
   /** In launch order. */
   readonly tasks: readonly RecordedTask[];
-  readonly ends: readonly EndOfTask[];
-  readonly habits: ReadonlyMap<FrameworkId, Habits>;
+  readonly ends: readonly RecordedExit[];
+  readonly behaviors: ReadonlyMap<FrameworkId, OfferBehavior>;
   /** The statistics of the actual history. */
-  readonly run: Run;
+  readonly run: RunResult;
 }
 
-const LIFE: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
+const LIFECYCLE_EVENTS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   "LeaderElected",
   "FrameworkSubscribed",
   "FrameworkUpdated",
@@ -77,7 +77,7 @@ const LIFE: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   "PolicyChanged",
 ]);
 
-interface Refusal {
+interface DeclinedOffer {
   readonly at: Millis;
   readonly resources: Resources;
 }
@@ -97,33 +97,33 @@ export function* record(state: ClusterState, entries: readonly Entry[]): Generat
   const until = asMillis(Math.max(state.time, entries.at(-1)?.time ?? state.time));
   // The empty state before bootstrap has no time.
   const from = state.time > 0 ? state.time : (entries[0]?.time ?? state.time);
-  const reader = new Reader(state, from, until);
+  const builder = new RecordingBuilder(state, from, until);
   for (const [done, entry] of entries.entries()) {
     if (done % STEPS_PER_REPORT === 0) yield done;
-    for (const event of entry.events) reader.read(event, entry.time);
+    for (const event of entry.events) builder.read(event, entry.time);
   }
-  return reader.end();
+  return builder.finish();
 }
 
-class Reader {
+class RecordingBuilder {
   readonly #state: ClusterState;
   readonly #from: Millis;
   readonly #until: Millis;
-  readonly #tally: Tally;
-  readonly #habits: HabitsReader;
-  readonly #life: { at: Millis; event: Event }[] = [];
+  readonly #stats: StatsCollector;
+  readonly #behaviorReader: OfferBehaviorReader;
+  readonly #lifecycleEvents: { at: Millis; event: Event }[] = [];
   readonly #tasks: RecordedTask[] = [];
   readonly #open: Map<string, OpenTask> = new Map();
   readonly #ended: OpenTask[] = [];
   readonly #since: Map<string, Millis> = new Map();
-  readonly #refusals: Map<string, Refusal[]> = new Map();
+  readonly #declines: Map<string, DeclinedOffer[]> = new Map();
 
   constructor(state: ClusterState, from: Millis, until: Millis) {
     this.#state = state;
     this.#from = from;
     this.#until = until;
-    this.#tally = new Tally(from, until);
-    this.#habits = new HabitsReader();
+    this.#stats = new StatsCollector(from, until);
+    this.#behaviorReader = new OfferBehaviorReader();
     for (const framework of state.frameworks.values()) {
       for (const task of framework.tasks.values()) {
         if (!task.holdsResources) continue;
@@ -135,15 +135,15 @@ class Reader {
   }
 
   read(event: Event, time: Millis): void {
-    this.#tally.advance(this.#state, time);
-    if (LIFE.has(event.kind)) this.#life.push({ at: time, event });
-    this.#habits.read(this.#state, event, time);
+    this.#stats.advance(this.#state, time);
+    if (LIFECYCLE_EVENTS.has(event.kind)) this.#lifecycleEvents.push({ at: time, event });
+    this.#behaviorReader.read(this.#state, event, time);
     this.#readOffers(event, time);
     this.#readTasks(event, time);
     evolve(this.#state, event, time);
   }
 
-  end(): Recording {
+  finish(): Recording {
     for (const open of this.#ended) {
       if (open.task !== null && open.endedAt !== null) open.task.durationMs = open.endedAt - open.startedAt;
     }
@@ -153,22 +153,22 @@ class Reader {
     return {
       from: this.#from,
       until: this.#until,
-      life: this.#life,
+      lifecycleEvents: this.#lifecycleEvents,
       tasks: this.#tasks,
       ends,
-      habits: this.#habits.habits(this.#state, this.#until),
-      run: this.#tally.finish(this.#state),
+      behaviors: this.#behaviorReader.behaviors(this.#state, this.#until),
+      run: this.#stats.finish(this.#state),
     };
   }
 
   #readOffers(event: Event, time: Millis): void {
-    if (event.kind === "OffersMade") for (const offer of event.offers) this.#tally.offered(offer);
+    if (event.kind === "OffersMade") for (const offer of event.offers) this.#stats.offered(offer);
     if (event.kind === "OffersAccepted" && event.unused.length > 0)
-      this.#refused(event.frameworkId, event.role, event.unused, time);
+      this.#recordDecline(event.frameworkId, event.role, event.unused, time);
     if (event.kind === "OffersDeclined") {
       for (const offerId of event.offerIds) {
         const offer = this.#state.offers.get(offerId);
-        if (offer !== undefined) this.#refused(event.frameworkId, offer.role, offer.resources, time);
+        if (offer !== undefined) this.#recordDecline(event.frameworkId, offer.role, offer.resources, time);
       }
     }
     if (event.kind === "FrameworkSubscribed" || event.kind === "FrameworkUpdated") this.#joined(event, time);
@@ -186,30 +186,30 @@ class Reader {
     for (const role of roles) if (suppressed.includes(role)) this.#since.set(keyOf(frameworkId, role), time);
   }
 
-  #refused(frameworkId: FrameworkId, role: RoleName, resources: Resources, at: Millis): void {
+  #recordDecline(frameworkId: FrameworkId, role: RoleName, resources: Resources, at: Millis): void {
     const key = keyOf(frameworkId, role);
-    const list = this.#refusals.get(key) ?? [];
+    const list = this.#declines.get(key) ?? [];
     list.push({ at, resources });
-    if (list.length > REFUSALS_REMEMBERED_MAX) list.shift();
-    this.#refusals.set(key, list);
+    if (list.length > DECLINES_RETAINED_MAX) list.shift();
+    this.#declines.set(key, list);
   }
 
   #readTasks(event: Event, time: Millis): void {
     if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") {
       for (const launch of launchesOf(event)) this.#launched(launch, time);
     }
-    const isOver =
+    const hasExited =
       event.kind === "TaskUnreachable" ||
       (event.kind === "TaskStatusUpdated" && isTerminal(event.latestState));
-    if (isOver) this.#ends(this.#open.get(keyOf(event.frameworkId, event.taskId)), time);
+    if (hasExited) this.#close(this.#open.get(keyOf(event.frameworkId, event.taskId)), time);
     if (event.kind === "TaskRecovered") this.#recovered(event);
     if (event.kind === "FrameworkRemoved" || event.kind === "AgentRemoved") {
       for (const open of [...this.#open.values()]) {
-        const isMeant =
+        const isAffected =
           event.kind === "AgentRemoved"
             ? open.agentId === event.agentId
             : open.frameworkId === event.frameworkId;
-        if (isMeant) this.#ends(open, time);
+        if (isAffected) this.#close(open, time);
       }
     }
   }
@@ -217,23 +217,23 @@ class Reader {
   #launched(event: TaskLaunched, time: Millis): void {
     const { frameworkId, taskId, role, agentId } = event;
     const demand = demandOf(event);
-    const wantedAt = this.#wantedSince(frameworkId, role, demand, time);
-    const task: RecordedTask = { frameworkId, taskId, role, demand, wantedAt, durationMs: null };
+    const requestedAt = this.#estimateRequestTime(frameworkId, role, demand, time);
+    const task: RecordedTask = { frameworkId, taskId, role, demand, wantedAt: requestedAt, durationMs: null };
     this.#tasks.push(task);
-    this.#tally.started(task, wantedAt, time);
+    this.#stats.started(task, requestedAt, time);
     const open = { frameworkId, taskId, agentId, startedAt: time, task, endedAt: null };
     this.#open.set(keyOf(frameworkId, taskId), open);
   }
 
-  #wantedSince(frameworkId: FrameworkId, role: RoleName, demand: Resources, time: Millis): Millis {
+  #estimateRequestTime(frameworkId: FrameworkId, role: RoleName, demand: Resources, time: Millis): Millis {
     const key = keyOf(frameworkId, role);
-    const refusal = this.#refusals
+    const decline = this.#declines
       .get(key)
       ?.findLast(({ at, resources }) => at < time && contains(resources, demand));
-    return asMillis(Math.max(this.#from, this.#since.get(key) ?? this.#from, refusal?.at ?? this.#from));
+    return asMillis(Math.max(this.#from, this.#since.get(key) ?? this.#from, decline?.at ?? this.#from));
   }
 
-  #ends(open: OpenTask | undefined, time: Millis): void {
+  #close(open: OpenTask | undefined, time: Millis): void {
     if (open === undefined) return;
     open.endedAt = time;
     this.#ended.push(open);

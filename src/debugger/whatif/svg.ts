@@ -2,7 +2,7 @@
 // policy and the simulated other policy. The similarity of the first two shows how reliable the third is.
 
 import { maxOf } from "../../kernel/lists.ts";
-import type { Figures, Row } from "./figures.ts";
+import type { RunStats, StatsRow } from "./figures.ts";
 import type { WhatifReport } from "./whatif.ts";
 
 const WIDTH = 1_240;
@@ -16,7 +16,7 @@ const LEGEND_LEFT = 1_040;
 const ROLES_SHOWN_MAX = 12;
 const NAME_CHARACTERS_SHOWN_MAX = 24;
 /** Grid lines, not counting the x-axis. */
-const LINES = 4;
+const GRID_LINES = 4;
 const TICKS_MAX = 8;
 /** The Okabe-Ito palette, which is safe for color blindness. Dashed lines are used when the colors repeat. */
 const COLORS = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"];
@@ -27,24 +27,24 @@ interface Plot {
   /** The value at the top of the y-axis. */
   readonly largest: number;
   readonly label: (value: number) => string;
-  readonly values: (row: Row) => readonly number[];
+  readonly values: (row: StatsRow) => readonly number[];
 }
 
 /**
  * Plots the roles that have the largest shares or pending tasks in any run. All panels use the same colors and scales.
  */
-export function sharesSvg(report: WhatifReport): string {
-  const runs: readonly (readonly [Figures, string])[] = [
+export function renderSharesSvg(report: WhatifReport): string {
+  const runs: readonly (readonly [RunStats, string])[] = [
     [report.recorded, "actual history"],
     [report.baseline, "recorded policy, simulated"],
     [report.other, "other policy, simulated"],
   ];
-  const roles = shownRoles(runs.map(([figures]) => figures));
-  const most = maxOf(
+  const roles = selectRoles(runs.map(([figures]) => figures));
+  const peak = maxOf(
     runs.flatMap(([{ rows }]) => roleRows(rows).map(peakOf)),
     1,
   );
-  const largest = LINES * Math.ceil(most / LINES);
+  const largest = GRID_LINES * Math.ceil(peak / GRID_LINES);
   const height = runs.length * PANEL_HEIGHT + 10;
   return [
     `<svg xmlns="http://www.w3.org/2000/svg" width="${WIDTH}" height="${height}" viewBox="0 0 ${WIDTH} ${height}" role="img" font-family="sans-serif" font-size="12">`,
@@ -56,15 +56,15 @@ export function sharesSvg(report: WhatifReport): string {
   ].join("\n");
 }
 
-function roleRows(rows: readonly Row[]): readonly Row[] {
+function roleRows(rows: readonly StatsRow[]): readonly StatsRow[] {
   return rows.filter(({ frameworkId }) => frameworkId === null);
 }
 
-function peakOf({ waitingTasks }: Row): number {
-  return waitingTasks.reduce((most, count) => Math.max(most, count), 0);
+function peakOf({ waitingTasks }: StatsRow): number {
+  return waitingTasks.reduce((peak, count) => Math.max(peak, count), 0);
 }
 
-function shownRoles(runs: readonly Figures[]): readonly string[] {
+function selectRoles(runs: readonly RunStats[]): readonly string[] {
   const weights = new Map<string, number>();
   const rows = runs.flatMap((run) => roleRows(run.rows));
   for (const row of rows) {
@@ -77,11 +77,11 @@ function shownRoles(runs: readonly Figures[]): readonly string[] {
 
 function panel(
   { from, until }: WhatifReport,
-  figures: Figures,
+  figures: RunStats,
   roles: readonly string[],
   title: string,
   y: number,
-  mostWaiting: number,
+  pendingMax: number,
 ): string {
   const seconds = (until - from) / 1_000;
   const shares: Plot = {
@@ -94,7 +94,7 @@ function panel(
   const waiting: Plot = {
     left: WAITING_LEFT,
     title: "Tasks waiting",
-    largest: mostWaiting,
+    largest: pendingMax,
     label: String,
     values: (row) => row.waitingTasks,
   };
@@ -107,14 +107,14 @@ function panel(
   ].join("\n");
 }
 
-function plot(of: Plot, figures: Figures, roles: readonly string[], seconds: number): readonly string[] {
-  const { left, title, largest, label, values } = of;
+function plot(spec: Plot, figures: RunStats, roles: readonly string[], seconds: number): readonly string[] {
+  const { left, title, largest, label, values } = spec;
   const lines = [`<text x="${left}" y="${TOP - 14}" font-size="14">${title}</text>`];
-  for (let line = 0; line <= LINES; line++) {
-    const part = line / LINES;
-    const y = coordinate(TOP + PLOT_HEIGHT * (1 - part));
+  for (let line = 0; line <= GRID_LINES; line++) {
+    const fraction = line / GRID_LINES;
+    const y = coordinate(TOP + PLOT_HEIGHT * (1 - fraction));
     lines.push(`<line x1="${left}" y1="${y}" x2="${left + PLOT_WIDTH}" y2="${y}" stroke="#dddddd"/>`);
-    lines.push(`<text x="${left - 8}" y="${y}" dy="4" text-anchor="end">${label(largest * part)}</text>`);
+    lines.push(`<text x="${left - 8}" y="${y}" dy="4" text-anchor="end">${label(largest * fraction)}</text>`);
   }
   for (const at of ticks(seconds)) {
     const x = coordinate(left + (PLOT_WIDTH * at) / Math.max(seconds, Number.MIN_VALUE));
@@ -123,9 +123,9 @@ function plot(of: Plot, figures: Figures, roles: readonly string[], seconds: num
     );
     lines.push(`<text x="${x}" y="${TOP + PLOT_HEIGHT + 18}" text-anchor="middle">${at} s</text>`);
   }
-  for (const [place, role] of roles.entries()) {
+  for (const [seriesIndex, role] of roles.entries()) {
     const row = figures.rows.find((each) => each.role === role && each.frameworkId === null);
-    lines.push(curve(row === undefined ? [0] : values(row), left, largest, place));
+    lines.push(polyline(row === undefined ? [0] : values(row), left, largest, seriesIndex));
   }
   return lines;
 }
@@ -140,32 +140,32 @@ function ticks(seconds: number): readonly number[] {
   return Array.from({ length: count + 1 }, (_, at) => Number((at * step).toPrecision(6)));
 }
 
-function curve(values: readonly number[], left: number, largest: number, place: number): string {
+function polyline(values: readonly number[], left: number, largest: number, seriesIndex: number): string {
   const points = values.map((value, at) => {
     const x = left + (PLOT_WIDTH * at) / Math.max(1, values.length - 1);
     const y = TOP + PLOT_HEIGHT * (1 - Math.min(1, value / largest));
     return `${coordinate(x)},${coordinate(y)}`;
   });
-  return `<polyline points="${points.join(" ")}" fill="none" stroke-width="1.5" ${stroke(place)}/>`;
+  return `<polyline points="${points.join(" ")}" fill="none" stroke-width="1.5" ${stroke(seriesIndex)}/>`;
 }
 
-function legend(role: string, place: number): readonly string[] {
+function legend(role: string, seriesIndex: number): readonly string[] {
   const x = LEGEND_LEFT;
-  const y = TOP + 6 + place * 16;
+  const y = TOP + 6 + seriesIndex * 16;
   const name = [...role];
-  const shown =
+  const label =
     name.length > NAME_CHARACTERS_SHOWN_MAX
       ? `${name.slice(0, NAME_CHARACTERS_SHOWN_MAX - 1).join("")}…`
       : role;
   return [
-    `<line x1="${x}" y1="${y}" x2="${x + 20}" y2="${y}" stroke-width="2" ${stroke(place)}/>`,
-    `<text x="${x + 26}" y="${y}" dy="4">${escapeXml(shown)}</text>`,
+    `<line x1="${x}" y1="${y}" x2="${x + 20}" y2="${y}" stroke-width="2" ${stroke(seriesIndex)}/>`,
+    `<text x="${x + 26}" y="${y}" dy="4">${escapeXml(label)}</text>`,
   ];
 }
 
-function stroke(place: number): string {
-  const color = COLORS[place % COLORS.length] ?? "#000000";
-  return place < COLORS.length ? `stroke="${color}"` : `stroke="${color}" stroke-dasharray="5 3"`;
+function stroke(seriesIndex: number): string {
+  const color = COLORS[seriesIndex % COLORS.length] ?? "#000000";
+  return seriesIndex < COLORS.length ? `stroke="${color}"` : `stroke="${color}" stroke-dasharray="5 3"`;
 }
 
 function coordinate(value: number): string {

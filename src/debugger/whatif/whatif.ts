@@ -7,15 +7,15 @@ import type { Entry } from "../../state/codec.ts";
 import type { Event, RoleQuota, RoleWeight } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyChanges, type RecordedPolicy, recordedSettings } from "../../state/policy.ts";
-import { shownAt } from "../../state/shown-times.ts";
-import { stateOf } from "../replay.ts";
+import { toWallTime } from "../../state/shown-times.ts";
+import { stateFromSnapshot } from "../replay.ts";
 import { simulate } from "./arm.ts";
-import type { Figures, OfferNote, Run } from "./figures.ts";
+import type { OfferRecord, RunResult, RunStats } from "./figures.ts";
 import { EVENTS_MAX } from "./limits.ts";
-import { type OfferDifferences, offersThatDiffer } from "./offers-that-differ.ts";
+import { diffOffers, type OfferDifferences } from "./offers-that-differ.ts";
 import { record } from "./recording.ts";
 
-export interface OtherPolicy {
+export interface PolicyOverride {
   /** Ignores the recorded weights and quotas: all weights are 1, and there are no guarantees or limits. */
   readonly plain: boolean;
   /** Settings that override the recorded ones for the whole run. */
@@ -29,15 +29,15 @@ export interface WhatifReport {
   readonly from: number;
   readonly until: number;
   readonly policy: ReportedPolicy;
-  readonly recorded: Figures;
-  readonly baseline: Figures;
-  readonly other: Figures;
+  readonly recorded: RunStats;
+  readonly baseline: RunStats;
+  readonly other: RunStats;
   /** Compares the offers of the two simulated runs. */
   readonly offers: OfferDifferences;
 }
 
 /** The requested policy, in serializable form. */
-export interface ReportedPolicy extends Pick<OtherPolicy, "plain" | "weights" | "quotas"> {
+export interface ReportedPolicy extends Pick<PolicyOverride, "plain" | "weights" | "quotas"> {
   readonly settings: RecordedPolicy;
 }
 
@@ -54,39 +54,42 @@ export interface Progress {
 export function* whatif(
   snapshot: Uint8Array,
   entries: readonly Entry[],
-  policy: OtherPolicy,
+  policy: PolicyOverride,
 ): Generator<Progress, Result<WhatifReport, string>> {
-  const problem = problemOf(snapshot, entries, policy);
-  if (problem !== null) return err(problem);
-  const start = fresh(snapshot);
+  const error = validateInput(snapshot, entries, policy);
+  if (error !== null) return err(error);
+  const start = restoreState(snapshot);
   const clocks = { time: start.time, wall: start.wall };
   const total = Math.max(1, entries.length);
-  const recording = yield* staged("recording", total, record(start, entries));
+  const recording = yield* withProgress("recording", total, record(start, entries));
   const span = Math.max(1, recording.until - recording.from);
-  const same = simulate(fresh(snapshot), recording, [], (event) => event);
-  const baseline = yield* staged("recorded policy", span, same);
-  const state = fresh(snapshot);
-  const changed = simulate(state, recording, policyEvents(state, policy), (event) =>
-    overridden(event, policy),
+  const baselineRun = simulate(restoreState(snapshot), recording, [], (event) => event);
+  const baseline = yield* withProgress("recorded policy", span, baselineRun);
+  const state = restoreState(snapshot);
+  const otherRun = simulate(state, recording, policyEvents(state, policy), (event) =>
+    applyOverride(event, policy),
   );
-  const other = yield* staged("other policy", span, changed);
+  const other = yield* withProgress("other policy", span, otherRun);
   return ok({
-    from: shownAt(clocks, recording.from),
-    until: shownAt(clocks, recording.until),
-    policy: recordable(policy),
+    from: toWallTime(clocks, recording.from),
+    until: toWallTime(clocks, recording.until),
+    policy: toReportedPolicy(policy),
     recorded: recording.run.figures,
     baseline: baseline.figures,
     other: other.figures,
-    offers: offersThatDiffer(shownNotes(clocks, baseline), shownNotes(clocks, other)),
+    offers: diffOffers(toWallClockOffers(clocks, baseline), toWallClockOffers(clocks, other)),
   });
 }
 
 /** Converts offer times from the cluster clock, on which the simulation runs, to wall-clock time. */
-function shownNotes(clocks: Pick<ClusterState, "time" | "wall">, { offers }: Run): readonly OfferNote[] {
-  return offers.map((note) => ({ ...note, at: shownAt(clocks, asMillis(note.at)) }));
+function toWallClockOffers(
+  clocks: Pick<ClusterState, "time" | "wall">,
+  { offers }: RunResult,
+): readonly OfferRecord[] {
+  return offers.map((offer) => ({ ...offer, at: toWallTime(clocks, asMillis(offer.at)) }));
 }
 
-function* staged<Value>(
+function* withProgress<Value>(
   stage: Progress["stage"],
   total: number,
   work: Generator<number, Value>,
@@ -98,18 +101,22 @@ function* staged<Value>(
   }
 }
 
-function recordable({ plain, weights, quotas, settings }: OtherPolicy): ReportedPolicy {
+function toReportedPolicy({ plain, weights, quotas, settings }: PolicyOverride): ReportedPolicy {
   return { plain, weights, quotas, settings: recordedSettings(settings) };
 }
 
-function fresh(snapshot: Uint8Array): ClusterState {
-  const state = stateOf(snapshot);
+function restoreState(snapshot: Uint8Array): ClusterState {
+  const state = stateFromSnapshot(snapshot);
   if (!state.ok) throw new Error(state.error.message);
   return state.value;
 }
 
-function problemOf(snapshot: Uint8Array, entries: readonly Entry[], policy: OtherPolicy): string | null {
-  const state = stateOf(snapshot);
+function validateInput(
+  snapshot: Uint8Array,
+  entries: readonly Entry[],
+  policy: PolicyOverride,
+): string | null {
+  const state = stateFromSnapshot(snapshot);
   if (!state.ok) return `cannot decode the state: ${state.error.message}`;
   const events = entries.reduce((sum, entry) => sum + entry.events.length, 0);
   if (events > EVENTS_MAX)
@@ -139,21 +146,22 @@ function isKnown(role: RoleName, known: ReadonlySet<string>): boolean {
 
 function policyEvents(
   state: ClusterState,
-  { plain, settings, weights, quotas }: OtherPolicy,
+  { plain, settings, weights, quotas }: PolicyOverride,
 ): readonly Event[] {
-  const ones = plain ? [...state.weights.keys()].map((role) => ({ role, weightMillis: 1_000 })) : [];
-  const none = plain ? [...state.allocator.quotas.keys()].map((role) => ({ role, quota: null })) : [];
+  const weightResets = plain ? [...state.weights.keys()].map((role) => ({ role, weightMillis: 1_000 })) : [];
+  const quotaResets = plain ? [...state.allocator.quotas.keys()].map((role) => ({ role, quota: null })) : [];
   const events: Event[] = [];
-  if (ones.length + weights.length > 0)
-    events.push({ kind: "WeightsUpdated", weights: [...ones, ...weights] });
-  if (none.length + quotas.length > 0) events.push({ kind: "QuotasUpdated", quotas: [...none, ...quotas] });
+  if (weightResets.length + weights.length > 0)
+    events.push({ kind: "WeightsUpdated", weights: [...weightResets, ...weights] });
+  if (quotaResets.length + quotas.length > 0)
+    events.push({ kind: "QuotasUpdated", quotas: [...quotaResets, ...quotas] });
   const changes = policyChanges(state.policy, { ...state.policy, ...settings });
   if (Object.keys(changes).length > 0) events.push({ kind: "PolicyChanged", changes });
   return events;
 }
 
 /** Removes from a recorded change the roles and settings that the other policy overrides. */
-function overridden(event: Event, { plain, settings, weights, quotas }: OtherPolicy): Event | null {
+function applyOverride(event: Event, { plain, settings, weights, quotas }: PolicyOverride): Event | null {
   if (event.kind === "WeightsUpdated") {
     const rest = event.weights.filter(({ role }) => !plain && !weights.some((each) => each.role === role));
     return rest.length === 0 ? null : { ...event, weights: rest };

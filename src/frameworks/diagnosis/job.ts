@@ -1,8 +1,8 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 import type { Run, Task } from "../jobs/core/model.ts";
-import type { Work } from "../jobs/definitions/types.ts";
+import type { RunSpec } from "../jobs/definitions/types.ts";
 import { failureCause } from "./failure.ts";
-import { type Cause, type Diagnosis, relevant } from "./model.ts";
+import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
 import type { Requirements } from "./placement.ts";
 import type { Environment } from "./service.ts";
 
@@ -21,13 +21,13 @@ export function diagnoseJob(
   const running = runs
     .flatMap(({ tasks }) => tasks)
     .filter((task) => task.state === "TASK_RUNNING" && environment.absence(task) === null).length;
-  const causes = runs.flatMap((each) => [
-    ...each.tasks.flatMap((task) => taskCauses(each.run, task, environment)),
-    ...(isPending(each) ? environment.placement(requirementsOf(each.run.work)) : []),
+  const causes = runs.flatMap((activeRun) => [
+    ...activeRun.tasks.flatMap((task) => taskCauses(activeRun.run, task, environment)),
+    ...(isPending(activeRun) ? environment.placement(requirementsOf(activeRun.run.work)) : []),
   ]);
   if (runs.length === 0 && last?.end?.outcome === "failed")
     causes.push({ kind: "run-failed", runId: last.id, message: last.end.message ?? "no details" });
-  return { kind: "job", name, wanted: null, running, causes: relevant(causes) };
+  return { kind: "job", name, wanted: null, running, causes: relevantCauses(causes) };
 }
 
 function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Cause[] {
@@ -46,7 +46,7 @@ function isPending({ run: { work, stopping }, tasks }: ActiveRun): boolean {
   return tasks.length < work.instances || tasks.some(({ phase }) => phase === "waiting");
 }
 
-function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement }: Work): Requirements {
+function requirementsOf({ role = "*", cpus, mem, disk, gpus, placement }: RunSpec): Requirements {
   return {
     role,
     acceptedRoles: [],

@@ -78,8 +78,8 @@ export function isTransient({ kind }: Cause): boolean {
 }
 
 /** Drops duplicates. Also drops transient causes, unless all causes are transient. */
-export function relevant(causes: readonly Cause[]): readonly Cause[] {
+export function relevantCauses(causes: readonly Cause[]): readonly Cause[] {
   const real = causes.filter((cause) => !isTransient(cause));
-  const shown = real.length > 0 ? real : causes;
-  return shown.filter(({ kind }, at) => shown.findIndex((other) => other.kind === kind) === at);
+  const candidates = real.length > 0 ? real : causes;
+  return candidates.filter(({ kind }, at) => candidates.findIndex((other) => other.kind === kind) === at);
 }

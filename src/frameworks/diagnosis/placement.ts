@@ -3,7 +3,7 @@ import type { Resource } from "../../contract/types.ts";
 import type { AppConstraint, AppDefinition } from "../services/definitions/types.ts";
 import type { Instance, Place } from "../services/model.ts";
 import { Constraints } from "../services/placement/constraints.ts";
-import { isIn } from "../services/placement/port-ranges.ts";
+import { containsPort } from "../services/placement/port-ranges.ts";
 import { ownerOf, roleOf, UNRESERVED } from "../services/placement/reservations.ts";
 import type { AbsentAgent, Cause, QuotaBound } from "./model.ts";
 
@@ -42,52 +42,59 @@ export interface Requirements {
   readonly resident?: { readonly instanceId: string; readonly place: Place };
 }
 
-export function placementCauses(needs: Requirements, cluster: ClusterView): readonly Cause[] {
+export function placementCauses(requirements: Requirements, cluster: ClusterView): readonly Cause[] {
   if (!cluster.isSchedulerConnected) return [{ kind: "scheduler-disconnected" }];
-  const home = needs.resident?.place;
-  const absent = home === undefined ? null : cluster.absence(home);
+  const volumeAgent = requirements.resident?.place;
+  const absent = volumeAgent === undefined ? null : cluster.absence(volumeAgent);
   if (absent !== null) return [{ kind: "volume-agent-absent", agent: absent, taskIds: [] }];
-  const all = cluster.agents().filter(({ place }) => home === undefined || place.agentId === home.agentId);
+  const all = cluster
+    .agents()
+    .filter(({ place }) => volumeAgent === undefined || place.agentId === volumeAgent.agentId);
   if (all.length === 0) return [{ kind: "no-agents" }];
-  const matching = meetingConstraints(all, needs);
+  const matching = filterByConstraints(all, requirements);
   if ("kind" in matching) return [matching];
-  const eligible = fitting(matching, needs, "total");
+  const eligible = filterByResources(matching, requirements, "total");
   if ("kind" in eligible) return [eligible];
   // The resources of a resident instance are reserved, so its quota is already charged for them.
-  const quota = home === undefined ? quotaCause(needs, cluster) : undefined;
-  return quota?.quota.kind === "limit" ? [quota] : amongEligible(eligible, needs, cluster, quota);
+  const quota = volumeAgent === undefined ? quotaCause(requirements, cluster) : undefined;
+  return quota?.quota.kind === "limit"
+    ? [quota]
+    : explainEligibleAgents(eligible, requirements, cluster, quota);
 }
 
-function amongEligible(
+function explainEligibleAgents(
   eligible: readonly AgentView[],
-  needs: Requirements,
+  requirements: Requirements,
   cluster: ClusterView,
   guarantee: Cause | undefined,
 ): readonly Cause[] {
-  const obstacles = eligible.map((agent) => obstacleOf(agent, needs, cluster));
+  const obstacles = eligible.map((agent) => obstacleOf(agent, requirements, cluster));
   const offered = eligible.filter((_, at) => obstacles[at] === undefined);
   const others = obstacles.filter((cause) => cause !== undefined);
   if (offered.length === 0) return others;
-  const free = fitting(offered, needs, "free");
+  const free = filterByResources(offered, requirements, "free");
   return "kind" in free ? [free, ...others] : [guarantee ?? { kind: "waiting-for-offer" }];
 }
 
-function obstacleOf(agent: AgentView, needs: Requirements, cluster: ClusterView): Cause | undefined {
+function obstacleOf(agent: AgentView, requirements: Requirements, cluster: ClusterView): Cause | undefined {
   const absent = cluster.absence(agent.place);
   if (absent !== null) return { kind: "agent-unreachable", agent: absent, taskIds: [] };
-  const hasGpus = needs.avoidsGpus && agent.free.some(({ name }) => name === "gpus");
+  const hasGpus = requirements.avoidsGpus && agent.free.some(({ name }) => name === "gpus");
   const reason = agent.exclusion ?? (hasGpus ? "reserved for tasks that use its GPUs" : null);
   return reason === null ? undefined : { kind: "agent-excluded", host: agent.place.host, reason };
 }
 
-function meetingConstraints(all: readonly AgentView[], needs: Requirements): readonly AgentView[] | Cause {
-  const allowsRemote = needs.constraints.some(([field]) => field === "@region");
+function filterByConstraints(
+  all: readonly AgentView[],
+  requirements: Requirements,
+): readonly AgentView[] | Cause {
+  const allowsRemote = requirements.constraints.some(([field]) => field === "@region");
   let agents = all.filter(({ isRemote }) => allowsRemote || !isRemote);
   if (agents.length === 0)
     return { kind: "constraint", constraint: "@region (default: the masters' region)" };
   const checker = new Constraints();
-  const neighbours = { instances: needs.neighbours, since: "" };
-  for (const constraint of needs.constraints) {
+  const neighbours = { instances: requirements.neighbours, since: "" };
+  for (const constraint of requirements.constraints) {
     // Reuses the scheduler's evaluator, which reads no other field of the definition.
     const definition = { constraints: [constraint] } as unknown as AppDefinition;
     agents = agents.filter(({ place }) => checker.areMet({ kind: "app", definition }, place, neighbours));
@@ -97,47 +104,51 @@ function meetingConstraints(all: readonly AgentView[], needs: Requirements): rea
 }
 
 /** Returns the agents that satisfy all resource requirements, or the first requirement that eliminates them all. */
-function fitting(
+function filterByResources(
   all: readonly AgentView[],
-  needs: Requirements,
-  part: "total" | "free",
+  requirements: Requirements,
+  basis: "total" | "free",
 ): readonly AgentView[] | Cause {
-  let left = all.map((agent) => ({ agent, usable: agent[part].filter((r) => isUsable(r, needs, part)) }));
-  for (const [resource, needed] of Object.entries(needs.scalars)) {
-    const available = left.reduce((most, { usable }) => Math.max(most, amountOf(usable, resource)), 0);
-    left = left.filter(({ usable }) => amountOf(usable, resource) >= needed);
-    if (left.length === 0)
-      return { kind: "insufficient-resources", resource, needed, available, isTooLarge: part === "total" };
+  let candidates = all.map((agent) => ({
+    agent,
+    usable: agent[basis].filter((r) => isUsable(r, requirements, basis)),
+  }));
+  for (const [resource, needed] of Object.entries(requirements.scalars)) {
+    const available = candidates.reduce((most, { usable }) => Math.max(most, amountOf(usable, resource)), 0);
+    candidates = candidates.filter(({ usable }) => amountOf(usable, resource) >= needed);
+    if (candidates.length === 0)
+      return { kind: "insufficient-resources", resource, needed, available, isTooLarge: basis === "total" };
   }
-  for (const port of needs.ports) {
-    left = left.filter(({ usable }) => hasPort(usable, port, needs.ports.length));
-    if (left.length === 0) return { kind: "port", port: port || null, isInUse: part === "free" };
+  for (const port of requirements.ports) {
+    candidates = candidates.filter(({ usable }) => hasPort(usable, port, requirements.ports.length));
+    if (candidates.length === 0) return { kind: "port", port: port || null, isInUse: basis === "free" };
   }
-  return left.map(({ agent }) => agent);
+  return candidates.map(({ agent }) => agent);
 }
 
-function isUsable(resource: Resource, needs: Requirements, part: "total" | "free"): boolean {
+function isUsable(resource: Resource, requirements: Requirements, basis: "total" | "free"): boolean {
   if ((resource.disk?.persistence ?? resource.shared ?? resource.revocable) !== undefined) return false;
   const owner = ownerOf(resource)?.instanceId;
   // A reservation for another instance is in use, but still part of the agent's capacity.
-  if (owner !== undefined) return part === "total" || owner === needs.resident?.instanceId;
+  if (owner !== undefined) return basis === "total" || owner === requirements.resident?.instanceId;
   const role = roleOf(resource);
-  const accepted = needs.acceptedRoles.length === 0 ? [UNRESERVED, needs.role] : needs.acceptedRoles;
-  return accepted.includes(role) && (role === UNRESERVED || `${needs.role}/`.startsWith(`${role}/`));
+  const accepted =
+    requirements.acceptedRoles.length === 0 ? [UNRESERVED, requirements.role] : requirements.acceptedRoles;
+  return accepted.includes(role) && (role === UNRESERVED || `${requirements.role}/`.startsWith(`${role}/`));
 }
 
 function amountOf(resources: readonly Resource[], name: string): number {
-  return rounded(resources.reduce((sum, r) => sum + (r.name === name ? (r.scalar?.value ?? 0) : 0), 0));
+  return roundAmount(resources.reduce((sum, r) => sum + (r.name === name ? (r.scalar?.value ?? 0) : 0), 0));
 }
 
 /** Rounds to thousandths, the master's precision. */
-export function rounded(amount: number): number {
+export function roundAmount(amount: number): number {
   return Math.round(amount * 1_000) / 1_000;
 }
 
 function hasPort(resources: readonly Resource[], port: number, count: number): boolean {
   const ranges = resources.flatMap(({ name, ranges }) => (name === "ports" ? (ranges?.range ?? []) : []));
-  if (port !== 0) return isIn(ranges, port);
+  if (port !== 0) return containsPort(ranges, port);
   return ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, 0) >= count;
 }
 

@@ -2,14 +2,20 @@
 // state.
 import type { RecordedFailure } from "../services/core/failures.ts";
 import { isServing } from "../services/core/serving.ts";
-import { configOf, countOf, hasHealthChecks, healthChecksOf, isOnEveryAgent } from "../services/core/spec.ts";
+import {
+  configVersionOf,
+  hasHealthChecks,
+  healthChecksOf,
+  instanceCountOf,
+  isOnEveryAgent,
+} from "../services/core/spec.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
-import { needsOf } from "../services/placement/needs.ts";
+import { resourceRequestsOf } from "../services/placement/needs.ts";
 import { portsOf } from "../services/placement/spec-ports.ts";
 import { volumesOf } from "../services/placement/volumes.ts";
 import { failureCause } from "./failure.ts";
-import { type Cause, type Diagnosis, relevant } from "./model.ts";
-import { type ClusterView, type Requirements, rounded } from "./placement.ts";
+import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
+import { type ClusterView, type Requirements, roundAmount } from "./placement.ts";
 
 export interface ServiceRecords {
   readonly spec: RunSpec;
@@ -32,16 +38,16 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   const lostIds = new Set(lost.map(({ id }) => id));
   const present = live.filter(({ id }) => !lostIds.has(id));
   const running = present.filter(({ condition }) => condition === "Running");
-  const failures = countOf(spec) === 0 ? [] : failureCauses(service, live);
+  const failures = instanceCountOf(spec) === 0 ? [] : failureCauses(service, live);
   const starting = present.filter(({ condition }) => STARTING.has(condition)).length;
-  const causes = relevant([
+  const causes = relevantCauses([
     ...absenceCauses(lost, environment),
     // A process that crashes also fails its checks.
     ...(failures.length > 0 ? failures : checkCauses(service, running)),
-    ...pendingOf(service, live).flatMap(environment.placement),
+    ...pendingRequirements(service, live).flatMap(environment.placement),
     ...(starting === 0 ? [] : [{ kind: "starting", count: starting } as const]),
   ]);
-  const wanted = isOnEveryAgent(spec) ? null : countOf(spec);
+  const wanted = isOnEveryAgent(spec) ? null : instanceCountOf(spec);
   return { kind: "service", name: spec.definition.id, wanted, running: running.length, causes };
 }
 
@@ -66,8 +72,8 @@ function isResident({ place }: Instance): boolean {
 
 function isCurrent({ spec, specAt }: ServiceRecords, version: string): boolean {
   if (version === spec.definition.version) return true;
-  const own = specAt(version);
-  return own !== undefined && configOf(own) === configOf(spec);
+  const versionSpec = specAt(version);
+  return versionSpec !== undefined && configVersionOf(versionSpec) === configVersionOf(spec);
 }
 
 function failureCauses(service: ServiceRecords, live: readonly Instance[]): readonly Cause[] {
@@ -78,8 +84,8 @@ function failureCauses(service: ServiceRecords, live: readonly Instance[]): read
   const isWaiting = instance?.condition === "Scheduled";
   // Older releases recorded no streak.
   const count = streak?.count ?? Number(isWaiting && (state === "TASK_FAILED" || state === "TASK_ERROR"));
-  const isBack = instance === undefined || isServing(spec, instance);
-  if (count === 0 || (count === 1 && isBack)) return [];
+  const hasRecovered = instance === undefined || isServing(spec, instance);
+  if (count === 0 || (count === 1 && hasRecovered)) return [];
   if (state === "TASK_KILLED")
     return [{ kind: "health-check", check: healthCheckText(spec), message, restarts: count }];
   const nextAttemptAt = isWaiting ? (delay?.until ?? null) : null;
@@ -113,7 +119,7 @@ function readinessCheckText(spec: RunSpec): string {
 }
 
 /** Returns the requirements of the pending instances. Interchangeable instances share one entry. */
-function pendingOf(service: ServiceRecords, live: readonly Instance[]): readonly Requirements[] {
+function pendingRequirements(service: ServiceRecords, live: readonly Instance[]): readonly Requirements[] {
   const waiting = live.filter(({ condition }) => condition === "Scheduled");
   const residents = waiting.filter(isResident);
   const isMissing = waiting.length > residents.length || isUnplaced(service, live);
@@ -123,7 +129,7 @@ function pendingOf(service: ServiceRecords, live: readonly Instance[]): readonly
 /** An instance that has never been placed is not persisted, so it shows only as a shortfall. */
 function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean {
   const { spec, deployment, instances } = service;
-  const count = countOf(spec);
+  const count = instanceCountOf(spec);
   if (isOnEveryAgent(spec)) return count > 0 && live.length === 0;
   const actions = (deployment?.steps.slice(deployment.step) ?? []).map((step) =>
     step.find(({ specId }) => specId === spec.definition.id),
@@ -142,12 +148,12 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
 function requirementsOf(service: ServiceRecords, resident: Instance | undefined): Requirements {
   const { spec, instances } = service;
   const sum = (name: "cpus" | "mem" | "disk" | "gpus") =>
-    rounded(needsOf(spec).reduce((all, need) => all + (need[name] ?? 0), 0));
+    roundAmount(resourceRequestsOf(spec).reduce((all, need) => all + (need[name] ?? 0), 0));
   const volumes = volumesOf(spec);
   const newDisk = resident === undefined ? volumes.reduce((all, { info }) => all + info.size, 0) : 0;
   const placement = spec.kind === "app" ? spec.definition : spec.definition.scheduling?.placement;
   const isUnrestricted = spec.definition.labels?.GPU_SCHEDULING_BEHAVIOR?.toLowerCase() === "unrestricted";
-  const isNeighbour = (each: Instance) =>
+  const isNeighbor = (each: Instance) =>
     each !== resident &&
     (each.condition !== "Scheduled" || isResident(each)) &&
     each.condition !== "UnreachableInactive" &&
@@ -160,7 +166,7 @@ function requirementsOf(service: ServiceRecords, resident: Instance | undefined)
     constraints: (placement?.constraints ?? []).map((each) =>
       "fieldName" in each ? [each.fieldName, each.operator, each.value ?? ""] : each,
     ),
-    neighbours: instances.filter(isNeighbour),
+    neighbours: instances.filter(isNeighbor),
     avoidsGpus: sum("gpus") === 0 && volumes.length === 0 && !isUnrestricted,
     ...(resident?.place === undefined
       ? {}

@@ -1,5 +1,5 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
-import { writeTime } from "../services/core/wall-time.ts";
+import { formatTimestamp } from "../services/core/wall-time.ts";
 import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
 
 export type DescribedCause = Cause & { readonly label: string; readonly text: string };
@@ -30,12 +30,12 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   "waiting-for-offer": "waiting for an offer",
 };
 
-export function describe(diagnosis: Diagnosis): DiagnosisReport {
+export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   const { kind, name, wanted, running } = diagnosis;
   const causes = diagnosis.causes.map((cause) => ({
     ...cause,
     label: LABELS[cause.kind],
-    text: textOf(cause),
+    text: formatCause(cause),
   }));
   const counts = `${running}${wanted === null ? "" : ` of ${wanted}`} running`;
   const verdict = causes.length === 0 ? ", no problem found" : "";
@@ -54,27 +54,27 @@ export function reportLines({ summary, causes }: DiagnosisReport): readonly stri
   return [summary, ...causes.map((cause) => `  ${causeLine(cause)}`)];
 }
 
-function textOf(cause: Cause): string {
+function formatCause(cause: Cause): string {
   switch (cause.kind) {
     case "crash-loop":
     case "image-pull":
     case "launch-failure":
-      return failureText(cause);
+      return formatFailure(cause);
     case "health-check":
       if (cause.message === null) return `${cause.check} has not passed yet`;
-      return `${cause.check} fails: ${cause.message}${cause.restarts === 0 ? "" : `; ${restartsText(cause.restarts)}`}`;
+      return `${cause.check} fails: ${cause.message}${cause.restarts === 0 ? "" : `; ${formatRestarts(cause.restarts)}`}`;
     case "readiness-check":
       return `the readiness check ${cause.check} has not passed`;
     case "agent-unreachable":
-      return `${agentText(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
+      return `${formatAgent(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
     case "volume-agent-absent":
-      return `${agentText(cause.agent)}, and it holds the persistent volume`;
+      return `${formatAgent(cause.agent)}, and it holds the persistent volume`;
     case "run-failed":
       return `${cause.runId}: ${cause.message}`;
     case "starting":
       return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
     case "quota":
-      return quotaText(cause);
+      return formatQuota(cause);
     case "constraint":
       return `no agent satisfies ${cause.constraint}`;
     case "port":
@@ -84,8 +84,8 @@ function textOf(cause: Cause): string {
         : `no agent offers port ${cause.port} (see the agents' --resources)`;
     case "insufficient-resources":
       return cause.isTooLarge
-        ? `no agent has ${amount(cause.resource, cause.needed)}; the largest has ${cause.available}`
-        : `no agent has ${amount(cause.resource, cause.needed)} free; the most is ${cause.available}`;
+        ? `no agent has ${formatAmount(cause.resource, cause.needed)}; the largest has ${cause.available}`
+        : `no agent has ${formatAmount(cause.resource, cause.needed)} free; the most is ${cause.available}`;
     case "agent-excluded":
       return `the task would fit on ${cause.host}, which is ${cause.reason}`;
     case "offers-declined":
@@ -99,33 +99,33 @@ function textOf(cause: Cause): string {
   }
 }
 
-function failureText({ message, restarts, nextAttemptAt, task }: FailureCause): string {
-  const next = nextAttemptAt === null ? "" : `; next attempt at ${time(nextAttemptAt)}`;
-  return `${message} (on ${task.host}); ${restartsText(restarts)}${next}`;
+function formatFailure({ message, restarts, nextAttemptAt, task }: FailureCause): string {
+  const next = nextAttemptAt === null ? "" : `; next attempt at ${formatTime(nextAttemptAt)}`;
+  return `${message} (on ${task.host}); ${formatRestarts(restarts)}${next}`;
 }
 
-function restartsText(restarts: number): string {
+function formatRestarts(restarts: number): string {
   return restarts === 1 ? "1 restart" : `${restarts} restarts`;
 }
 
-function quotaText({ resource, needed, quota }: Extract<Cause, { kind: "quota" }>): string {
-  const need = `the next task needs ${amount(resource, needed)}`;
+function formatQuota({ resource, needed, quota }: Extract<Cause, { kind: "quota" }>): string {
+  const need = `the next task needs ${formatAmount(resource, needed)}`;
   return quota.kind === "limit"
-    ? `role ${quota.role} uses ${quota.consumed} of its limit of ${amount(resource, quota.limit)}; ${need}`
+    ? `role ${quota.role} uses ${quota.consumed} of its limit of ${formatAmount(resource, quota.limit)}; ${need}`
     : `${need}, and the free resources are held for the guarantee of ${quota.roles.join(", ")}`;
 }
 
-function agentText({ id, host, state, since }: AbsentAgent): string {
-  const what = since === null ? `is ${state}` : `has been ${state} since ${time(since)}`;
-  return `agent ${host} (${id.split("-").at(-1)}) ${what}`;
+function formatAgent({ id, host, state, since }: AbsentAgent): string {
+  const status = since === null ? `is ${state}` : `has been ${state} since ${formatTime(since)}`;
+  return `agent ${host} (${id.split("-").at(-1)}) ${status}`;
 }
 
-function amount(resource: string, value: number): string {
+function formatAmount(resource: string, value: number): string {
   if (resource === "cpus" || resource === "gpus")
     return `${value} ${resource.slice(0, 3).toUpperCase()}${value === 1 ? "" : "s"}`;
   return `${value} MB of ${resource === "mem" ? "memory" : resource}`;
 }
 
-function time(ms: number): string {
-  return `${writeTime(ms).slice(0, 19)}Z`;
+function formatTime(ms: number): string {
+  return `${formatTimestamp(ms).slice(0, 19)}Z`;
 }

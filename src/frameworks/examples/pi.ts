@@ -38,7 +38,7 @@ export interface PiResult {
 export async function computePi(framework: Framework, options: PiOptions): Promise<PiResult> {
   const agents = new Map<string, string>();
   let done = 0;
-  const outcomes = await runTasks(framework, requests(options), {
+  const outcomes = await runTasks(framework, createRequests(options), {
     onLaunch: (taskId, offer) => {
       const agent = `${offer.hostname}:${offer.url?.address.port ?? ""}`;
       agents.set(taskId, agent);
@@ -48,12 +48,12 @@ export async function computePi(framework: Framework, options: PiOptions): Promi
       if (status.state === "TASK_FINISHED") options.onProgress?.(++done, options.tasks);
     },
   });
-  const hits = await Promise.all(outcomes.map(hitsOf));
+  const hits = await Promise.all(outcomes.map(readHits));
   const points = options.tasks * options.pointsPerTask;
   return { ...estimate(sum(hits), points), tasksByAgent: countByAgent(outcomes, agents) };
 }
 
-function requests(options: PiOptions): TaskRequest[] {
+function createRequests(options: PiOptions): TaskRequest[] {
   return Array.from({ length: options.tasks }, (_, index) => ({
     id: `pi-${String(index + 1).padStart(3, "0")}`,
     cpus: options.cpus,
@@ -68,7 +68,7 @@ function script(seed: number, points: number): string {
   return `awk 'BEGIN { srand(${seed}); ${loop}; print "hits", hits }'`;
 }
 
-async function hitsOf(outcome: TaskOutcome): Promise<number> {
+async function readHits(outcome: TaskOutcome): Promise<number> {
   const { state, message } = outcome.status;
   if (state !== "TASK_FINISHED")
     throw new Error(`task ${outcome.taskId} ended as ${state}: ${message ?? ""}`);

@@ -25,7 +25,7 @@ const WEEKDAYS = ["SUN", "MON", "TUE", "WED", "THU", "FRI", "SAT"];
 const BEFORE_LAST_DAY = /^L-(\d+)$/i;
 
 /** Validates an expression and returns the fields that a schedule stores for it. */
-export function readCron(text: string, dayMatch: DayMatch = "BOTH"): Result<StoredCron, string> {
+export function parseCron(text: string, dayMatch: DayMatch = "BOTH"): Result<StoredCron, string> {
   try {
     const fields = rewrite(text, dayMatch);
     compile(fields);
@@ -42,7 +42,7 @@ export function readCron(text: string, dayMatch: DayMatch = "BOTH"): Result<Stor
 }
 
 /** The inverse of `parseCron`. Omits `dayMatch` if the default has the same meaning. */
-export function showCron({ cron, cronText = cron }: StoredCron): { cron?: string; dayMatch?: DayMatch } {
+export function renderCron({ cron, cronText = cron }: StoredCron): { cron?: string; dayMatch?: DayMatch } {
   if (cronText === undefined) return {};
   const fields = fieldsOf(cron ?? "");
   const isEither = matchesEitherDay(fields) || isImpossibleDate(fields);
@@ -60,8 +60,8 @@ export function fromCrontab(cron: string): Result<{ cron: string; dayMatch?: Day
     return err("It must have five fields: minute, hour, day of month, month and day of week.");
   const [, , day = "*", , weekday = "*"] = fields;
   const isEither = !/^[*?]/.test(day) && !/^[*?+]/.test(weekday);
-  const read = readCron(cron, isEither ? "EITHER" : "BOTH");
-  return read.ok ? ok({ cron, ...(isEither ? { dayMatch: "EITHER" } : {}) }) : read;
+  const parsed = parseCron(cron, isEither ? "EITHER" : "BOTH");
+  return parsed.ok ? ok({ cron, ...(isEither ? { dayMatch: "EITHER" } : {}) }) : parsed;
 }
 
 /** @param schedule the result of `parseCron` */
@@ -75,15 +75,15 @@ export function fieldsOf(text: string): readonly string[] {
 
 /** @throws Error if the expression is invalid */
 function rewrite(text: string, dayMatch: DayMatch): readonly string[] {
-  const given = fieldsOf(text);
-  if (given.length === 1 && text.trim().startsWith("@")) return given;
-  if (given.length !== 5 && given.length !== 6)
+  const rawFields = fieldsOf(text);
+  if (rawFields.length === 1 && text.trim().startsWith("@")) return rawFields;
+  if (rawFields.length !== 5 && rawFields.length !== 6)
     throw new Error(
       "must have five fields (minute, hour, day of month, month, day of week), and may add a year",
     );
-  const fields = given
-    .filter((field, at) => at !== YEAR_FIELD || field !== "*")
-    .map((field, at) => field.replaceAll(/[^,+]+/g, (item) => rewriteItem(item, at)));
+  const fields = rawFields
+    .filter((field, index) => index !== YEAR_FIELD || field !== "*")
+    .map((field, index) => field.replaceAll(/[^,+]+/g, (item) => rewriteItem(item, index)));
   // With `+` before the day of week, croner requires both day fields to match.
   const needsPlus = dayMatch === "BOTH" && matchesEitherDay(fields);
   return needsPlus ? fields.with(WEEKDAY_FIELD, `+${fields[WEEKDAY_FIELD]}`) : fields;

@@ -2,9 +2,9 @@
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
-import type { Secrets } from "../services/keeper/secrets.ts";
+import type { SecretCache } from "../services/keeper/secrets.ts";
 import { createCalendar } from "./calendar.ts";
-import { entryOf, type Kept, keyOf } from "./core/kept.ts";
+import { type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/kept.ts";
 import type { RunningJobs } from "./core/ports.ts";
 import { startJobs } from "./core/start.ts";
 import { newTaskPlacement } from "./place-task.ts";
@@ -15,28 +15,31 @@ export interface JobsFrameworkOptions {
   readonly store: KeyStore;
   readonly scheduler: Omit<SchedulerSettings, "name">;
   /** Shared with the services. */
-  readonly secrets: Pick<Secrets, "find" | "known">;
+  readonly secrets: Pick<SecretCache, "find" | "ready">;
 }
 
 export function jobsFramework({
   store,
   scheduler,
   secrets,
-}: JobsFrameworkOptions): BuiltInFramework<Kept, RunningJobs> {
+}: JobsFrameworkOptions): BuiltInFramework<JobsStoreEntry, RunningJobs> {
   return {
     store,
     scheduler: { ...scheduler, name: FRAMEWORK_NAME },
-    encode: (entry) => [keyOf(entry), entry.value === undefined ? undefined : JSON.stringify(entry.value)],
+    encode: (entry) => [
+      storeKeyOf(entry),
+      entry.value === undefined ? undefined : JSON.stringify(entry.value),
+    ],
     async recover(stored, ports) {
-      await secrets.known;
+      await secrets.ready;
       const jobs = startJobs(
         { ...ports, calendar: createCalendar(), place: newTaskPlacement(secrets.find) },
-        stored.flatMap(({ key, value }) => entryOf(key, JSON.parse(value)) ?? []),
+        stored.flatMap(({ key, value }) => parseStoreEntry(key, JSON.parse(value)) ?? []),
       );
       return {
         core: jobs,
         roles: [...jobs.state().roles],
-        async take(input) {
+        async handle(input) {
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")
             await jobs.take(input);
         },

@@ -29,16 +29,16 @@ const MINUTE_MS = 60_000;
 const TIMES_MAX = 8.64e15;
 
 /** Returns undefined if the text is invalid or the period is zero. */
-export function readInterval(text: string): Interval | undefined {
+export function parseInterval(text: string): Interval | undefined {
   const [, times = "", start = "", length = ""] = PARTS.exec(text.trim()) ?? [];
-  const period = readPeriod(length);
-  const begin = start === "" ? { start: undefined, offset: undefined } : readStart(start);
-  if (period === undefined || begin === undefined || period.months + period.days + period.ms === 0)
+  const period = parsePeriod(length);
+  const parsedStart = start === "" ? { start: undefined, offset: undefined } : parseStart(start);
+  if (period === undefined || parsedStart === undefined || period.months + period.days + period.ms === 0)
     return undefined;
-  return { times: times === "" ? Number.POSITIVE_INFINITY : Number(times), ...begin, period };
+  return { times: times === "" ? Number.POSITIVE_INFINITY : Number(times), ...parsedStart, period };
 }
 
-function readStart(text: string): Pick<Interval, "start" | "offset"> | undefined {
+function parseStart(text: string): Pick<Interval, "start" | "offset"> | undefined {
   const [, minute, second = ":00", fraction = "0", zone] = START.exec(text) ?? [];
   const start = Date.parse(`${minute}${second}.${fraction.slice(0, 3)}Z`);
   if (minute === undefined || Number.isNaN(start)) return undefined;
@@ -52,12 +52,12 @@ function offsetOf(zone: string): number {
 }
 
 /** Parses a duration such as `PT15M` or `P1Y2M3DT4H5M6S`. Returns undefined if it is invalid. */
-export function readPeriod(text: string): Period | undefined {
+export function parsePeriod(text: string): Period | undefined {
   const match = PERIOD.exec(text.trim());
   if (match === null) return undefined;
   const [years, months, weeks, days, hours, minutes, seconds] = match
     .slice(1)
-    .map((part: string | undefined) => Number((part ?? "0").replace(",", "."))) as Seven;
+    .map((part: string | undefined) => Number((part ?? "0").replace(",", "."))) as PeriodFields;
   const ms = hours * HOUR_MS + minutes * MINUTE_MS + Math.round(seconds * 1_000);
   return { months: years * 12 + months, days: weeks * 7 + days, ms };
 }
@@ -67,7 +67,7 @@ export function readPeriod(text: string): Period | undefined {
  * @param text a duration that `parsePeriod` accepts
  */
 export function periodMs(text: string): number {
-  const { months, days, ms } = readPeriod(text) ?? { months: 0, days: 0, ms: 0 };
+  const { months, days, ms } = parsePeriod(text) ?? { months: 0, days: 0, ms: 0 };
   return (months * 30 + days) * DAY_MS + ms;
 }
 
@@ -76,33 +76,33 @@ export function hasOffset(start: string): boolean {
   return /(Z|[+-]\d\d(:?\d\d)?)$/.test(start.replace(/^.*T/, ""));
 }
 
-type Seven = [number, number, number, number, number, number, number];
+type PeriodFields = [number, number, number, number, number, number, number];
 
 /** Returns the interval's first occurrence after `afterMs`. */
 export function nextOfInterval(interval: Interval, zone: TimeZone, afterMs: number): number | undefined {
   let [low, high] = [0, 1];
-  while (timeOf(interval, zone, high - 1) <= afterMs) {
+  while (occurrenceAt(interval, zone, high - 1) <= afterMs) {
     [low, high] = [high, high * 2];
     if (high > TIMES_MAX) return undefined;
   }
   while (low < high - 1) {
     const middle = Math.floor((low + high - 1) / 2);
-    if (timeOf(interval, zone, middle) <= afterMs) low = middle + 1;
+    if (occurrenceAt(interval, zone, middle) <= afterMs) low = middle + 1;
     else high = middle + 1;
   }
-  const at = timeOf(interval, zone, low);
+  const at = occurrenceAt(interval, zone, low);
   return low < interval.times && !Number.isNaN(at) ? at : undefined;
 }
 
 /**
  * Computes each occurrence from the start, so that a schedule on the 31st returns to the 31st after a shorter month.
  */
-function timeOf({ start = 0, offset, period }: Interval, zone: TimeZone, index: number): number {
-  const shown = later(start, period, index);
-  return (offset === undefined ? zone.firstTimeOf(shown) : shown - offset) + period.ms * index;
+function occurrenceAt({ start = 0, offset, period }: Interval, zone: TimeZone, index: number): number {
+  const localMs = addCalendarPeriods(start, period, index);
+  return (offset === undefined ? zone.toUtc(localMs) : localMs - offset) + period.ms * index;
 }
 
-function later(start: number, { months, days }: Period, times: number): number {
+function addCalendarPeriods(start: number, { months, days }: Period, times: number): number {
   if (months + days === 0) return start;
   const date = new Date(start);
   const day = date.getUTCDate();

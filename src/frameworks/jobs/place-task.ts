@@ -6,35 +6,35 @@ import { killPolicyOf } from "../services/placement/app-task.ts";
 import { commandOfApp } from "../services/placement/command.ts";
 import { Constraints } from "../services/placement/constraints.ts";
 import { containerOfApp } from "../services/placement/container.ts";
-import { given } from "../services/placement/given.ts";
-import { takeNeeds } from "../services/placement/needs.ts";
+import { omitUndefined } from "../services/placement/given.ts";
+import { takeScalars } from "../services/placement/needs.ts";
 import { placeOf } from "../services/placement/place-of.ts";
 import { ownerOf, roleOf, UNRESERVED } from "../services/placement/reservations.ts";
-import { type Preference, Rest } from "../services/placement/rest.ts";
+import { type Preference, ResourcePool } from "../services/placement/rest.ts";
 import { type FindSecret, type SecretOf, secretsOf } from "../services/placement/secrets.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
-import type { Work } from "./definitions/types.ts";
+import type { RunSpec } from "./definitions/types.ts";
 
 const NS_PER_SECOND = 1_000_000_000n;
 /** Job constraints depend only on the agent, not on other instances. */
-const ALONE = { instances: [], except: "", since: "" };
+const NO_PEERS = { instances: [], except: "", since: "" };
 const NO_PORTS = { ports: [], hostPorts: [] };
 
 /** @param secret looks up a secret by its source */
 export function newTaskPlacement(secret: FindSecret): PlaceTask {
   const constraints = new Constraints();
-  const apps = new WeakMap<Work, AppDefinition>();
-  const appOf = (work: Work): AppDefinition => {
-    const app = apps.get(work) ?? asApp(work);
-    apps.set(work, app);
+  const apps = new WeakMap<RunSpec, AppDefinition>();
+  const appOf = (runSpec: RunSpec): AppDefinition => {
+    const app = apps.get(runSpec) ?? toApp(runSpec);
+    apps.set(runSpec, app);
     return app;
   };
-  return ({ offer, left = [] }, request) => {
+  return ({ offer, resources: left = [] }, request) => {
     const app = appOf(request.work);
-    if (!constraints.areMet({ kind: "app", definition: app }, placeOf(offer), ALONE))
+    if (!constraints.areMet({ kind: "app", definition: app }, placeOf(offer), NO_PEERS))
       return { kind: "refused" };
-    const rest = new Rest(left, usable);
-    const taken = takeNeeds(rest, [request.work]);
+    const rest = new ResourcePool(left, resourcePreference);
+    const taken = takeScalars(rest, [request.work]);
     if (typeof taken === "string") return { kind: "refused" };
     const task: TaskInfo = {
       ...taskOf(app, request, offer.hostname, secretsOf(app.secrets, secret)),
@@ -44,7 +44,7 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     return {
       kind: "placed",
       operations: [{ type: "LAUNCH", launch: { task_infos: [task] } }],
-      rest: { offer, left: rest.resources },
+      rest: { offer, resources: rest.resources },
     };
   };
 }
@@ -53,7 +53,7 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
  * Jobs do not use reservations of service instances, special disks, or shared or revocable resources. They prefer the
  * role's reserved resources to unreserved ones.
  */
-const usable: Preference = (resource) => {
+const resourcePreference: Preference = (resource) => {
   const { disk, shared, revocable } = resource;
   if ((disk ?? shared ?? revocable ?? ownerOf(resource)) !== undefined) return undefined;
   return roleOf(resource) === UNRESERVED ? 1 : 0;
@@ -65,10 +65,10 @@ function taskOf(
   host: string,
   secretOf: SecretOf,
 ): Omit<TaskInfo, "agent_id"> {
-  const { taskId, jobId, work } = request;
-  const { timeLimitSeconds, taskKillGracePeriodSeconds } = work;
+  const { taskId, jobId, work: runSpec } = request;
+  const { timeLimitSeconds, taskKillGracePeriodSeconds } = runSpec;
   // The job's own variables take precedence.
-  const variables = Object.entries({ ...variablesOf(request, host), ...work.env }).map(([name, value]) =>
+  const variables = Object.entries({ ...variablesOf(request, host), ...runSpec.env }).map(([name, value]) =>
     typeof value === "string"
       ? { name, value }
       : ({ name, type: "SECRET", secret: secretOf(value.secret) } as const),
@@ -77,7 +77,7 @@ function taskOf(
     name: jobId,
     task_id: { value: taskId },
     command: commandOfApp(app, { variables }),
-    ...given({ container: containerOfApp(app, taskId, NO_PORTS, secretOf) }),
+    ...omitUndefined({ container: containerOfApp(app, taskId, NO_PORTS, secretOf) }),
     ...killPolicyOf(taskKillGracePeriodSeconds),
     ...(timeLimitSeconds === undefined
       ? {}
@@ -86,14 +86,14 @@ function taskOf(
 }
 
 function variablesOf(request: TaskToPlace, host: string): Readonly<Record<string, string>> {
-  const { taskId, jobId, runId, index, attempt, work, scheduledAt } = request;
+  const { taskId, jobId, runId, index, attempt, work: runSpec, scheduledAt } = request;
   return {
     HOST: host,
     MESOS_TASK_ID: taskId,
     TEPUI_JOB: jobId,
     TEPUI_RUN: runId,
     TEPUI_INDEX: String(index),
-    TEPUI_INSTANCES: String(work.instances),
+    TEPUI_INSTANCES: String(runSpec.instances),
     TEPUI_ATTEMPT: String(attempt),
     ...(scheduledAt === undefined ? {} : { TEPUI_SCHEDULED_AT: new Date(scheduledAt).toISOString() }),
     ...chronosVariables(request),
@@ -102,31 +102,31 @@ function variablesOf(request: TaskToPlace, host: string): Readonly<Record<string
 
 /** Set for every job, because Chronos' API serves every job. Chronos counts attempts from 0. */
 function chronosVariables(request: TaskToPlace): Readonly<Record<string, string>> {
-  const { taskId, jobId, owner = "", attempt, work, scheduledAt, createdAt } = request;
+  const { taskId, jobId, owner = "", attempt, work: runSpec, scheduledAt, createdAt } = request;
   return {
     mesos_task_id: taskId,
     CHRONOS_JOB_NAME: jobId,
     CHRONOS_JOB_OWNER: owner,
     CHRONOS_JOB_RUN_TIME: String(scheduledAt ?? createdAt ?? ""),
     CHRONOS_JOB_RUN_ATTEMPT: String(attempt - 1),
-    CHRONOS_RESOURCE_CPU: decimalText(work.cpus),
-    CHRONOS_RESOURCE_MEM: decimalText(work.mem),
-    CHRONOS_RESOURCE_DISK: decimalText(work.disk),
+    CHRONOS_RESOURCE_CPU: formatDouble(runSpec.cpus),
+    CHRONOS_RESOURCE_MEM: formatDouble(runSpec.mem),
+    CHRONOS_RESOURCE_DISK: formatDouble(runSpec.disk),
   };
 }
 
 /** Formats a number as Java formats a double. */
-function decimalText(amount: number): string {
+function formatDouble(amount: number): string {
   return Number.isInteger(amount) ? amount.toFixed(1) : String(amount);
 }
 
 /** Converts a run spec to the parts of an app definition that are needed to build a task. */
-function asApp(work: Work): AppDefinition {
-  const { cmd, args, cpus, mem, disk, gpus, user, secrets, artifacts, networks, placement } = work;
+function toApp(runSpec: RunSpec): AppDefinition {
+  const { cmd, args, cpus, mem, disk, gpus, user, secrets, artifacts, networks, placement } = runSpec;
   return {
     id: "/",
     ...{ cpus, mem, disk, gpus, secrets, networks },
-    ...given({ cmd, args, user, container: containerOf(work) }),
+    ...omitUndefined({ cmd, args, user, container: containerOf(runSpec) }),
     fetch: artifacts.map(({ extract = true, ...artifact }) => ({ ...artifact, extract })),
     constraints: placement.constraints.map(({ attribute, operator, value = "" }) => [
       attribute,
@@ -149,11 +149,16 @@ function asApp(work: Work): AppDefinition {
   };
 }
 
-function containerOf({ docker, ucr, volumes }: Work): Container | undefined {
+function containerOf({ docker, ucr, volumes }: RunSpec): Container | undefined {
   if (docker === undefined && ucr === undefined && volumes.length === 0) return undefined;
-  const own = volumes.map(({ containerPath, hostPath = "", mode = "RW", secret }): AppVolume => {
+  const appVolumes = volumes.map(({ containerPath, hostPath = "", mode = "RW", secret }): AppVolume => {
     return secret === undefined ? { containerPath, hostPath, mode } : { containerPath, secret };
   });
-  const image = docker ?? (ucr && { image: ucr.image.id, ...given({ forcePullImage: ucr.image.forcePull }) });
-  return { type: docker === undefined ? "MESOS" : "DOCKER", volumes: own, ...given({ docker: image }) };
+  const image =
+    docker ?? (ucr && { image: ucr.image.id, ...omitUndefined({ forcePullImage: ucr.image.forcePull }) });
+  return {
+    type: docker === undefined ? "MESOS" : "DOCKER",
+    volumes: appVolumes,
+    ...omitUndefined({ docker: image }),
+  };
 }

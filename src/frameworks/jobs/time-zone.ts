@@ -28,7 +28,7 @@ export class TimeZone {
   }
 
   /** Returns the local time, as if it were UTC. */
-  shownAt(ms: number): number {
+  toLocal(ms: number): number {
     return ms + this.offsetAt(ms);
   }
 
@@ -36,24 +36,24 @@ export class TimeZone {
    * Converts a local time to UTC. A repeated time maps to its first occurrence, and a skipped time to the transition.
    * @param localMs the local time, as if it were UTC
    */
-  firstTimeOf(shown: number): number {
-    const before = shown - this.offsetAt(shown - DAY_MS);
-    const after = shown - this.offsetAt(shown + DAY_MS);
-    const times = [before, after].filter((at) => this.shownAt(at) === shown);
+  toUtc(localMs: number): number {
+    const before = localMs - this.offsetAt(localMs - DAY_MS);
+    const after = localMs - this.offsetAt(localMs + DAY_MS);
+    const times = [before, after].filter((at) => this.toLocal(at) === localMs);
     if (times.length > 0) return minOf(times);
-    return this.turnBetween(shown - DAY_MS, shown + DAY_MS) ?? before;
+    return this.findTransition(localMs - DAY_MS, localMs + DAY_MS) ?? before;
   }
 
   /** Returns the first offset transition in the range (`from`, `to`]. */
-  turnBetween(from: number, to: number): number | undefined {
-    for (let begin = from; begin < to; begin += SPAN_MS) {
-      const end = Math.min(begin + SPAN_MS, to);
-      if (this.offsetAt(begin) !== this.offsetAt(end)) return this.turnWithin(begin, end);
+  findTransition(from: number, to: number): number | undefined {
+    for (let start = from; start < to; start += SPAN_MS) {
+      const end = Math.min(start + SPAN_MS, to);
+      if (this.offsetAt(start) !== this.offsetAt(end)) return this.bisectTransition(start, end);
     }
     return undefined;
   }
 
-  private turnWithin(from: number, to: number): number {
+  private bisectTransition(from: number, to: number): number {
     const offset = this.offsetAt(from);
     let [before, after] = [from, to];
     while (after - before > 1) {

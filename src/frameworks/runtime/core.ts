@@ -19,7 +19,7 @@ export interface RuntimePorts<Entry> {
 /** A core during one leadership term. */
 export interface RunningCore {
   /** Resolves when the resulting changes are persisted. A status update is acknowledged only then. */
-  take(input: SchedulerInput): Promise<void>;
+  handle(input: SchedulerInput): Promise<void>;
   /** Cancels timers, stops sending actions and rejects pending requests, with `cause` if a write failed. Tasks keep running. */
   stop(cause?: Error): void;
 }

@@ -3,7 +3,7 @@
 // challenge times out by the standby's own clock, the standby takes the lease. All of the leader's writes are conditional on the
 // lease's version, so deposing a live leader is safe.
 import type { Clock, Timer } from "../../kernel/ports.ts";
-import type { KeyStore, StoreChange, StoreNews } from "../sdk/index.ts";
+import type { KeyStore, StoreChange, StoreWatchEvent } from "../sdk/index.ts";
 import {
   CHALLENGE_INTERVAL_MS,
   CHALLENGE_REFUSED_TIMEOUT_MS,
@@ -104,7 +104,7 @@ export class Lease {
     await Promise.race([this.release(0), this.#wait(RELEASE_TIMEOUT_MS)]);
   }
 
-  #onWatchEvent(event: StoreNews): void {
+  #onWatchEvent(event: StoreWatchEvent): void {
     const entries = event.kind === "listing" ? event.entries : event.put;
     const isDeleted = (key: string): boolean => event.kind === "listing" || event.deleted.includes(key);
     const { version: before } = this.#lease ?? {};

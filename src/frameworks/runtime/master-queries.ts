@@ -1,8 +1,8 @@
 // One-off requests from a built-in framework to the masters.
-import { headersOf, type Identity, trustOf } from "../sdk/identity.ts";
-import { STORE_PATIENCE_MS } from "../sdk/limits.ts";
-import type { Outside } from "../sdk/outside.ts";
-import { StoreLink } from "../sdk/store-link.ts";
+import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
+import { STORE_TIMEOUT_MS } from "../sdk/limits.ts";
+import type { Platform } from "../sdk/outside.ts";
+import { LeaderClient } from "../sdk/store-link.ts";
 
 const CAN_I = { method: "POST", path: "/tepui/v1/can-i", body: '{"words":["run_tasks"]}' } as const;
 const STORES = { method: "GET", path: "/tepui/v1/stores" } as const;
@@ -10,17 +10,17 @@ const STORES = { method: "GET", path: "/tepui/v1/stores" } as const;
 /** The principal of this process; undefined if authentication is off. @throws Error if the masters reject the credential */
 export async function fetchPrincipal(
   masters: readonly string[],
-  outside: Outside,
+  platform: Platform,
   identity: Identity = {},
 ): Promise<string | undefined> {
-  const { status, text } = await query(masters, outside, identity, CAN_I);
+  const { status, text } = await query(masters, platform, identity, CAN_I);
   if (status !== 200) throw new Error(`the masters responded with ${status} ${text}`);
   return (JSON.parse(text) as { readonly name: string | null }).name ?? undefined;
 }
 
 /** Whether tasks may refer to secrets: false while any master runs an older release. @throws Error if no master responds */
-export async function resolvesSecrets(masters: readonly string[], outside: Outside): Promise<boolean> {
-  const { status, text } = await query(masters, outside, {}, STORES);
+export async function resolvesSecrets(masters: readonly string[], platform: Platform): Promise<boolean> {
+  const { status, text } = await query(masters, platform, {}, STORES);
   return (
     status === 200 && (JSON.parse(text) as { readonly resolvesSecrets?: boolean }).resolvesSecrets === true
   );
@@ -28,15 +28,15 @@ export async function resolvesSecrets(masters: readonly string[], outside: Outsi
 
 async function query(
   masters: readonly string[],
-  outside: Outside,
+  platform: Platform,
   identity: Identity,
   request: typeof CAN_I | typeof STORES,
-): ReturnType<StoreLink["askText"]> {
-  const transport = outside.connect(trustOf(identity));
+): ReturnType<LeaderClient["requestText"]> {
+  const transport = platform.connect(identityTrust(identity));
   try {
-    const headers = headersOf(identity);
-    const link = new StoreLink({ masters, headers, transport, outside, patienceMs: STORE_PATIENCE_MS });
-    return await link.askText(request);
+    const headers = identityHeaders(identity);
+    const client = new LeaderClient({ masters, headers, transport, platform, timeoutMs: STORE_TIMEOUT_MS });
+    return await client.requestText(request);
   } finally {
     transport.close();
   }

@@ -1,5 +1,5 @@
 // Runs one framework while this process is the leader: recovers the core from the store, then connects it to the masters.
-import type { Clock, Random, Timer, Tracer } from "../../kernel/ports.ts";
+import type { Clock, Logger, Random, Timer } from "../../kernel/ports.ts";
 import type { FrameworkError, KeyStore, StoreEntry } from "../sdk/index.ts";
 import type { RunningCore, RuntimePorts } from "./core.ts";
 import { RESTART_DELAY_MS } from "./limits.ts";
@@ -28,7 +28,7 @@ export interface Recovered<Core> extends RunningCore {
 export interface RunnerOptions {
   readonly clock: Clock;
   readonly random: Random;
-  readonly logger: Tracer;
+  readonly logger: Logger;
   /** Set if the framework's store holds the lease. A failure then gives up the lease instead of restarting the framework. */
   readonly abdicate?: () => void;
 }

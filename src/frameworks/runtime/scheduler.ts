@@ -1,6 +1,6 @@
 // Adapts the SDK to a core: scheduler events become the core's inputs, and the core's actions become scheduler calls.
 import { assertNever } from "../../kernel/assert.ts";
-import type { Tracer } from "../../kernel/ports.ts";
+import type { Logger } from "../../kernel/ports.ts";
 import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
 import type { RunningCore, SchedulerAction } from "./core.ts";
 
@@ -12,7 +12,7 @@ interface SchedulerOptions {
   readonly frameworkId: string | undefined;
   readonly roles: readonly string[];
   readonly core: RunningCore;
-  readonly logger: Tracer;
+  readonly logger: Logger;
   /** The master has rejected the subscription or ended it permanently. */
   readonly onFatal: (error: FrameworkError) => void;
 }
@@ -39,16 +39,16 @@ export class Scheduler {
       .on("subscribed", ({ framework_id, master_info }) => {
         const homeRegion = master_info?.domain?.fault_domain?.region.name;
         const home = homeRegion === undefined ? {} : { homeRegion };
-        return core.take({ kind: "subscribed", frameworkId: framework_id.value, ...home });
+        return core.handle({ kind: "subscribed", frameworkId: framework_id.value, ...home });
       })
       .on("disconnected", ({ reason }) => {
         logger.info("disconnected from the masters", { reason });
-        return core.take({ kind: "disconnected" });
+        return core.handle({ kind: "disconnected" });
       })
-      .on("offers", (offers) => core.take({ kind: "offers", offers }))
-      .on("rescind", (offerId) => core.take({ kind: "rescinded", offerId }))
-      .on("inverseOffers", (offers) => core.take({ kind: "inverse-offers", offers }))
-      .on("update", (status) => core.take({ kind: "status", status }))
+      .on("offers", (offers) => core.handle({ kind: "offers", offers }))
+      .on("rescind", (offerId) => core.handle({ kind: "rescinded", offerId }))
+      .on("inverseOffers", (offers) => core.handle({ kind: "inverse-offers", offers }))
+      .on("update", (status) => core.handle({ kind: "status", status }))
       .on("fatal", onFatal)
       .on("error", (error) => logger.debug("failed to handle a scheduler event", { error: error.message }));
     // The `fatal` event reports the same error.

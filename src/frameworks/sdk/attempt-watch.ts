@@ -1,15 +1,15 @@
 // Warns once when no master has been reachable for a while. Used if the framework has no `attempt` handler.
-import { SILENT_WAIT_MS_MAX } from "./limits.ts";
-import type { OutsideClock } from "./outside.ts";
+import { WARNING_DELAY_MS } from "./limits.ts";
+import type { PlatformClock } from "./outside.ts";
 import { isSimulated } from "./real-outside.ts";
 import { warn } from "./warnings.ts";
 
-export class AttemptWatch {
-  readonly #clock: OutsideClock;
+export class UnreachableWarning {
+  readonly #clock: PlatformClock;
   #sinceMs: number | null = null;
-  #isSaid = false;
+  #hasWarned = false;
 
-  constructor(clock: OutsideClock) {
+  constructor(clock: PlatformClock) {
     this.#clock = clock;
   }
 
@@ -18,14 +18,14 @@ export class AttemptWatch {
     this.#sinceMs ??= now;
     // Simulations partition the network on purpose.
     if (isSimulated()) return;
-    if (this.#isSaid || now - this.#sinceMs < SILENT_WAIT_MS_MAX) return;
-    this.#isSaid = true;
+    if (this.#hasWarned || now - this.#sinceMs < WARNING_DELAY_MS) return;
+    this.#hasWarned = true;
     const seconds = Math.round((now - this.#sinceMs) / 1000);
     warn("TEPUI_NO_MASTER", `could not subscribe to any master for ${seconds} s; ${master}: ${reason}`);
   }
 
   succeeded(): void {
     this.#sinceMs = null;
-    this.#isSaid = false;
+    this.#hasWarned = false;
   }
 }

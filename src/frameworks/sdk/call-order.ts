@@ -1,29 +1,29 @@
 // Orders the calls that control offers. Calls use several connections, so a busy master may read a later call first. A
 // REVIVE that overtook an earlier SUPPRESS or DECLINE would be undone by it, and the framework would get no offers.
-import { Turns } from "./turns.ts";
+import { Semaphore } from "./turns.ts";
 
 export class CallOrder {
   /** Serializes SUPPRESS, REVIVE and UPDATE_FRAMEWORK. */
-  readonly #turns = new Turns(1);
+  readonly #mutex = new Semaphore(1);
   /** In-flight calls that install offer filters. */
-  readonly #refusals = new Set<Promise<void>>();
+  readonly #filterCalls = new Set<Promise<void>>();
 
   /** Tracks an ACCEPT or DECLINE. These calls never wait for others. */
-  refuse(call: Promise<void>): Promise<void> {
-    const forget = (): void => void this.#refusals.delete(call);
-    this.#refusals.add(call);
-    call.then(forget, forget);
+  trackFilterCall(call: Promise<void>): Promise<void> {
+    const untrack = (): void => void this.#filterCalls.delete(call);
+    this.#filterCalls.add(call);
+    call.then(untrack, untrack);
     return call;
   }
 
-  prefer(call: () => Promise<void>): Promise<void> {
-    return this.#turns.take(call);
+  serialize(call: () => Promise<void>): Promise<void> {
+    return this.#mutex.run(call);
   }
 
   /** REVIVE clears offer filters, so it waits for the in-flight calls that install them. */
   revive(call: () => Promise<void>): Promise<void> {
-    return this.#turns.take(async () => {
-      await Promise.allSettled(this.#refusals);
+    return this.#mutex.run(async () => {
+      await Promise.allSettled(this.#filterCalls);
       await call();
     });
   }

@@ -1,6 +1,6 @@
 // A typed client of the Mesos v1 scheduler API. It subscribes, follows the leading master, and acknowledges status
 // updates after they are handled. Task placement is left to the user or to `runTasks`.
-import type { Given } from "../../contract/given.ts";
+import type { MessageInit } from "../../contract/given.ts";
 import type {
   FrameworkInfo,
   InverseOffer,
@@ -14,22 +14,22 @@ import type {
   SchedulerEventSubscribed,
   TaskStatus,
 } from "../../contract/types.ts";
-import { AttemptWatch } from "./attempt-watch.ts";
+import { UnreachableWarning } from "./attempt-watch.ts";
 import { CallOrder } from "./call-order.ts";
 import { FrameworkError } from "./errors.ts";
 import { HeldOffers } from "./held-offers.ts";
 import { readFrameworkId, writeFrameworkId } from "./id-file.ts";
-import { headersOf, type Identity, trustOf } from "./identity.ts";
+import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
 import { DECLINE_SECONDS, TEARDOWN_MS_MAX } from "./limits.ts";
-import { readMasters } from "./masters.ts";
-import type { Outside, OutsideClock, OutsideFiles } from "./outside.ts";
-import { outsideOf } from "./real-outside.ts";
-import { Subscription, type SubscriptionTerms } from "./subscription.ts";
-import { killAfter } from "./task-request.ts";
-import { type OfferWishes, offerConstraintsOf, offerFiltersOf } from "./wishes.ts";
+import { parseMasters } from "./masters.ts";
+import type { Platform, PlatformClock, PlatformFiles } from "./outside.ts";
+import { resolvePlatform } from "./real-outside.ts";
+import { type SubscribeParams, Subscription } from "./subscription.ts";
+import { killPolicyWithGrace } from "./task-request.ts";
+import { type OfferPreferences, toOfferConstraints, toOfferFilters } from "./wishes.ts";
 
 /** Options of a `Framework`. */
-export interface FrameworkOptions extends OfferWishes, Identity {
+export interface FrameworkOptions extends OfferPreferences, Identity {
   /** `host:port` of one or more masters, as an array or comma-separated. The SDK follows redirects to the leader. */
   readonly masters: string | readonly string[];
   /** The framework's name, as shown in the web UI and the CLI. */
@@ -49,9 +49,9 @@ export interface FrameworkOptions extends OfferWishes, Identity {
   /** Additional FrameworkInfo fields. They override the fields derived from other options. */
   readonly info?: Partial<FrameworkInfo>;
   /** Replaces the clock, randomness or network, for tests. Omitted parts are real, or simulated inside a simulation. */
-  readonly platform?: Partial<Outside>;
+  readonly platform?: Partial<Platform>;
   /** @deprecated Use `platform`. */
-  readonly outside?: Partial<Outside>;
+  readonly outside?: Partial<Platform>;
 }
 
 /** The events of a `Framework` and their payloads. */
@@ -94,8 +94,8 @@ const ONE_WEEK_SECONDS = 604_800;
  */
 export class Framework {
   /** The framework's clock. Use it for timers, so that the scheduler also works in a simulation. */
-  readonly clock: OutsideClock;
-  private readonly files: OutsideFiles;
+  readonly clock: PlatformClock;
+  private readonly files: PlatformFiles;
   private readonly handlers = new Map<keyof FrameworkEvents, Handler<never>[]>();
   private readonly subscription: Subscription;
   /** The current options, including later changes to the offer preferences. */
@@ -103,30 +103,30 @@ export class Framework {
   private frameworkId: string | undefined;
   private started = false;
   /** Set during a teardown, when the master's "removed" error is expected. */
-  private isLeaving = false;
-  private readonly held: HeldOffers;
-  private readonly attempts: AttemptWatch;
-  private order: CallOrder = new CallOrder();
+  private isTearingDown = false;
+  private readonly heldOffers: HeldOffers;
+  private readonly unreachableWarning: UnreachableWarning;
+  private callOrder: CallOrder = new CallOrder();
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: FrameworkOptions) {
     this.options = options;
     this.frameworkId = options.frameworkId;
-    const outside = outsideOf({ ...options.outside, ...options.platform });
-    this.clock = outside.clock;
-    this.files = outside.files;
-    this.held = new HeldOffers(this.clock);
-    this.attempts = new AttemptWatch(this.clock);
+    const platform = resolvePlatform({ ...options.outside, ...options.platform });
+    this.clock = platform.clock;
+    this.files = platform.files;
+    this.heldOffers = new HeldOffers(this.clock);
+    this.unreachableWarning = new UnreachableWarning(this.clock);
     this.subscription = new Subscription({
-      masters: readMasters(options.masters),
-      headers: headersOf(options),
-      outside,
-      transport: outside.connect(trustOf(options)),
-      terms: () => termsOf(this.options),
+      masters: parseMasters(options.masters),
+      headers: identityHeaders(options),
+      platform,
+      transport: platform.connect(identityTrust(options)),
+      subscribeParams: () => subscribeParams(this.options),
       onEvent: (event) => void this.dispatch(event),
       onAttemptFailed: (master, reason) => this.onAttemptFailed(master, reason),
       onBroken: (reason) => {
-        this.held.clear();
+        this.heldOffers.clear();
         void this.emit("disconnected", { reason });
       },
       onFatal: (error) => void this.onFatal(error),
@@ -179,15 +179,16 @@ export class Framework {
   }
 
   private async firstSubscription(): Promise<void> {
-    let end = (): void => undefined;
+    let removeHandlers = (): void => undefined;
     const first = new Promise<void>((resolve, reject) => {
       const onSubscribed = (): void => resolve();
       const onStopped = (): void =>
         reject(new FrameworkError("stopped", "the framework was stopped before it was subscribed"));
       this.on("subscribed", onSubscribed).on("fatal", reject).on("stopped", onStopped);
-      end = () => void this.off("subscribed", onSubscribed).off("fatal", reject).off("stopped", onStopped);
+      removeHandlers = () =>
+        void this.off("subscribed", onSubscribed).off("fatal", reject).off("stopped", onStopped);
     });
-    await first.finally(end);
+    await first.finally(removeHandlers);
   }
 
   /**
@@ -203,36 +204,36 @@ export class Framework {
       }
     } finally {
       this.subscription.stop();
-      this.held.clear();
+      this.heldOffers.clear();
       await this.emit("stopped", undefined);
     }
   }
 
   private async teardown(): Promise<void> {
-    this.isLeaving = true;
-    const until = this.clock.monotonicMs() + TEARDOWN_MS_MAX;
+    this.isTearingDown = true;
+    const deadline = this.clock.monotonicMs() + TEARDOWN_MS_MAX;
     for (;;) {
       try {
         return await this.call({ type: "TEARDOWN" });
       } catch (error) {
-        const left = until - this.clock.monotonicMs();
-        if (!isWithoutLeader(error) || this.frameworkId === undefined || left <= 0) throw error;
-        if ((await this.nextWord(left)) === "fatal") return;
+        const remainingMs = deadline - this.clock.monotonicMs();
+        if (!isConnectionError(error) || this.frameworkId === undefined || remainingMs <= 0) throw error;
+        if ((await this.nextSubscriptionOutcome(remainingMs)) === "fatal") return;
       }
     }
   }
 
   /** Waits until a master accepts the subscription or reports that the framework is removed. */
-  private nextWord(msMax: number): Promise<"subscribed" | "fatal" | "nothing"> {
+  private nextSubscriptionOutcome(timeoutMs: number): Promise<"subscribed" | "fatal" | "nothing"> {
     return new Promise((resolve) => {
-      const end = (word: "subscribed" | "fatal" | "nothing"): void => {
+      const finish = (outcome: "subscribed" | "fatal" | "nothing"): void => {
         timer.cancel();
         this.off("subscribed", onSubscribed).off("fatal", onFatal);
-        resolve(word);
+        resolve(outcome);
       };
-      const onSubscribed = (): void => end("subscribed");
-      const onFatal = (): void => end("fatal");
-      const timer = this.clock.after(msMax, () => end("nothing"));
+      const onSubscribed = (): void => finish("subscribed");
+      const onFatal = (): void => finish("fatal");
+      const timer = this.clock.after(timeoutMs, () => finish("nothing"));
       this.on("subscribed", onSubscribed).on("fatal", onFatal);
     });
   }
@@ -241,10 +242,12 @@ export class Framework {
    * Sends any call of the v1 scheduler API, and fills in the framework id.
    * @throws FrameworkError
    */
-  call(call: Given<Omit<SchedulerCall, "framework_id">>): Promise<void> {
-    this.held.called(call);
+  call(call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
+    this.heldOffers.onCall(call);
     const sent = this.subscription.call(call);
-    return call.accept === undefined && call.decline === undefined ? sent : this.order.refuse(sent);
+    return call.accept === undefined && call.decline === undefined
+      ? sent
+      : this.callOrder.trackFilterCall(sent);
   }
 
   /**
@@ -253,7 +256,7 @@ export class Framework {
    */
   accept(
     offers: readonly Offer[],
-    operations: readonly Given<OfferOperation>[],
+    operations: readonly MessageInit<OfferOperation>[],
     refuseSeconds?: number,
   ): Promise<void> {
     const accept = { offer_ids: offers.map(({ id }) => id), operations, ...filters(refuseSeconds) };
@@ -273,20 +276,20 @@ export class Framework {
    * Kills a task.
    * @param grace seconds from SIGTERM to SIGKILL, or a KillPolicy; defaults to the task's own kill policy
    */
-  kill(taskId: string, grace?: number | Given<KillPolicy>): Promise<void> {
-    const policy = grace === undefined ? {} : { kill_policy: killPolicyOf(grace) };
+  kill(taskId: string, grace?: number | MessageInit<KillPolicy>): Promise<void> {
+    const policy = grace === undefined ? {} : { kill_policy: toKillPolicy(grace) };
     return this.call({ type: "KILL", kill: { task_id: { value: taskId }, ...policy } });
   }
 
   /** Resumes offers and clears the offer filters for the given roles, or for all roles by default. */
   revive(roles: readonly string[] = []): Promise<void> {
-    return this.order.revive(() => this.reviveNow(roles));
+    return this.callOrder.revive(() => this.reviveNow(roles));
   }
 
   private async reviveNow(roles: readonly string[]): Promise<void> {
     await this.call({ type: "REVIVE", ...(roles.length === 0 ? {} : { revive: { roles } }) });
-    const revived = roles.length === 0 ? rolesOf(this.options) : roles;
-    const suppressedRoles = suppressedOf(this.options).filter((role) => !revived.includes(role));
+    const revived = roles.length === 0 ? subscribedRoles(this.options) : roles;
+    const suppressedRoles = currentSuppressedRoles(this.options).filter((role) => !revived.includes(role));
     this.options = { ...this.options, suppressedRoles };
   }
 
@@ -294,13 +297,13 @@ export class Framework {
    * Stops offers for the given roles, or for all roles by default, until `revive`. Persists across a master failover.
    */
   suppress(roles: readonly string[] = []): Promise<void> {
-    return this.order.prefer(() => this.suppressNow(roles));
+    return this.callOrder.serialize(() => this.suppressNow(roles));
   }
 
   private async suppressNow(roles: readonly string[]): Promise<void> {
     await this.call({ type: "SUPPRESS", ...(roles.length === 0 ? {} : { suppress: { roles } }) });
-    const suppressed = roles.length === 0 ? rolesOf(this.options) : roles;
-    const suppressedRoles = [...new Set([...suppressedOf(this.options), ...suppressed])];
+    const suppressed = roles.length === 0 ? subscribedRoles(this.options) : roles;
+    const suppressedRoles = [...new Set([...currentSuppressedRoles(this.options), ...suppressed])];
     this.options = { ...this.options, suppressedRoles };
   }
 
@@ -309,13 +312,13 @@ export class Framework {
    * a master failover. Outstanding offers for removed roles are rescinded.
    * @throws FrameworkError if the master rejects the call, in which case nothing changes
    */
-  updatePreferences(wishes: OfferWishes): Promise<void> {
-    return this.order.prefer(() => this.updatePreferencesNow(wishes));
+  updatePreferences(preferences: OfferPreferences): Promise<void> {
+    return this.callOrder.serialize(() => this.updatePreferencesNow(preferences));
   }
 
-  private async updatePreferencesNow(wishes: OfferWishes): Promise<void> {
-    const options = { ...this.options, ...wishes };
-    const { info, suppressedRoles, offerConstraints } = termsOf(options);
+  private async updatePreferencesNow(preferences: OfferPreferences): Promise<void> {
+    const options = { ...this.options, ...preferences };
+    const { info, suppressedRoles, offerConstraints } = subscribeParams(options);
     const id = this.frameworkId === undefined ? {} : { id: { value: this.frameworkId } };
     await this.call({
       type: "UPDATE_FRAMEWORK",
@@ -329,8 +332,8 @@ export class Framework {
   }
 
   /** @deprecated Use `updatePreferences`. */
-  updateWishes(wishes: OfferWishes): Promise<void> {
-    return this.updatePreferences(wishes);
+  updateWishes(preferences: OfferPreferences): Promise<void> {
+    return this.updatePreferences(preferences);
   }
 
   /** Requests the state of the given tasks, or of all known tasks by default. The results arrive as `update` events. */
@@ -344,7 +347,7 @@ export class Framework {
       await this.onSubscribed(event.subscribed);
     } else if (event.offers !== undefined) await this.onOffers(event.offers.offers ?? []);
     else if (event.rescind !== undefined) {
-      this.held.rescinded(event.rescind.offer_id.value);
+      this.heldOffers.onRescind(event.rescind.offer_id.value);
       await this.emit("rescind", event.rescind.offer_id.value);
     } else if (event.inverse_offers !== undefined)
       await this.emit("inverseOffers", event.inverse_offers.inverse_offers ?? []);
@@ -360,34 +363,34 @@ export class Framework {
     const isNew = id !== this.frameworkId;
     this.frameworkId = id;
     // Calls still in flight to the previous leader must not block new ones.
-    this.order = new CallOrder();
-    this.attempts.succeeded();
+    this.callOrder = new CallOrder();
+    this.unreachableWarning.succeeded();
     try {
       if (idFile !== undefined && isNew) await writeFrameworkId(this.files, idFile, id);
     } catch (error) {
-      await this.tell(error);
+      await this.reportError(error);
     }
     await this.emit("subscribed", subscribed);
   }
 
   private onAttemptFailed(master: string, reason: string): void {
-    if (this.has("attempt")) void this.emit("attempt", { master, reason });
-    else this.attempts.failed(master, reason);
+    if (this.hasHandler("attempt")) void this.emit("attempt", { master, reason });
+    else this.unreachableWarning.failed(master, reason);
   }
 
   private async onFatal(error: FrameworkError): Promise<void> {
-    this.held.clear();
-    const isTaken = this.has("fatal");
+    this.heldOffers.clear();
+    const isHandled = this.hasHandler("fatal");
     await this.emit("fatal", error);
-    if (!this.isLeaving && (this.has("error") || !isTaken)) await this.tell(error);
+    if (!this.isTearingDown && (this.hasHandler("error") || !isHandled)) await this.reportError(error);
   }
 
   /** Declines the offers if there is no handler, so that other frameworks can use the resources. */
   private async onOffers(offers: readonly Offer[]): Promise<void> {
-    if (this.has("offers")) {
-      this.held.add(offers);
+    if (this.hasHandler("offers")) {
+      this.heldOffers.add(offers);
       await this.emit("offers", offers);
-    } else await this.unlessLost(this.decline(offers, DECLINE_SECONDS));
+    } else await this.ignoreCallError(this.decline(offers, DECLINE_SECONDS));
   }
 
   private async onUpdate(status: TaskStatus): Promise<void> {
@@ -399,18 +402,18 @@ export class Framework {
   private async acknowledge(status: TaskStatus): Promise<void> {
     const { agent_id, task_id, uuid } = status;
     if (agent_id === undefined || uuid === undefined) return;
-    await this.unlessLost(this.call({ type: "ACKNOWLEDGE", acknowledge: { agent_id, task_id, uuid } }));
+    await this.ignoreCallError(this.call({ type: "ACKNOWLEDGE", acknowledge: { agent_id, task_id, uuid } }));
   }
 
-  private async unlessLost(call: Promise<void>): Promise<void> {
+  private async ignoreCallError(call: Promise<void>): Promise<void> {
     try {
       await call;
     } catch (error) {
-      if (!(error instanceof FrameworkError)) await this.tell(error);
+      if (!(error instanceof FrameworkError)) await this.reportError(error);
     }
   }
 
-  private has(name: keyof FrameworkEvents): boolean {
+  private hasHandler(name: keyof FrameworkEvents): boolean {
     return (this.handlers.get(name) ?? []).length > 0;
   }
 
@@ -418,10 +421,10 @@ export class Framework {
    * Emits `error`, or throws an uncaught exception if there is no handler. A call lost in a master failover is not
    * thrown, because the scheduler reconciles after the next subscription.
    */
-  private async tell(reason: unknown): Promise<void> {
+  private async reportError(reason: unknown): Promise<void> {
     const error = reason instanceof Error ? reason : new Error(String(reason));
-    if (this.has("error")) await this.emit("error", error);
-    else if (!isPassing(error)) throwUncaught(error);
+    if (this.hasHandler("error")) await this.emit("error", error);
+    else if (!isTransient(error)) throwUncaught(error);
   }
 
   /** Returns false if a handler threw. An update is then not acknowledged, and the agent resends it. */
@@ -435,19 +438,19 @@ export class Framework {
       return true;
     } catch (error) {
       if (name === "error") throwUncaught(error);
-      else await this.tell(error);
+      else await this.reportError(error);
       return false;
     }
   }
 }
 
-function isWithoutLeader(error: unknown): boolean {
+function isConnectionError(error: unknown): boolean {
   return (
     error instanceof FrameworkError && (error.code === "not-connected" || error.code === "connection-lost")
   );
 }
 
-function isPassing(error: Error): boolean {
+function isTransient(error: Error): boolean {
   return error instanceof FrameworkError && error.code !== "refused" && error.code !== "fatal";
 }
 
@@ -457,19 +460,19 @@ function throwUncaught(error: unknown): void {
   });
 }
 
-function termsOf(options: FrameworkOptions): SubscriptionTerms {
+function subscribeParams(options: FrameworkOptions): SubscribeParams {
   return {
     info: frameworkInfo(options),
-    suppressedRoles: suppressedOf(options),
-    offerConstraints: offerConstraintsOf(options),
+    suppressedRoles: currentSuppressedRoles(options),
+    offerConstraints: toOfferConstraints(options),
   };
 }
 
-function rolesOf({ roles = ["*"] }: OfferWishes): readonly string[] {
+function subscribedRoles({ roles = ["*"] }: OfferPreferences): readonly string[] {
   return roles;
 }
 
-function suppressedOf({ suppressedRoles = [] }: OfferWishes): readonly string[] {
+function currentSuppressedRoles({ suppressedRoles = [] }: OfferPreferences): readonly string[] {
   return suppressedRoles;
 }
 
@@ -479,7 +482,7 @@ function frameworkInfo(options: FrameworkOptions): FrameworkInfo {
     name: options.name,
     failover_timeout: options.failoverTimeoutSeconds ?? ONE_WEEK_SECONDS,
     checkpoint: true,
-    roles: rolesOf(options),
+    roles: subscribedRoles(options),
     capabilities: [
       { type: "MULTI_ROLE" },
       { type: "PARTITION_AWARE" },
@@ -487,14 +490,14 @@ function frameworkInfo(options: FrameworkOptions): FrameworkInfo {
       ...(options.regionAware === true ? [{ type: "REGION_AWARE" } as const] : []),
       ...(options.gpus === true ? [{ type: "GPU_RESOURCES" } as const] : []),
     ],
-    ...offerFiltersOf(options),
+    ...toOfferFilters(options),
     ...(options.frameworkId === undefined ? {} : { id: { value: options.frameworkId } }),
     ...options.info,
   };
 }
 
-function killPolicyOf(grace: number | Given<KillPolicy>): Given<KillPolicy> {
-  return typeof grace === "number" ? killAfter(grace) : grace;
+function toKillPolicy(grace: number | MessageInit<KillPolicy>): MessageInit<KillPolicy> {
+  return typeof grace === "number" ? killPolicyWithGrace(grace) : grace;
 }
 
 function filters(refuseSeconds: number | undefined): { filters?: { refuse_seconds: number } } {

@@ -2,7 +2,7 @@
 import type { CommandInfo, HealthCheck } from "../../contract/types.ts";
 
 /** A task's health check: a probe and its timing. */
-export type TaskHealthCheck = HealthQuestion & {
+export type TaskHealthCheck = HealthCheckProbe & {
   /** Seconds from the task's start to the first probe. Default: 15. */
   readonly delaySeconds?: number;
   /** Seconds between probes. Default: 10. */
@@ -18,7 +18,7 @@ export type TaskHealthCheck = HealthQuestion & {
 };
 
 /** How a health check tests the task. */
-export type HealthQuestion =
+export type HealthCheckProbe =
   /** Runs a shell command or an argument vector in the task's container. Exit code 0 is healthy. */
   | { readonly command: string | readonly string[] }
   /** Sends a GET request. A status from 200 to 399 is healthy. */
@@ -26,10 +26,10 @@ export type HealthQuestion =
   /** Opens a TCP connection. An accepted connection is healthy. */
   | { readonly tcp: { readonly port: number } };
 
-export function healthCheckOf(check: TaskHealthCheck): HealthCheck {
+export function toHealthCheck(check: TaskHealthCheck): HealthCheck {
   const { delaySeconds, intervalSeconds, timeoutSeconds, gracePeriodSeconds, failures } = check;
   return {
-    ...questionOf(check),
+    ...toProbe(check),
     ...(delaySeconds === undefined ? {} : { delay_seconds: delaySeconds }),
     ...(intervalSeconds === undefined ? {} : { interval_seconds: intervalSeconds }),
     ...(timeoutSeconds === undefined ? {} : { timeout_seconds: timeoutSeconds }),
@@ -38,13 +38,13 @@ export function healthCheckOf(check: TaskHealthCheck): HealthCheck {
   };
 }
 
-function questionOf(check: HealthQuestion): HealthCheck {
+function toProbe(check: HealthCheckProbe): HealthCheck {
   if ("http" in check) return { type: "HTTP", http: check.http };
   if ("tcp" in check) return { type: "TCP", tcp: check.tcp };
-  return { type: "COMMAND", command: wordsOf(check.command) };
+  return { type: "COMMAND", command: toCommandInfo(check.command) };
 }
 
-export function wordsOf(command: string | readonly string[]): CommandInfo {
+export function toCommandInfo(command: string | readonly string[]): CommandInfo {
   if (typeof command === "string") return { shell: true, value: command };
   const [value] = command;
   return { shell: false, ...(value === undefined ? {} : { value, arguments: command }) };

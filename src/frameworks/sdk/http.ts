@@ -3,15 +3,15 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { https, requestCluster, type Trust } from "../../contract/cluster-request.ts";
 import { Agent } from "../../contract/node-http.ts";
-import { addressText, DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../kernel/address.ts";
 import { FrameworkError } from "./errors.ts";
 import { CALLS_AT_ONCE_MAX, CONNECT_TIMEOUT_MS, STREAM_KEEPALIVE_MS } from "./limits.ts";
 import {
   type BodyReader,
   requestTimeoutMs,
   type Transport,
-  type TransportAnswer,
   type TransportRequest,
+  type TransportResponse,
 } from "./outside.ts";
 import { Pipeline } from "./pipeline.ts";
 
@@ -19,7 +19,7 @@ export function openTransport(trust: Trust | null): Transport {
   const options = { keepAlive: true, maxSockets: CALLS_AT_ONCE_MAX };
   const agent = trust === null ? new Agent(options) : new (https().Agent)(options);
   let pipeline: Pipeline | undefined;
-  const sendOn = (request: TransportRequest): Promise<TransportAnswer> => {
+  const sendPipelined = (request: TransportRequest): Promise<TransportResponse> => {
     if (pipeline?.isOpenTo(request.master) !== true) {
       pipeline?.close();
       pipeline = new Pipeline(request.master, trust);
@@ -29,7 +29,7 @@ export function openTransport(trust: Trust | null): Transport {
   };
   return {
     request(request) {
-      if (request.isRepeatable === true) return sendOn(request);
+      if (request.isRepeatable === true) return sendPipelined(request);
       return send(request, request.isStream === true ? false : agent, trust);
     },
     close() {
@@ -43,22 +43,27 @@ function send(
   request: TransportRequest,
   agent: Agent | false,
   trust: Trust | null,
-): Promise<TransportAnswer> {
+): Promise<TransportResponse> {
   return new Promise((resolve, reject) => {
     const { master, path, body } = request;
-    const address = readAddress(master, DEFAULT_PORTS.api);
+    const address = parseAddress(master, DEFAULT_PORTS.api);
     if (!address.ok) {
       reject(new FrameworkError("connection-lost", address.error));
       return;
     }
     const { method, headers, signal } = request;
     const options = { method, headers, agent, ...(signal === undefined ? {} : { signal }) };
-    const outgoing = requestCluster(`http://${addressText(address.value)}${path}`, options, undefined, trust);
+    const outgoing = requestCluster(
+      `http://${formatAddress(address.value)}${path}`,
+      options,
+      undefined,
+      trust,
+    );
     let timer: NodeJS.Timeout | undefined;
     // The timeout starts once a socket is assigned, so that waiting for the connection pool does not count against the
     // master.
     outgoing.once("socket", (socket) => {
-      if (socket.connecting) limitConnect(socket);
+      if (socket.connecting) setConnectTimeout(socket);
       if (request.isStream === true) socket.setKeepAlive(true, STREAM_KEEPALIVE_MS);
       timer = setTimeout(
         () => outgoing.destroy(new Error("the request timed out")),
@@ -67,7 +72,7 @@ function send(
     });
     outgoing.once("response", (response) => {
       clearTimeout(timer);
-      resolve(answerOf(response));
+      resolve(toTransportResponse(response));
     });
     outgoing.once("error", (error) => {
       clearTimeout(timer);
@@ -77,14 +82,15 @@ function send(
   });
 }
 
-function limitConnect(socket: Socket): void {
+function setConnectTimeout(socket: Socket): void {
   // After a pause of this process, timers fire before pending I/O is read. Check again after the I/O phase.
-  const giveUp = () => socket.connecting && socket.destroy(new Error("the connection attempt timed out"));
-  const timer = setTimeout(() => setImmediate(giveUp), CONNECT_TIMEOUT_MS);
+  const abortIfConnecting = () =>
+    socket.connecting && socket.destroy(new Error("the connection attempt timed out"));
+  const timer = setTimeout(() => setImmediate(abortIfConnecting), CONNECT_TIMEOUT_MS);
   for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(timer));
 }
 
-function answerOf(response: IncomingMessage): TransportAnswer {
+function toTransportResponse(response: IncomingMessage): TransportResponse {
   return {
     status: response.statusCode ?? 0,
     header(name) {

@@ -1,8 +1,8 @@
 // Persists the framework id in a file, so that a restarted scheduler recovers its tasks.
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
-import type { OutsideFiles } from "./outside.ts";
+import type { PlatformFiles } from "./outside.ts";
 
-export const realFiles: OutsideFiles = {
+export const realFiles: PlatformFiles = {
   async read(path) {
     try {
       return await readFile(path, "utf8");
@@ -19,10 +19,10 @@ export const realFiles: OutsideFiles = {
 };
 
 /** Returns undefined before the first subscription. */
-export async function readFrameworkId(files: OutsideFiles, path: string): Promise<string | undefined> {
+export async function readFrameworkId(files: PlatformFiles, path: string): Promise<string | undefined> {
   return (await files.read(path))?.trim() || undefined;
 }
 
-export function writeFrameworkId(files: OutsideFiles, path: string, id: string): Promise<void> {
+export function writeFrameworkId(files: PlatformFiles, path: string, id: string): Promise<void> {
   return files.write(path, `${id}\n`);
 }

@@ -1,5 +1,5 @@
 // The credentials and TLS settings for requests to masters and agents.
-import { authorizationHeaders, headerOf } from "../../contract/authorization.ts";
+import { authorizationHeaders, formatAuthorization } from "../../contract/authorization.ts";
 import { type Trust, trustFromEnvironment } from "../../contract/cluster-request.ts";
 
 /**
@@ -15,13 +15,14 @@ export interface Identity {
   readonly credentials?: { readonly principal: string; readonly secret: string };
 }
 
-export function headersOf({ token, credentials }: Identity): Readonly<Record<string, string>> {
-  if (token !== undefined) return authorizationHeaders(headerOf({ kind: "bearer", token: token.trim() }));
+export function identityHeaders({ token, credentials }: Identity): Readonly<Record<string, string>> {
+  if (token !== undefined)
+    return authorizationHeaders(formatAuthorization({ kind: "bearer", token: token.trim() }));
   if (credentials === undefined) return authorizationHeaders();
-  return authorizationHeaders(headerOf({ kind: "basic", ...credentials }));
+  return authorizationHeaders(formatAuthorization({ kind: "basic", ...credentials }));
 }
 
 /** Returns null for plain HTTP. */
-export function trustOf({ tls }: Identity): Trust | null {
+export function identityTrust({ tls }: Identity): Trust | null {
   return tls ?? trustFromEnvironment();
 }

@@ -25,32 +25,32 @@ export const CALLS_AT_ONCE_MAX = 64;
 /** Concurrent acknowledgements, which are pipelined on one connection. */
 export const ACKNOWLEDGEMENTS_AT_ONCE_MAX = 1_000;
 /** A response body is truncated after this time. Milliseconds. */
-export const ANSWER_BODY_TIMEOUT_MS = 10_000;
+export const RESPONSE_BODY_TIMEOUT_MS = 10_000;
 /** Consecutive redirects that the SDK follows before it backs off. */
 export const REDIRECTS_MAX = 5;
 /** Largest event accepted from a master. Bytes. */
 export const EVENT_BYTES_MAX = 64 * 1024 * 1024;
 /** The part of a response body that is read for an error message. Bytes. */
-export const ANSWER_BYTES_MAX = 64 * 1024;
+export const RESPONSE_BYTES_MAX = 64 * 1024;
 /** Interval at which `runTasks` reconciles tasks whose state is unknown. Milliseconds. */
 export const RECONCILE_INTERVAL_MS = 1_000;
 /** Consecutive rejected launches after which `runTasks` fails, because the tasks must be invalid. */
-export const LAUNCH_REFUSALS_MAX = 3;
+export const LAUNCH_REJECTIONS_MAX = 3;
 /** Filter duration for offers that fit no task. REVIVE clears the filter. Seconds. */
 export const DECLINE_SECONDS = 300;
 /** Lost launches of one task that do not count as attempts. */
 export const LOST_LAUNCHES_MAX = 20;
 /** Task retries within this window share one REVIVE. Milliseconds. */
-export const REVIVE_GAP_MS = 20;
+export const REVIVE_DEBOUNCE_MS = 20;
 /** Delay before the SDK warns about an unplaced task, an outstanding offer or unreachable masters. Milliseconds. */
-export const SILENT_WAIT_MS_MAX = 10_000;
+export const WARNING_DELAY_MS = 10_000;
 /** How long a teardown is retried while there is no leader. Milliseconds. */
 export const TEARDOWN_MS_MAX = 20_000;
 
 /** Default time for which a store call retries until a leader responds. Milliseconds. */
-export const STORE_PATIENCE_MS = 60_000;
+export const STORE_TIMEOUT_MS = 60_000;
 /** A store response is aborted after this idle time. Masters send a heartbeat on a watch every 15 s. Milliseconds. */
-export const STORE_SILENCE_MS_MAX = 45_000;
+export const STORE_IDLE_TIMEOUT_MS = 45_000;
 /** Unread data of a watch. Beyond this limit the watch is closed, and resumed later. Characters. */
 export const STORE_UNREAD_CHARACTERS_MAX = 64 * 1024 * 1024;
 

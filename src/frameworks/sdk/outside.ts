@@ -5,9 +5,9 @@ import type { Trust } from "../../contract/cluster-request.ts";
  * The clock, randomness, network and files that the SDK uses. A simulation supplies its own, so that a scheduler runs
  * in it unchanged.
  */
-export interface Outside {
+export interface Platform {
   /** The source of time and timers. */
-  readonly clock: OutsideClock;
+  readonly clock: PlatformClock;
   /** The source of randomness. `uint32` returns a uniformly distributed integer in [0, 2^32). */
   readonly random: { uint32(): number };
   /**
@@ -16,11 +16,11 @@ export interface Outside {
    */
   readonly connect: (trust: Trust | null) => Transport;
   /** The file system that holds `idFile`. Default: the real file system. */
-  readonly files?: OutsideFiles;
+  readonly files?: PlatformFiles;
 }
 
 /** The file operations that `FrameworkOptions.idFile` needs. */
-export interface OutsideFiles {
+export interface PlatformFiles {
   /** Returns the file's contents, or undefined if it does not exist. */
   read(path: string): Promise<string | undefined>;
   /** Replaces the file atomically. */
@@ -30,17 +30,17 @@ export interface OutsideFiles {
 }
 
 /** A source of time and timers. */
-export interface OutsideClock {
+export interface PlatformClock {
   /** Milliseconds since the Unix epoch. May jump when the system clock is set. */
   wallMs(): number;
   /** Milliseconds since an arbitrary origin. Never decreases. */
   monotonicMs(): number;
   /** Runs the action once, at least `delayMs` from now, unless the timer is canceled. */
-  after(delayMs: number, action: () => void): OutsideTimer;
+  after(delayMs: number, action: () => void): PlatformTimer;
 }
 
 /** A pending timer. */
-export interface OutsideTimer {
+export interface PlatformTimer {
   /** Cancels the timer. Has no effect after the action has run. */
   cancel(): void;
 }
@@ -51,7 +51,7 @@ export interface Transport {
    * Resolves when the response headers arrive, for any status code.
    * @throws FrameworkError with code "connection-lost" if there is no response
    */
-  request(request: TransportRequest): Promise<TransportAnswer>;
+  request(request: TransportRequest): Promise<TransportResponse>;
   /** Aborts all requests in flight and closes the connections. */
   close(): void;
 }
@@ -81,7 +81,7 @@ export interface TransportRequest {
 }
 
 /** An HTTP response whose body has not been read yet. */
-export interface TransportAnswer {
+export interface TransportResponse {
   /** The HTTP status code. */
   readonly status: number;
   /**

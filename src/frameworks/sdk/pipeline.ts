@@ -4,103 +4,104 @@ import { createRequire } from "node:module";
 import { connect, type Socket } from "node:net";
 import type * as Tls from "node:tls";
 import type { Trust } from "../../contract/cluster-request.ts";
-import { DEFAULT_PORTS, readAddress } from "../../kernel/address.ts";
+import { DEFAULT_PORTS, parseAddress } from "../../kernel/address.ts";
 import { FrameworkError } from "./errors.ts";
-import { ANSWER_BYTES_MAX } from "./limits.ts";
-import { requestTimeoutMs, type TransportAnswer, type TransportRequest } from "./outside.ts";
+import { RESPONSE_BYTES_MAX } from "./limits.ts";
+import { requestTimeoutMs, type TransportRequest, type TransportResponse } from "./outside.ts";
 
-interface Waiting {
+interface PendingRequest {
   readonly sentAt: number;
   readonly timeoutMs: number;
-  readonly resolve: (answer: TransportAnswer) => void;
+  readonly resolve: (response: TransportResponse) => void;
   readonly reject: (error: Error) => void;
 }
 
 const HEAD_END = "\r\n\r\n";
 const STATUS_LINE = /^HTTP\/1\.\d (\d{3})/;
 /** Interval for checking whether the oldest request has timed out. Milliseconds. */
-const LOOK_MS = 1_000;
+const TIMEOUT_CHECK_INTERVAL_MS = 1_000;
 
 export class Pipeline {
   readonly #master: string;
   readonly #socket: Socket;
   /** Oldest first: responses arrive in request order. */
-  readonly #waiting: Waiting[] = [];
-  #texts: string[] = [];
-  #rest: Buffer = Buffer.alloc(0);
-  #look: NodeJS.Timeout | undefined;
+  readonly #pending: PendingRequest[] = [];
+  #writeQueue: string[] = [];
+  #readBuffer: Buffer = Buffer.alloc(0);
+  #timeoutCheck: NodeJS.Timeout | undefined;
 
   /** @param trust null for plain HTTP */
   constructor(master: string, trust: Trust | null) {
     this.#master = master;
-    const address = readAddress(master, DEFAULT_PORTS.api);
-    const to = address.ok ? address.value : { host: master, port: DEFAULT_PORTS.api };
-    this.#socket = trust === null ? connect({ ...to, noDelay: true }) : tls().connect({ ...to, ...trust });
-    this.#socket.on("data", (bytes: Buffer) => this.#take(bytes));
-    this.#socket.on("error", (error) => this.#end(error.message));
-    this.#socket.on("close", () => this.#end("the connection was closed"));
+    const address = parseAddress(master, DEFAULT_PORTS.api);
+    const target = address.ok ? address.value : { host: master, port: DEFAULT_PORTS.api };
+    this.#socket =
+      trust === null ? connect({ ...target, noDelay: true }) : tls().connect({ ...target, ...trust });
+    this.#socket.on("data", (bytes: Buffer) => this.#onData(bytes));
+    this.#socket.on("error", (error) => this.#fail(error.message));
+    this.#socket.on("close", () => this.#fail("the connection was closed"));
   }
 
   isOpenTo(master: string): boolean {
     return this.#master === master && !this.#socket.destroyed;
   }
 
-  send(request: TransportRequest): Promise<TransportAnswer> {
+  send(request: TransportRequest): Promise<TransportResponse> {
     const { method, path, headers, body = "" } = request;
     return new Promise((resolve, reject) => {
-      this.#waiting.push({
+      this.#pending.push({
         sentAt: performance.now(),
         timeoutMs: requestTimeoutMs(request),
         resolve,
         reject,
       });
-      this.#look ??= setTimeout(() => this.#lookAtOldest(), LOOK_MS);
+      this.#timeoutCheck ??= setTimeout(() => this.#checkTimeout(), TIMEOUT_CHECK_INTERVAL_MS);
       const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
       const head = `${method} ${path} HTTP/1.1\r\nHost: ${this.#master}\r\n${lines.join("")}`;
-      this.#texts.push(`${head}Content-Length: ${Buffer.byteLength(body)}${HEAD_END}${body}`);
-      if (this.#texts.length === 1) setImmediate(() => this.#flush());
+      this.#writeQueue.push(`${head}Content-Length: ${Buffer.byteLength(body)}${HEAD_END}${body}`);
+      if (this.#writeQueue.length === 1) setImmediate(() => this.#flush());
     });
   }
 
   close(): void {
-    this.#end("the connection was closed");
+    this.#fail("the connection was closed");
   }
 
   #flush(): void {
-    const text = this.#texts.join("");
-    this.#texts = [];
+    const text = this.#writeQueue.join("");
+    this.#writeQueue = [];
     if (!this.#socket.destroyed) this.#socket.write(text);
   }
 
-  #lookAtOldest(): void {
-    this.#look = undefined;
-    const [oldest] = this.#waiting;
+  #checkTimeout(): void {
+    this.#timeoutCheck = undefined;
+    const [oldest] = this.#pending;
     if (oldest === undefined) return;
-    if (performance.now() - oldest.sentAt > oldest.timeoutMs) this.#end("the request timed out");
-    else this.#look = setTimeout(() => this.#lookAtOldest(), LOOK_MS);
+    if (performance.now() - oldest.sentAt > oldest.timeoutMs) this.#fail("the request timed out");
+    else this.#timeoutCheck = setTimeout(() => this.#checkTimeout(), TIMEOUT_CHECK_INTERVAL_MS);
   }
 
-  #end(reason: string): void {
-    clearTimeout(this.#look);
+  #fail(reason: string): void {
+    clearTimeout(this.#timeoutCheck);
     this.#socket.destroy();
     const error = new FrameworkError("connection-lost", `${this.#master}: ${reason}`);
-    for (const { reject } of this.#waiting.splice(0)) reject(error);
+    for (const { reject } of this.#pending.splice(0)) reject(error);
   }
 
-  #take(bytes: Buffer): void {
-    this.#rest = this.#rest.length === 0 ? bytes : Buffer.concat([this.#rest, bytes]);
-    while (this.#rest.length > 0 && !this.#socket.destroyed) {
-      const answer = readAnswer(this.#rest);
-      if (answer === "more") {
-        if (this.#rest.length > ANSWER_BYTES_MAX) this.#end("the response is too large");
+  #onData(bytes: Buffer): void {
+    this.#readBuffer = this.#readBuffer.length === 0 ? bytes : Buffer.concat([this.#readBuffer, bytes]);
+    while (this.#readBuffer.length > 0 && !this.#socket.destroyed) {
+      const response = parseResponse(this.#readBuffer);
+      if (response === "more") {
+        if (this.#readBuffer.length > RESPONSE_BYTES_MAX) this.#fail("the response is too large");
         return;
       }
-      if (answer === "unknown") {
-        this.#end("the response has no Content-Length");
+      if (response === "unknown") {
+        this.#fail("the response has no Content-Length");
         return;
       }
-      this.#rest = this.#rest.subarray(answer.length);
-      if (answer.status >= 200) this.#waiting.shift()?.resolve(answerOf(answer));
+      this.#readBuffer = this.#readBuffer.subarray(response.length);
+      if (response.status >= 200) this.#pending.shift()?.resolve(toTransportResponse(response));
     }
   }
 }
@@ -110,7 +111,7 @@ function tls(): typeof Tls {
   return createRequire(import.meta.url)("node:tls") as typeof Tls;
 }
 
-interface Answer {
+interface ParsedResponse {
   readonly status: number;
   readonly head: string;
   readonly body: Buffer;
@@ -119,27 +120,27 @@ interface Answer {
 }
 
 /** Supports only responses with a Content-Length, which masters always send. */
-function readAnswer(bytes: Buffer): Answer | "more" | "unknown" {
+function parseResponse(bytes: Buffer): ParsedResponse | "more" | "unknown" {
   const headEnd = bytes.indexOf(HEAD_END);
   if (headEnd < 0) return "more";
   const head = bytes.toString("latin1", 0, headEnd);
   const status = Number(STATUS_LINE.exec(head)?.[1] ?? 0);
-  const size = headerIn(head, "content-length") ?? (status < 200 || status === 204 ? "0" : undefined);
+  const size = findHeader(head, "content-length") ?? (status < 200 || status === 204 ? "0" : undefined);
   if (status === 0 || size === undefined) return "unknown";
-  const from = headEnd + HEAD_END.length;
-  const length = from + Number(size);
-  return bytes.length < length ? "more" : { status, head, body: bytes.subarray(from, length), length };
+  const bodyStart = headEnd + HEAD_END.length;
+  const length = bodyStart + Number(size);
+  return bytes.length < length ? "more" : { status, head, body: bytes.subarray(bodyStart, length), length };
 }
 
-function headerIn(head: string, name: string): string | undefined {
+function findHeader(head: string, name: string): string | undefined {
   const line = head.split("\r\n").find((each) => each.toLowerCase().startsWith(`${name}:`));
   return line?.slice(name.length + 1).trim();
 }
 
-function answerOf({ status, head, body }: Answer): TransportAnswer {
+function toTransportResponse({ status, head, body }: ParsedResponse): TransportResponse {
   return {
     status,
-    header: (name) => headerIn(head, name),
+    header: (name) => findHeader(head, name),
     read(reader) {
       if (body.length > 0) reader.onBytes(body);
       reader.onEnd(undefined);

@@ -5,12 +5,12 @@ import { TASKS_PER_ACCEPT_MAX } from "./limits.ts";
 import { OfferedPorts } from "./ports.ts";
 import type { TaskRequest } from "./task-request.ts";
 
-export interface Placement<Waiting> {
+export interface Placement<Task> {
   readonly offer: Offer;
   /** Never empty. */
-  readonly tasks: readonly Waiting[];
+  readonly tasks: readonly Task[];
   /** More tasks would fit, but one ACCEPT is limited to TASKS_PER_ACCEPT_MAX. */
-  readonly isCut: boolean;
+  readonly isTruncated: boolean;
 }
 
 /** In thousandths, which is the precision of Mesos' scalar arithmetic. */
@@ -21,57 +21,57 @@ interface Capacity {
 }
 
 /** Removes the placed tasks from `pending`. */
-export function place<Waiting extends { readonly request: TaskRequest }>(
-  waiting: Waiting[],
+export function place<Task extends { readonly request: TaskRequest }>(
+  pending: Task[],
   offers: readonly Offer[],
-): readonly Placement<Waiting>[] {
-  const plans = offers.map((offer) => newPlan<Waiting>(offer));
-  const taken = new Set<Waiting>();
+): readonly Placement<Task>[] {
+  const plans = offers.map((offer) => newPlan<Task>(offer));
+  const placed = new Set<Task>();
   let open = plans;
-  while (open.length > 0) open = open.filter((plan) => takeNext(plan, waiting, taken));
-  const others = waiting.filter((task) => !taken.has(task));
-  waiting.length = 0;
-  for (const task of others) waiting.push(task);
+  while (open.length > 0) open = open.filter((plan) => placeNext(plan, pending, placed));
+  const others = pending.filter((task) => !placed.has(task));
+  pending.length = 0;
+  for (const task of others) pending.push(task);
   return plans.filter(({ tasks }) => tasks.length > 0);
 }
 
-interface Plan<Waiting> {
+interface Plan<Task> {
   readonly offer: Offer;
-  readonly left: Capacity;
-  readonly tasks: Waiting[];
-  isCut: boolean;
+  readonly remaining: Capacity;
+  readonly tasks: Task[];
+  isTruncated: boolean;
   /** Index into the pending tasks. Earlier tasks are placed or do not fit, and the remaining capacity only shrinks. */
   next: number;
 }
 
-function newPlan<Waiting>(offer: Offer): Plan<Waiting> {
-  return { offer, left: capacity(offer), tasks: [], isCut: false, next: 0 };
+function newPlan<Task>(offer: Offer): Plan<Task> {
+  return { offer, remaining: capacity(offer), tasks: [], isTruncated: false, next: 0 };
 }
 
 /** Returns false if no further task fits or the plan is full. */
-function takeNext<Waiting extends { readonly request: TaskRequest }>(
-  plan: Plan<Waiting>,
-  waiting: readonly Waiting[],
-  taken: Set<Waiting>,
+function placeNext<Task extends { readonly request: TaskRequest }>(
+  plan: Plan<Task>,
+  pending: readonly Task[],
+  placed: Set<Task>,
 ): boolean {
-  for (; plan.next < waiting.length; plan.next++) {
-    const task = waiting[plan.next];
-    if (task === undefined || taken.has(task) || !fits(task.request, plan.left)) continue;
-    plan.isCut = plan.tasks.length === TASKS_PER_ACCEPT_MAX;
-    if (plan.isCut) return false;
+  for (; plan.next < pending.length; plan.next++) {
+    const task = pending[plan.next];
+    if (task === undefined || placed.has(task) || !fits(task.request, plan.remaining)) continue;
+    plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX;
+    if (plan.isTruncated) return false;
     const { cpus, mem, ports } = task.request;
-    plan.left.cpus -= millis(cpus);
-    plan.left.mem -= millis(mem);
-    plan.left.ports.take(ports);
+    plan.remaining.cpus -= toThousandths(cpus);
+    plan.remaining.mem -= toThousandths(mem);
+    plan.remaining.ports.take(ports);
     plan.tasks.push(task);
-    taken.add(task);
+    placed.add(task);
     return true;
   }
   return false;
 }
 
 /** Compares the task's resources with the largest offers, for a warning. */
-export function whyNoneFits(request: TaskRequest, offers: readonly Offer[]): string {
+export function explainNoFit(request: TaskRequest, offers: readonly Offer[]): string {
   const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
   const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
   if (offers.length === 0) return `it needs ${needs}; there are no offers`;
@@ -84,28 +84,30 @@ export function whyNoneFits(request: TaskRequest, offers: readonly Offer[]): str
  * @param name for example `cpus`, `gpus`, `mem` or `disk`; memory and disk are in MB
  */
 export function amountOf(offer: Offer, name: string): number {
-  return thousandthsOf(offer, name) / 1000;
+  return totalThousandths(offer, name) / 1000;
 }
 
 function capacity(offer: Offer): Capacity {
   return {
-    cpus: thousandthsOf(offer, "cpus"),
-    mem: thousandthsOf(offer, "mem"),
+    cpus: totalThousandths(offer, "cpus"),
+    mem: totalThousandths(offer, "mem"),
     ports: new OfferedPorts(offer),
   };
 }
 
-function thousandthsOf({ resources = [] }: Offer, name: string): number {
+function totalThousandths({ resources = [] }: Offer, name: string): number {
   let sum = 0;
-  for (const resource of resources) if (resource.name === name) sum += millis(resource.scalar?.value ?? 0);
+  for (const resource of resources)
+    if (resource.name === name) sum += toThousandths(resource.scalar?.value ?? 0);
   return sum;
 }
 
-function fits(request: TaskRequest, left: Capacity): boolean {
-  const hasRoom = millis(request.cpus) <= left.cpus && millis(request.mem) <= left.mem;
-  return hasRoom && left.ports.has(request.ports);
+function fits(request: TaskRequest, remaining: Capacity): boolean {
+  const hasCapacity =
+    toThousandths(request.cpus) <= remaining.cpus && toThousandths(request.mem) <= remaining.mem;
+  return hasCapacity && remaining.ports.has(request.ports);
 }
 
-function millis(value: number): number {
+function toThousandths(value: number): number {
   return Math.round(value * 1000);
 }

@@ -1,5 +1,5 @@
 // Pods (task groups): tasks that are launched atomically on one agent and share a network and a sandbox.
-import type { Given } from "../../contract/given.ts";
+import type { MessageInit } from "../../contract/given.ts";
 import type { ExecutorInfo, OfferOperation, Resource, TaskInfo } from "../../contract/types.ts";
 
 /** Options of a pod's executor. */
@@ -21,11 +21,14 @@ export interface PodOptions {
  * killed.
  */
 export function launchGroup(tasks: readonly TaskInfo[], options?: PodOptions): OfferOperation;
-export function launchGroup(tasks: readonly Given<TaskInfo>[], options?: PodOptions): Given<OfferOperation>;
 export function launchGroup(
-  tasks: readonly Given<TaskInfo>[],
+  tasks: readonly MessageInit<TaskInfo>[],
+  options?: PodOptions,
+): MessageInit<OfferOperation>;
+export function launchGroup(
+  tasks: readonly MessageInit<TaskInfo>[],
   options: PodOptions = {},
-): Given<OfferOperation> {
+): MessageInit<OfferOperation> {
   const { id = `pod-${crypto.randomUUID()}`, cpus = 0.01, mem = 32, disk = 1, info } = options;
   const resources = [scalar("cpus", cpus), scalar("mem", mem), scalar("disk", disk)];
   const executor: ExecutorInfo = { type: "DEFAULT", executor_id: { value: id }, resources, ...info };

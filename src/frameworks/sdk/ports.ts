@@ -37,13 +37,13 @@ export class OfferedPorts {
 
   /** The same port number may be requested for several protocols or addresses. */
   #choose(ports: readonly PublishedPort[]): readonly number[] | null {
-    const wanted = new Set(ports.flatMap(({ host }) => host ?? []));
-    for (const port of wanted) if (!this.#isFree(port)) return null;
+    const claimed = new Set(ports.flatMap(({ host }) => host ?? []));
+    for (const port of claimed) if (!this.#isFree(port)) return null;
     const chosen: number[] = [];
     for (const { host } of ports) {
-      const port = host ?? this.#firstFree(wanted);
+      const port = host ?? this.#firstFree(claimed);
       if (port === undefined) return null;
-      wanted.add(port);
+      claimed.add(port);
       chosen.push(port);
     }
     return chosen;
@@ -53,10 +53,10 @@ export class OfferedPorts {
     return !this.#taken.has(port) && this.#ranges.some(({ begin, end }) => port >= begin && port <= end);
   }
 
-  #firstFree(wanted: ReadonlySet<number>): number | undefined {
+  #firstFree(claimed: ReadonlySet<number>): number | undefined {
     for (const { begin, end } of this.#ranges) {
       for (let port = begin; port <= end; port++)
-        if (!wanted.has(port) && !this.#taken.has(port)) return port;
+        if (!claimed.has(port) && !this.#taken.has(port)) return port;
     }
     return undefined;
   }
@@ -75,15 +75,15 @@ export function networkInfo(
 ): NetworkInfo | undefined {
   const network = name ?? (ports.length > 0 ? "bridge" : "host");
   if (network === "host" && ports.length === 0) return undefined;
-  const mappings = ports.map(({ container, protocol = "tcp" }, at) => ({
-    host_port: hostPorts[at] ?? 0,
+  const mappings = ports.map(({ container, protocol = "tcp" }, index) => ({
+    host_port: hostPorts[index] ?? 0,
     container_port: container,
     protocol,
   }));
-  const labels = ports.flatMap(({ hostAddress, protocol = "tcp" }, at) =>
+  const labels = ports.flatMap(({ hostAddress, protocol = "tcp" }, index) =>
     hostAddress === undefined
       ? []
-      : [{ key: hostAddressLabel(hostPorts[at] ?? 0, protocol), value: hostAddress }],
+      : [{ key: hostAddressLabel(hostPorts[index] ?? 0, protocol), value: hostAddress }],
   );
   return {
     name: network,

@@ -2,12 +2,12 @@
 import { performance } from "node:perf_hooks";
 import { openTransport } from "./http.ts";
 import { realFiles } from "./id-file.ts";
-import type { Outside, OutsideClock } from "./outside.ts";
+import type { Platform, PlatformClock } from "./outside.ts";
 
 /** Node fires timers with a longer delay immediately. Milliseconds. */
 const DELAY_MS_MAX = 2_147_483_647;
 
-const realClock: OutsideClock = {
+const realClock: PlatformClock = {
   wallMs: () => Date.now(),
   monotonicMs: () => performance.now(),
   after(delayMs, action) {
@@ -16,7 +16,7 @@ const realClock: OutsideClock = {
   },
 };
 
-const REAL: Required<Outside> = {
+const REAL_PLATFORM: Required<Platform> = {
   clock: realClock,
   random: { uint32: () => Math.floor(Math.random() * 2 ** 32) },
   connect: openTransport,
@@ -27,19 +27,19 @@ const REAL: Required<Outside> = {
  * Under this global key, `tepui/simulation` installs a function that returns the calling code's simulated platform, if
  * any.
  */
-export const SURROUNDINGS: unique symbol = Symbol.for("tepui.surroundings");
+export const SIMULATED_PLATFORM: unique symbol = Symbol.for("tepui.surroundings");
 
 /** Fills in the missing parts from the enclosing simulation or, outside of one, from the real platform. */
-export function outsideOf(given: Partial<Outside> = {}): Required<Outside> {
-  return { ...REAL, ...surroundings(), ...given };
+export function resolvePlatform(overrides: Partial<Platform> = {}): Required<Platform> {
+  return { ...REAL_PLATFORM, ...simulatedPlatform(), ...overrides };
 }
 
 /** Whether the calling code runs in a simulation. */
 export function isSimulated(): boolean {
-  return surroundings() !== undefined;
+  return simulatedPlatform() !== undefined;
 }
 
-function surroundings(): Partial<Outside> | undefined {
-  const here: unknown = Reflect.get(globalThis, SURROUNDINGS);
-  return typeof here === "function" ? (here() as Partial<Outside> | undefined) : undefined;
+function simulatedPlatform(): Partial<Platform> | undefined {
+  const lookup: unknown = Reflect.get(globalThis, SIMULATED_PLATFORM);
+  return typeof lookup === "function" ? (lookup() as Partial<Platform> | undefined) : undefined;
 }

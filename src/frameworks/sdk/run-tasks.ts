@@ -6,16 +6,16 @@ import { FrameworkError } from "./errors.ts";
 import type { Framework } from "./framework.ts";
 import {
   DECLINE_SECONDS,
-  LAUNCH_REFUSALS_MAX,
+  LAUNCH_REJECTIONS_MAX,
   LOST_LAUNCHES_MAX,
   RECONCILE_INTERVAL_MS,
-  REVIVE_GAP_MS,
+  REVIVE_DEBOUNCE_MS,
 } from "./limits.ts";
-import type { OutsideTimer } from "./outside.ts";
+import type { PlatformTimer } from "./outside.ts";
 import { type Placement, place } from "./placement.ts";
 import { OfferedPorts } from "./ports.ts";
-import { type SandboxAddress, sandboxOf, type TaskRequest, taskInfo } from "./task-request.ts";
-import { WaitingWatch } from "./waiting-watch.ts";
+import { type SandboxAddress, sandboxAddress, type TaskRequest, taskInfo } from "./task-request.ts";
+import { PendingWarning } from "./waiting-watch.ts";
 
 /** The result of one request of `runTasks`. */
 export interface TaskOutcome {
@@ -48,7 +48,7 @@ export interface RunTasksOptions {
   readonly onWaiting?: (request: TaskRequest, reason: string) => void;
 }
 
-interface Waiting {
+interface PendingTask {
   readonly request: TaskRequest;
   /** Launches so far that reached an agent. */
   readonly attempts: number;
@@ -56,10 +56,10 @@ interface Waiting {
   readonly launches: number;
 }
 
-interface Running extends Waiting {
+interface LaunchedTask extends PendingTask {
   readonly offer: Offer;
   /** The task is being reconciled, and no update has arrived yet. */
-  unknown: boolean;
+  isReconciling: boolean;
 }
 
 /**
@@ -76,7 +76,7 @@ export function isOver(status: TaskStatus): boolean {
 }
 
 /** The launch was lost or its offer was already invalid. Both are normal after a master failover. */
-function neverArrived({ state, reason }: TaskStatus): boolean {
+function isLostLaunch({ state, reason }: TaskStatus): boolean {
   return state === "TASK_UNKNOWN" || reason === "REASON_INVALID_OFFERS";
 }
 
@@ -91,7 +91,7 @@ export function runTasks(
   requests: readonly TaskRequest[],
   options: RunTasksOptions = {},
 ): Promise<readonly TaskOutcome[]> {
-  return new Promise((resolve, reject) => new TaskRun(framework, requests, options, resolve, reject).begin());
+  return new Promise((resolve, reject) => new TaskRun(framework, requests, options, resolve, reject).start());
 }
 
 class TaskRun {
@@ -100,15 +100,15 @@ class TaskRun {
   private readonly options: RunTasksOptions;
   private readonly resolve: (outcomes: readonly TaskOutcome[]) => void;
   private readonly reject: (error: Error) => void;
-  private readonly waiting: Waiting[];
-  private readonly watch: WaitingWatch;
-  private readonly running = new Map<string, Running>();
+  private readonly pending: PendingTask[];
+  private readonly pendingWarning: PendingWarning;
+  private readonly running = new Map<string, LaunchedTask>();
   private readonly outcomes = new Map<string, TaskOutcome>();
-  private reconcileTimer: OutsideTimer | undefined;
-  private reviveTimer: OutsideTimer | undefined;
-  private over = false;
+  private reconcileTimer: PlatformTimer | undefined;
+  private reviveTimer: PlatformTimer | undefined;
+  private isDone = false;
   /** Consecutive launches that the master has rejected. */
-  private refusals = 0;
+  private rejections = 0;
 
   constructor(
     framework: Framework,
@@ -122,11 +122,15 @@ class TaskRun {
     this.options = options;
     this.resolve = resolve;
     this.reject = reject;
-    this.waiting = requests.map((request) => ({ request, attempts: 0, launches: 0 }));
-    this.watch = new WaitingWatch(framework.clock, () => this.running.size === 0, options.onWaiting);
+    this.pending = requests.map((request) => ({ request, attempts: 0, launches: 0 }));
+    this.pendingWarning = new PendingWarning(
+      framework.clock,
+      () => this.running.size === 0,
+      options.onWaiting,
+    );
   }
 
-  begin(): void {
+  start(): void {
     this.framework
       .on("offers", this.onOffers)
       .on("update", this.onUpdate)
@@ -138,9 +142,9 @@ class TaskRun {
       return;
     }
     this.finishIfDone();
-    if (this.over) return;
-    this.watch.look(this.waiting[0]?.request, []);
-    this.tell(this.framework.revive());
+    if (this.isDone) return;
+    this.pendingWarning.update(this.pending[0]?.request, []);
+    this.failIfRejected(this.framework.revive());
   }
 
   private readonly onFatal = (error: FrameworkError): void => this.fail(error);
@@ -149,8 +153,8 @@ class TaskRun {
     this.fail(new FrameworkError("stopped", "the framework was stopped"));
 
   private fail(error: Error): void {
-    this.waiting.length = 0;
-    if (!this.over) this.end(() => this.reject(error));
+    this.pending.length = 0;
+    if (!this.isDone) this.finish(() => this.reject(error));
   }
 
   /**
@@ -158,29 +162,29 @@ class TaskRun {
    * master failover, so the REVIVE is repeated.
    */
   private readonly onSubscribed = (): void => {
-    if (this.waiting.length > 0) this.tell(this.framework.revive());
-    for (const task of this.running.values()) task.unknown = true;
+    if (this.pending.length > 0) this.failIfRejected(this.framework.revive());
+    for (const task of this.running.values()) task.isReconciling = true;
     this.reconcile();
   };
 
   private reconcile(): void {
     this.reconcileTimer?.cancel();
-    const ids = [...this.running].filter(([, task]) => task.unknown).map(([id]) => id);
-    if (ids.length === 0 || this.over) return;
-    this.tell(this.framework.reconcile(ids));
+    const ids = [...this.running].filter(([, task]) => task.isReconciling).map(([id]) => id);
+    if (ids.length === 0 || this.isDone) return;
+    this.failIfRejected(this.framework.reconcile(ids));
     this.reconcileTimer = this.framework.clock.after(RECONCILE_INTERVAL_MS, () => this.reconcile());
   }
 
   private readonly onOffers = (offers: readonly Offer[]): void => {
-    const placements = place(this.waiting, offers);
+    const placements = place(this.pending, offers);
     const used = new Set(placements.map(({ offer }) => offer));
     const unused = offers.filter((offer) => !used.has(offer));
-    if (placements.length > 0) this.watch.placed();
-    this.watch.look(this.waiting[0]?.request, unused);
+    if (placements.length > 0) this.pendingWarning.reset();
+    this.pendingWarning.update(this.pending[0]?.request, unused);
     const calls = placements.map((placement) => this.launch(placement));
     if (unused.length > 0) calls.push(this.framework.decline(unused, this.refuseSeconds()));
-    for (const call of calls) this.tell(call);
-    if (this.waiting.length === 0) this.tell(this.framework.suppress());
+    for (const call of calls) this.failIfRejected(call);
+    if (this.pending.length === 0) this.failIfRejected(this.framework.suppress());
   };
 
   /**
@@ -191,22 +195,22 @@ class TaskRun {
     return this.options.refuseSeconds ?? DECLINE_SECONDS;
   }
 
-  private async launch(placement: Placement<Waiting>): Promise<void> {
+  private async launch(placement: Placement<PendingTask>): Promise<void> {
     const infos: TaskInfo[] = [];
     const ports = new OfferedPorts(placement.offer);
     for (const { request, attempts, launches } of placement.tasks) {
       const taskId = launches === 0 ? request.id : `${request.id}.${launches + 1}`;
       const running = { request, attempts: attempts + 1, launches: launches + 1, offer: placement.offer };
-      this.running.set(taskId, { ...running, unknown: false });
+      this.running.set(taskId, { ...running, isReconciling: false });
       this.options.onLaunch?.(taskId, placement.offer);
       infos.push(taskInfo(taskId, request, placement.offer, ports));
     }
     const operation: OfferOperation = { type: "LAUNCH", launch: { task_infos: infos } };
     try {
       // If the call was full, the rest of the offer is needed again immediately.
-      const refuseSeconds = placement.isCut ? 0 : this.refuseSeconds();
+      const refuseSeconds = placement.isTruncated ? 0 : this.refuseSeconds();
       await this.framework.accept([placement.offer], [operation], refuseSeconds);
-      this.refusals = 0;
+      this.rejections = 0;
     } catch (error) {
       this.onLaunchFailed(infos, error);
     }
@@ -216,32 +220,32 @@ class TaskRun {
     if (
       error instanceof FrameworkError &&
       error.code === "refused" &&
-      ++this.refusals >= LAUNCH_REFUSALS_MAX
+      ++this.rejections >= LAUNCH_REJECTIONS_MAX
     ) {
       this.fail(error);
       return;
     }
-    const certain = error instanceof FrameworkError && error.code !== "connection-lost";
+    const hadNoEffect = error instanceof FrameworkError && error.code !== "connection-lost";
     for (const info of infos) {
       const task = this.running.get(info.task_id.value);
       if (task === undefined) continue;
-      if (!certain) {
-        task.unknown = true;
+      if (!hadNoEffect) {
+        task.isReconciling = true;
         continue;
       }
       this.running.delete(info.task_id.value);
       const { request, attempts, launches } = task;
-      this.waiting.unshift({ request, attempts: attempts - 1, launches: launches - 1 });
+      this.pending.unshift({ request, attempts: attempts - 1, launches: launches - 1 });
     }
     this.reconcile();
-    if (certain) this.revive();
+    if (hadNoEffect) this.revive();
   }
 
   private readonly onUpdate = (status: TaskStatus): void => {
     const taskId = status.task_id.value;
     const task = this.running.get(taskId);
     if (task === undefined) return;
-    task.unknown = false;
+    task.isReconciling = false;
     try {
       this.options.onUpdate?.(taskId, status);
     } catch (error) {
@@ -250,10 +254,10 @@ class TaskRun {
     }
     if (!hasEnded(status)) return;
     this.running.delete(taskId);
-    const wasStarted = !neverArrived(status) || task.launches - task.attempts >= LOST_LAUNCHES_MAX;
+    const wasStarted = !isLostLaunch(status) || task.launches - task.attempts >= LOST_LAUNCHES_MAX;
     const attempts = wasStarted ? task.attempts : task.attempts - 1;
     if (status.state !== "TASK_FINISHED" && attempts < (this.options.attemptsMax ?? 3)) {
-      this.waiting.push({ request: task.request, attempts, launches: task.launches });
+      this.pending.push({ request: task.request, attempts, launches: task.launches });
       this.revive();
       return;
     }
@@ -261,7 +265,7 @@ class TaskRun {
       request: task.request,
       taskId,
       status,
-      sandbox: sandboxOf(task.offer, taskId),
+      sandbox: sandboxAddress(task.offer, taskId),
       attempts: task.attempts,
     });
     this.finishIfDone();
@@ -269,34 +273,34 @@ class TaskRun {
 
   /** Debounced, so that retries at about the same time share one REVIVE. */
   private revive(): void {
-    this.reviveTimer ??= this.framework.clock.after(REVIVE_GAP_MS, () => {
+    this.reviveTimer ??= this.framework.clock.after(REVIVE_DEBOUNCE_MS, () => {
       this.reviveTimer = undefined;
-      this.tell(this.framework.revive());
+      this.failIfRejected(this.framework.revive());
     });
   }
 
   private finishIfDone(): void {
     if (this.outcomes.size < this.requests.length) return;
     const outcomes = this.requests.flatMap((request) => this.outcomes.get(request.id) ?? []);
-    this.end(() => this.resolve(outcomes));
+    this.finish(() => this.resolve(outcomes));
   }
 
-  private end(tell: () => void): void {
-    this.over = true;
+  private finish(settle: () => void): void {
+    this.isDone = true;
     this.reconcileTimer?.cancel();
     this.reviveTimer?.cancel();
-    this.watch.end();
+    this.pendingWarning.stop();
     this.framework
       .off("offers", this.onOffers)
       .off("update", this.onUpdate)
       .off("subscribed", this.onSubscribed)
       .off("fatal", this.onFatal)
       .off("stopped", this.onStopped);
-    tell();
+    settle();
   }
 
   /** A lost call is repaired after the next subscription. A rejected call fails the run. */
-  private tell(call: Promise<void>): void {
+  private failIfRejected(call: Promise<void>): void {
     call.catch((error: unknown) => {
       if (error instanceof FrameworkError && error.code !== "refused") return;
       this.fail(error instanceof Error ? error : new Error(String(error)));

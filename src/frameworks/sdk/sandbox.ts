@@ -1,11 +1,11 @@
 // Reads a task's files from its agent through `/files/download`.
 import type { IncomingMessage } from "node:http";
 import { requestCluster } from "../../contract/cluster-request.ts";
-import { headersOf, type Identity, trustOf } from "./identity.ts";
+import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
 import type { SandboxAddress } from "./task-request.ts";
 
 /** Idle timeout of a download. Milliseconds. */
-const ANSWER_TIMEOUT_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 /** The most that one call reads into memory. Bytes. */
 const FILE_BYTES_MAX = 256 * 1024 * 1024;
 
@@ -24,32 +24,32 @@ export function readSandboxFile(
   const query = new URLSearchParams({ path: `${sandbox.path}/${name}` });
   const url = `http://${sandbox.agent}/files/download?${query}`;
   return new Promise((resolve, reject) => {
-    const headers = { ...headersOf(identity), Range: `bytes=${offset}-` };
-    const options = { headers, timeout: ANSWER_TIMEOUT_MS, agent: false };
+    const headers = { ...identityHeaders(identity), Range: `bytes=${offset}-` };
+    const options = { headers, timeout: RESPONSE_TIMEOUT_MS, agent: false };
     const onResponse = (response: IncomingMessage): void => {
-      const parts: Buffer[] = [];
+      const chunks: Buffer[] = [];
       let size = 0;
-      response.on("data", (part: Buffer) => {
-        size += part.length;
-        parts.push(part);
-        if (size < FILE_BYTES_MAX || !isFile(response.statusCode)) return;
-        resolve(Buffer.concat(parts).subarray(0, FILE_BYTES_MAX));
+      response.on("data", (chunk: Buffer) => {
+        size += chunk.length;
+        chunks.push(chunk);
+        if (size < FILE_BYTES_MAX || !isSuccess(response.statusCode)) return;
+        resolve(Buffer.concat(chunks).subarray(0, FILE_BYTES_MAX));
         outgoing.destroy();
       });
       response.once("end", () => {
-        const bytes = Buffer.concat(parts);
-        if (isFile(response.statusCode)) resolve(bytes);
+        const bytes = Buffer.concat(chunks);
+        if (isSuccess(response.statusCode)) resolve(bytes);
         else reject(new Error(`${url}: ${response.statusCode} ${bytes.toString("utf8")}`));
       });
       response.once("error", reject);
     };
-    const outgoing = requestCluster(url, options, onResponse, trustOf(identity));
+    const outgoing = requestCluster(url, options, onResponse, identityTrust(identity));
     outgoing.once("timeout", () => outgoing.destroy(new Error(`the request to ${sandbox.agent} timed out`)));
     outgoing.once("error", reject);
     outgoing.end();
   });
 }
 
-function isFile(status: number | undefined): boolean {
+function isSuccess(status: number | undefined): boolean {
   return status === 206 || status === 200;
 }

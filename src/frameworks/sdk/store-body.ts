@@ -1,6 +1,6 @@
 // Reads the body of a store response, either as a whole or as a stream of lines.
 import { STORE_UNREAD_CHARACTERS_MAX } from "./limits.ts";
-import type { OutsideClock, OutsideTimer, TransportAnswer } from "./outside.ts";
+import type { PlatformClock, PlatformTimer, TransportResponse } from "./outside.ts";
 
 const LINE_FEED = 0x0a;
 
@@ -8,24 +8,24 @@ const LINE_FEED = 0x0a;
  * Returns the whole body, or null if it is truncated.
  * @param idleTimeoutMs the response is aborted after this time without data
  */
-export function wholeText(
-  answer: TransportAnswer,
-  clock: OutsideClock,
-  silenceMsMax: number,
+export function readWholeBody(
+  response: TransportResponse,
+  clock: PlatformClock,
+  idleTimeoutMs: number,
 ): Promise<string | null> {
   return new Promise((resolve) => {
-    const parts: Uint8Array[] = [];
-    const listen = (): OutsideTimer => clock.after(silenceMsMax, () => answer.close());
-    let silence = listen();
-    answer.read({
+    const chunks: Uint8Array[] = [];
+    const startIdleTimer = (): PlatformTimer => clock.after(idleTimeoutMs, () => response.close());
+    let idleTimer = startIdleTimer();
+    response.read({
       onBytes(bytes) {
-        parts.push(bytes);
-        silence.cancel();
-        silence = listen();
+        chunks.push(bytes);
+        idleTimer.cancel();
+        idleTimer = startIdleTimer();
       },
       onEnd(error) {
-        silence.cancel();
-        resolve(error === undefined ? Buffer.concat(parts).toString("utf8") : null);
+        idleTimer.cancel();
+        resolve(error === undefined ? Buffer.concat(chunks).toString("utf8") : null);
       },
     });
   });
@@ -35,29 +35,29 @@ export function wholeText(
  * Reads a streamed body line by line. Closes the stream if the consumer falls too far behind; the watch then resumes
  * from its last revision.
  */
-export class Lines {
-  readonly #answer: TransportAnswer;
-  readonly #clock: OutsideClock;
-  readonly #silenceMsMax: number;
+export class LineReader {
+  readonly #response: TransportResponse;
+  readonly #clock: PlatformClock;
+  readonly #idleTimeoutMs: number;
   #lines: string[] = [];
-  #rest: Uint8Array[] = [];
+  #partialLine: Uint8Array[] = [];
   #unread = 0;
-  #isOver = false;
-  #silence: { cancel(): void } | undefined;
+  #isClosed = false;
+  #idleTimer: { cancel(): void } | undefined;
   #wake: () => void = () => undefined;
 
   /** @param idleTimeoutMs the stream is closed after this time without data */
-  constructor(answer: TransportAnswer, clock: OutsideClock, silenceMsMax: number) {
-    this.#answer = answer;
+  constructor(response: TransportResponse, clock: PlatformClock, idleTimeoutMs: number) {
+    this.#response = response;
     this.#clock = clock;
-    this.#silenceMsMax = silenceMsMax;
-    this.#listen();
-    answer.read({ onBytes: (bytes) => this.#take(bytes), onEnd: () => this.end() });
+    this.#idleTimeoutMs = idleTimeoutMs;
+    this.#resetIdleTimer();
+    response.read({ onBytes: (bytes) => this.#onBytes(bytes), onEnd: () => this.close() });
   }
 
   /** Returns undefined at the end of the stream. */
   async next(): Promise<string | undefined> {
-    while (this.#lines.length === 0 && !this.#isOver) {
+    while (this.#lines.length === 0 && !this.#isClosed) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -67,32 +67,32 @@ export class Lines {
     return line;
   }
 
-  end(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#silence?.cancel();
-    this.#answer.close();
+  close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#idleTimer?.cancel();
+    this.#response.close();
     this.#wake();
   }
 
-  #listen(): void {
-    this.#silence?.cancel();
-    this.#silence = this.#clock.after(this.#silenceMsMax, () => this.end());
+  #resetIdleTimer(): void {
+    this.#idleTimer?.cancel();
+    this.#idleTimer = this.#clock.after(this.#idleTimeoutMs, () => this.close());
   }
 
-  #take(bytes: Uint8Array): void {
-    if (this.#isOver) return;
-    this.#listen();
+  #onBytes(bytes: Uint8Array): void {
+    if (this.#isClosed) return;
+    this.#resetIdleTimer();
     let from = 0;
     for (let end = bytes.indexOf(LINE_FEED); end >= 0; end = bytes.indexOf(LINE_FEED, from)) {
-      const line = Buffer.concat([...this.#rest, bytes.subarray(from, end)]).toString("utf8");
-      this.#rest = [];
+      const line = Buffer.concat([...this.#partialLine, bytes.subarray(from, end)]).toString("utf8");
+      this.#partialLine = [];
       this.#lines.push(line);
       this.#unread += line.length;
       from = end + 1;
     }
-    if (from < bytes.length) this.#rest.push(bytes.subarray(from));
-    if (this.#unread > STORE_UNREAD_CHARACTERS_MAX && this.#lines.length > 1) this.end();
+    if (from < bytes.length) this.#partialLine.push(bytes.subarray(from));
+    if (this.#unread > STORE_UNREAD_CHARACTERS_MAX && this.#lines.length > 1) this.close();
     this.#wake();
   }
 }

@@ -13,14 +13,14 @@ export interface KeyStore {
   /** Returns a consistent snapshot of all entries whose keys start with `prefix`, sorted by UTF-16 code units. */
   list(prefix?: string): Promise<StoreListing>;
   /** Applies a transaction atomically and exactly once, even across a master failover. */
-  change(change: StoreChange): Promise<Result<StoreChanged, StoreRefusal>>;
+  change(change: StoreChange): Promise<Result<StoreChanged, StoreRejection>>;
   /**
    * Yields every change after `afterRevision` to keys that start with `prefix`, in order and exactly once, even across
    * a master failover. Starts with a full listing if no revision is given. A listing is also sent if the changes since
    * the revision are no longer available; it replaces all earlier state. The watch ends when the loop exits or the
    * signal is aborted.
    */
-  watch(prefix?: string, afterRevision?: number, signal?: AbortSignal): AsyncIterable<StoreNews>;
+  watch(prefix?: string, afterRevision?: number, signal?: AbortSignal): AsyncIterable<StoreWatchEvent>;
 }
 
 /** A key with its value and version. */
@@ -68,7 +68,7 @@ export interface StoreChanged {
 }
 
 /** Why a change was rejected. A rejected change has no effect. */
-export type StoreRefusal =
+export type StoreRejection =
   /** A precondition failed: `keys` do not have the expected versions. */
   | { readonly kind: "conflict"; readonly keys: readonly string[] }
   /** A value, the change or the owner's total exceeds a size limit. `message` names the limit. */
@@ -78,7 +78,7 @@ export type StoreRefusal =
  * An event of `watch`: either the keys that one change wrote and deleted, or a full listing that replaces all earlier
  * state.
  */
-export type StoreNews =
+export type StoreWatchEvent =
   | {
       readonly kind: "changed";
       readonly revision: number;

@@ -3,23 +3,23 @@
 import { compareText } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX } from "../../kernel/user-request.ts";
-import { textOf } from "./answers.ts";
+import { readResponseText } from "./answers.ts";
 import { FrameworkError } from "./errors.ts";
-import { headersOf, type Identity, trustOf } from "./identity.ts";
-import { STORE_PATIENCE_MS, STORE_SILENCE_MS_MAX } from "./limits.ts";
-import { readMasters } from "./masters.ts";
-import type { Outside, Transport } from "./outside.ts";
-import { outsideOf } from "./real-outside.ts";
-import { Lines } from "./store-body.ts";
-import { StoreLink } from "./store-link.ts";
+import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
+import { STORE_IDLE_TIMEOUT_MS, STORE_TIMEOUT_MS } from "./limits.ts";
+import { parseMasters } from "./masters.ts";
+import type { Platform, Transport } from "./outside.ts";
+import { resolvePlatform } from "./real-outside.ts";
+import { LineReader } from "./store-body.ts";
+import { LeaderClient } from "./store-link.ts";
 import type {
   KeyStore,
   StoreChange,
   StoreChanged,
   StoreEntry,
   StoreListing,
-  StoreNews,
-  StoreRefusal,
+  StoreRejection,
+  StoreWatchEvent,
 } from "./store-types.ts";
 
 /** Options of a `Store`. */
@@ -43,24 +43,24 @@ export interface StoreOptions extends Identity {
   /** @deprecated Use `timeoutMs`. */
   readonly patienceMs?: number;
   /** Replaces the clock, randomness or network, for tests. Omitted parts are real, or simulated inside a simulation. */
-  readonly platform?: Partial<Outside>;
+  readonly platform?: Partial<Platform>;
   /** @deprecated Use `platform`. */
-  readonly outside?: Partial<Outside>;
+  readonly outside?: Partial<Platform>;
 }
 
 /** An entry as the masters send it. */
-interface ShownEntry extends StoreEntry {
+interface WireEntry extends StoreEntry {
   /** A secret that the master cannot decrypt. */
   readonly hidden?: true;
 }
 
-type Line =
+type WatchLine =
   | { readonly kind: "heartbeat"; readonly revision: number }
-  | { readonly kind: "listing"; readonly revision: number; readonly entries: readonly ShownEntry[] }
+  | { readonly kind: "listing"; readonly revision: number; readonly entries: readonly WireEntry[] }
   | {
       readonly kind: "changed";
       readonly revision: number;
-      readonly put: readonly ShownEntry[];
+      readonly put: readonly WireEntry[];
       readonly deleted: readonly string[];
     };
 
@@ -70,26 +70,26 @@ type Line =
  */
 export class Store implements KeyStore {
   readonly #path: string;
-  readonly #whose: Readonly<Record<string, string>>;
+  readonly #ownerQuery: Readonly<Record<string, string>>;
   readonly #frameworkId: string | undefined;
-  readonly #outside: Outside;
+  readonly #platform: Platform;
   readonly #transport: Transport;
-  readonly #link: StoreLink;
+  readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: StoreOptions) {
     const { name, owner, frameworkId } = options;
-    this.#whose = owner === undefined ? {} : { owner };
+    this.#ownerQuery = owner === undefined ? {} : { owner };
     this.#path = `/tepui/v1/stores/${encodeURIComponent(name)}`;
     this.#frameworkId = frameworkId;
-    this.#outside = outsideOf({ ...options.outside, ...options.platform });
-    this.#transport = this.#outside.connect(trustOf(options));
-    this.#link = new StoreLink({
-      masters: readMasters(options.masters),
-      headers: headersOf(options),
+    this.#platform = resolvePlatform({ ...options.outside, ...options.platform });
+    this.#transport = this.#platform.connect(identityTrust(options));
+    this.#client = new LeaderClient({
+      masters: parseMasters(options.masters),
+      headers: identityHeaders(options),
       transport: this.#transport,
-      outside: this.#outside,
-      patienceMs: options.timeoutMs ?? options.patienceMs ?? STORE_PATIENCE_MS,
+      platform: this.#platform,
+      timeoutMs: options.timeoutMs ?? options.patienceMs ?? STORE_TIMEOUT_MS,
     });
   }
 
@@ -105,7 +105,7 @@ export class Store implements KeyStore {
   }
 
   /** Applies a transaction atomically and exactly once. A failed precondition or size limit is returned, not thrown. */
-  async change({ onBehalfOf = [], ...change }: StoreChange): Promise<Result<StoreChanged, StoreRefusal>> {
+  async change({ onBehalfOf = [], ...change }: StoreChange): Promise<Result<StoreChanged, StoreRejection>> {
     const { expect, put, delete: deleted } = change;
     const requests = onBehalfOf
       .slice(0, USER_REQUESTS_MAX)
@@ -118,36 +118,44 @@ export class Store implements KeyStore {
       frameworkId: this.#frameworkId,
       onBehalfOf: requests.length === 0 ? undefined : requests,
     });
-    const { status, text } = await this.#link.askText({ method: "POST", path: this.#pathWith({}), body });
+    const { status, text } = await this.#client.requestText({
+      method: "POST",
+      path: this.#pathWith({}),
+      body,
+    });
     if (status === 200) return ok(JSON.parse(text) as StoreChanged);
     // An older master rejects `onBehalfOf`, and the change matters more than its audit record.
     if (status === 400 && requests.length > 0) return await this.change(change);
     if (status === 409) return err({ kind: "conflict", keys: (JSON.parse(text) as { keys: string[] }).keys });
-    if (status === 413) return err({ kind: "too-large", message: messageIn(text) });
+    if (status === 413) return err({ kind: "too-large", message: parseErrorMessage(text) });
     throw new FrameworkError("refused", text, status);
   }
 
   /** Yields the changes to keys that start with `prefix`. See `KeyStore.watch`. */
-  async *watch(prefix = "", afterRevision?: number, signal?: AbortSignal): AsyncGenerator<StoreNews, void> {
+  async *watch(
+    prefix = "",
+    afterRevision?: number,
+    signal?: AbortSignal,
+  ): AsyncGenerator<StoreWatchEvent, void> {
     let after = afterRevision;
-    for (let failures = 0; !isOff(signal); failures++) {
-      const lines = await this.#follow(prefix, after, signal);
-      const end = (): void => lines?.end();
-      signal?.addEventListener("abort", end);
+    for (let failures = 0; !isAborted(signal); failures++) {
+      const lines = await this.#openWatch(prefix, after, signal);
+      const close = (): void => lines?.close();
+      signal?.addEventListener("abort", close);
       try {
         for (;;) {
           const line = await lines?.next();
-          if (line === undefined || isOff(signal)) break;
+          if (line === undefined || isAborted(signal)) break;
           failures = 0;
-          const news = newsIn(line);
-          after = news.revision;
-          if (news.kind !== "heartbeat") yield news;
+          const event = parseWatchLine(line);
+          after = event.revision;
+          if (event.kind !== "heartbeat") yield event;
         }
       } finally {
-        signal?.removeEventListener("abort", end);
-        end();
+        signal?.removeEventListener("abort", close);
+        close();
       }
-      if (!isOff(signal)) await this.#link.pause(failures, signal);
+      if (!isAborted(signal)) await this.#client.backOff(failures, signal);
     }
   }
 
@@ -158,61 +166,69 @@ export class Store implements KeyStore {
 
   async #read(query: Readonly<Record<string, string>>): Promise<StoreListing> {
     const path = this.#pathWith(query);
-    const { status, text } = await this.#link.askText({ method: "GET", path, isLong: "prefix" in query });
+    const { status, text } = await this.#client.requestText({
+      method: "GET",
+      path,
+      isSlow: "prefix" in query,
+    });
     if (status !== 200) throw new FrameworkError("refused", text, status);
-    return listingOf(JSON.parse(text) as StoreListing);
+    return toListing(JSON.parse(text) as StoreListing);
   }
 
   /** Returns undefined if the signal is aborted or no leader responds. */
-  async #follow(
+  async #openWatch(
     prefix: string,
     after: number | undefined,
     signal: AbortSignal | undefined,
-  ): Promise<Lines | undefined> {
+  ): Promise<LineReader | undefined> {
     const since = after === undefined ? {} : { after: `${after}` };
     const path = this.#pathWith({ watch: "", prefix, ...since });
-    const question = { method: "GET", path, isStream: true, isLong: true } as const;
+    const request = { method: "GET", path, isStream: true, isSlow: true } as const;
     try {
-      const answer = await this.#link.ask(signal === undefined ? question : { ...question, signal });
-      if (answer.status !== 200)
-        throw new FrameworkError("refused", await textOf(answer, this.#outside.clock), answer.status);
-      return new Lines(answer, this.#outside.clock, STORE_SILENCE_MS_MAX);
+      const response = await this.#client.request(signal === undefined ? request : { ...request, signal });
+      if (response.status !== 200)
+        throw new FrameworkError(
+          "refused",
+          await readResponseText(response, this.#platform.clock),
+          response.status,
+        );
+      return new LineReader(response, this.#platform.clock, STORE_IDLE_TIMEOUT_MS);
     } catch (error) {
-      if (isOff(signal)) return undefined;
+      if (isAborted(signal)) return undefined;
       if (error instanceof FrameworkError && error.code === "connection-lost") return undefined;
       throw error;
     }
   }
 
   #pathWith(query: Readonly<Record<string, string>>): string {
-    return `${this.#path}?${new URLSearchParams({ ...query, ...this.#whose })}`;
+    return `${this.#path}?${new URLSearchParams({ ...query, ...this.#ownerQuery })}`;
   }
 
   /** The masters use this id to deduplicate a retried change. */
   #newId(): string {
-    const { random } = this.#outside;
+    const { random } = this.#platform;
     return Array.from({ length: 4 }, () => random.uint32().toString(36)).join("-");
   }
 }
 
-function isOff(signal: AbortSignal | undefined): boolean {
+function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
 }
 
-function newsIn(line: string): StoreNews | Extract<Line, { kind: "heartbeat" }> {
-  const news = JSON.parse(line) as Line;
-  if (news.kind === "listing") return { kind: "listing", ...listingOf(news) };
-  if (news.kind === "changed") for (const entry of news.put) refuseHidden(entry);
-  return news;
+function parseWatchLine(line: string): StoreWatchEvent | Extract<WatchLine, { kind: "heartbeat" }> {
+  const event = JSON.parse(line) as WatchLine;
+  if (event.kind === "listing") return { kind: "listing", ...toListing(event) };
+  if (event.kind === "changed") for (const entry of event.put) assertReadable(entry);
+  return event;
 }
 
-function listingOf({ revision, entries }: StoreListing): StoreListing {
-  for (const entry of entries) refuseHidden(entry);
+function toListing({ revision, entries }: StoreListing): StoreListing {
+  for (const entry of entries) assertReadable(entry);
   return { revision, entries: [...entries].sort((a, b) => compareText(a.key, b.key)) };
 }
 
 /** Throws, so that the empty value is not mistaken for the secret. */
-function refuseHidden({ key, hidden }: ShownEntry): void {
+function assertReadable({ key, hidden }: WireEntry): void {
   if (hidden === true)
     throw new FrameworkError(
       "refused",
@@ -220,7 +236,7 @@ function refuseHidden({ key, hidden }: ShownEntry): void {
     );
 }
 
-function messageIn(text: string): string {
+function parseErrorMessage(text: string): string {
   try {
     return (JSON.parse(text) as { readonly message: string }).message;
   } catch {

@@ -1,7 +1,7 @@
 // Maintains one subscription: finds the leader, subscribes, decodes events, detects missed heartbeats and broken
 // streams, and resubscribes with backoff under the same framework id.
 import { decodeJson, encodeJson } from "../../contract/codec.ts";
-import type { Given } from "../../contract/given.ts";
+import type { MessageInit } from "../../contract/given.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import { RecordDecoder } from "../../contract/record-io.ts";
 import type {
@@ -10,7 +10,7 @@ import type {
   SchedulerCallSubscribe,
   SchedulerEvent,
 } from "../../contract/types.ts";
-import { leaderOf, textOf } from "./answers.ts";
+import { readResponseText, redirectTarget } from "./answers.ts";
 import { FrameworkError } from "./errors.ts";
 import {
   ACKNOWLEDGEMENTS_AT_ONCE_MAX,
@@ -25,16 +25,16 @@ import {
   REQUEST_TIMEOUT_MS,
 } from "./limits.ts";
 import {
-  type Outside,
-  type OutsideTimer,
+  type Platform,
+  type PlatformTimer,
   type Transport,
-  type TransportAnswer,
+  type TransportResponse,
   timeoutFields,
 } from "./outside.ts";
-import { Turns } from "./turns.ts";
+import { Semaphore } from "./turns.ts";
 
 /** The contents of a SUBSCRIBE call. */
-export interface SubscriptionTerms {
+export interface SubscribeParams {
   readonly info: FrameworkInfo;
   readonly suppressedRoles: readonly string[];
   readonly offerConstraints: Pick<SchedulerCallSubscribe, "offer_constraints">;
@@ -45,10 +45,10 @@ export interface SubscriptionOptions {
   readonly masters: readonly string[];
   /** Authorization headers. Empty without credentials. */
   readonly headers: Readonly<Record<string, string>>;
-  readonly outside: Pick<Outside, "clock" | "random">;
+  readonly platform: Pick<Platform, "clock" | "random">;
   readonly transport: Transport;
   /** Called for every SUBSCRIBE. */
-  readonly terms: () => SubscriptionTerms;
+  readonly subscribeParams: () => SubscribeParams;
   readonly onEvent: (event: SchedulerEvent) => void;
   /** The next attempt follows automatically. */
   readonly onAttemptFailed: (master: string, reason: string) => void;
@@ -61,7 +61,7 @@ export interface SubscriptionOptions {
 interface Stream {
   readonly master: string;
   readonly streamId: string;
-  readonly answer: TransportAnswer;
+  readonly response: TransportResponse;
 }
 
 const SCHEDULER_PATH = "/api/v1/scheduler";
@@ -69,8 +69,8 @@ const JSON_HEADERS = { "Content-Type": "application/json", Accept: "application/
 
 export class Subscription {
   private readonly options: SubscriptionOptions;
-  private readonly turns = new Turns(CALLS_AT_ONCE_MAX);
-  private readonly turnsToAcknowledge = new Turns(ACKNOWLEDGEMENTS_AT_ONCE_MAX);
+  private readonly callPermits = new Semaphore(CALLS_AT_ONCE_MAX);
+  private readonly acknowledgePermits = new Semaphore(ACKNOWLEDGEMENTS_AT_ONCE_MAX);
   private readonly subscribing = new AbortController();
   private frameworkId: string | undefined;
   private stream: Stream | null = null;
@@ -78,9 +78,9 @@ export class Subscription {
   private nextMaster = 0;
   /** Failed attempts since the last successful subscription. */
   private failures = 0;
-  private retry: OutsideTimer | undefined;
-  private silence: OutsideTimer | undefined;
-  private silenceMs = 45_000;
+  private retry: PlatformTimer | undefined;
+  private heartbeatTimer: PlatformTimer | undefined;
+  private heartbeatTimeoutMs = 45_000;
   private stopped = false;
 
   constructor(options: SubscriptionOptions) {
@@ -102,20 +102,20 @@ export class Subscription {
     this.stopped = true;
     this.subscribing.abort();
     this.retry?.cancel();
-    this.silence?.cancel();
-    this.stream?.answer.close();
+    this.heartbeatTimer?.cancel();
+    this.stream?.response.close();
     this.stream = null;
     this.options.transport.close();
   }
 
   /** @throws FrameworkError; after "connection-lost" the call may have taken effect */
-  async call(call: Given<Omit<SchedulerCall, "framework_id">>): Promise<void> {
-    const stream = this.openStream();
-    const turns = call.type === "ACKNOWLEDGE" ? this.turnsToAcknowledge : this.turns;
-    await turns.take(() => this.send(stream, call));
+  async call(call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
+    const stream = this.requireStream();
+    const permits = call.type === "ACKNOWLEDGE" ? this.acknowledgePermits : this.callPermits;
+    await permits.run(() => this.send(stream, call));
   }
 
-  private openStream(): Stream {
+  private requireStream(): Stream {
     if (this.stopped) throw new FrameworkError("stopped", "the framework has been stopped");
     if (this.stream === null || !this.subscribed) {
       throw new FrameworkError("not-connected", "the framework is not subscribed");
@@ -123,9 +123,9 @@ export class Subscription {
     return this.stream;
   }
 
-  private async send(stream: Stream, call: Given<Omit<SchedulerCall, "framework_id">>): Promise<void> {
+  private async send(stream: Stream, call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
     // A call that was queued under an earlier subscription is dropped, because its offers are invalid now.
-    if (this.openStream() !== stream || this.frameworkId === undefined) {
+    if (this.requireStream() !== stream || this.frameworkId === undefined) {
       throw new FrameworkError("not-connected", "the subscription ended before the call was sent");
     }
     const body = encodeJson(messageTypes.SchedulerCall, {
@@ -135,16 +135,17 @@ export class Subscription {
     const headers = { ...JSON_HEADERS, ...this.options.headers, "Mesos-Stream-Id": stream.streamId };
     try {
       const { master } = stream;
-      const answer = await this.options.transport.request({
+      const response = await this.options.transport.request({
         ...{ master, method: "POST", path: SCHEDULER_PATH, headers, body },
         ...timeoutFields(CALL_TIMEOUT_MS),
         isRepeatable: call.type === "ACKNOWLEDGE",
       });
-      judge(answer.status, await textOf(answer, this.options.outside.clock));
+      checkCallResponse(response.status, await readResponseText(response, this.options.platform.clock));
     } catch (error) {
       // Resubscribing makes the master reject the call if it is still in flight, so that a later reconciliation is
       // conclusive.
-      if (error instanceof FrameworkError && error.code !== "refused") this.broken(stream, error.message);
+      if (error instanceof FrameworkError && error.code !== "refused")
+        this.onStreamBroken(stream, error.message);
       throw error;
     }
   }
@@ -154,45 +155,49 @@ export class Subscription {
     const master =
       leader ?? this.options.masters[this.nextMaster++ % this.options.masters.length] ?? "127.0.0.1:5050";
     try {
-      const answer = await this.options.transport.request({
+      const response = await this.options.transport.request({
         ...{ master, method: "POST", path: SCHEDULER_PATH, body: this.subscribeBody() },
         headers: { ...JSON_HEADERS, ...this.options.headers },
         isStream: true,
         ...timeoutFields(REQUEST_TIMEOUT_MS),
         signal: this.subscribing.signal,
       });
-      const streamId = answer.header("mesos-stream-id");
-      if (answer.status === 200 && streamId !== undefined) this.follow({ master, streamId, answer });
-      else if (answer.status === 200) {
-        answer.close();
-        this.failed(master, "the response has no Mesos-Stream-Id header; is this address a master?");
-      } else await this.refused(master, answer, redirects);
+      const streamId = response.header("mesos-stream-id");
+      if (response.status === 200 && streamId !== undefined) this.readStream({ master, streamId, response });
+      else if (response.status === 200) {
+        response.close();
+        this.onAttemptFailed(master, "the response has no Mesos-Stream-Id header; is this address a master?");
+      } else await this.onErrorResponse(master, response, redirects);
     } catch (error) {
-      this.failed(master, error instanceof Error ? error.message : String(error));
+      this.onAttemptFailed(master, error instanceof Error ? error.message : String(error));
     }
   }
 
-  private failed(master: string, reason: string): void {
+  private onAttemptFailed(master: string, reason: string): void {
     if (!this.stopped) this.options.onAttemptFailed(master, reason);
-    this.later();
+    this.scheduleRetry();
   }
 
-  private async refused(master: string, answer: TransportAnswer, redirects: number): Promise<void> {
-    const { status } = answer;
-    const leader = leaderOf(answer);
-    const text = await textOf(answer, this.options.outside.clock);
+  private async onErrorResponse(
+    master: string,
+    response: TransportResponse,
+    redirects: number,
+  ): Promise<void> {
+    const { status } = response;
+    const leader = redirectTarget(response);
+    const text = await readResponseText(response, this.options.platform.clock);
     if (this.stopped) return;
     if (status === 307 && leader !== undefined && redirects < REDIRECTS_MAX)
       await this.attempt(leader, redirects + 1);
     else if (status >= 400 && status < 500) {
       this.stop();
       this.options.onFatal(new FrameworkError("refused", text, status));
-    } else this.failed(master, `it responded with ${status} ${text}`.trim());
+    } else this.onAttemptFailed(master, `it responded with ${status} ${text}`.trim());
   }
 
   private subscribeBody(): string {
     const id = this.frameworkId === undefined ? {} : { id: { value: this.frameworkId } };
-    const { info, suppressedRoles, offerConstraints } = this.options.terms();
+    const { info, suppressedRoles, offerConstraints } = this.options.subscribeParams();
     const subscribe = {
       framework_info: { ...info, ...id },
       suppressed_roles: suppressedRoles,
@@ -202,33 +207,33 @@ export class Subscription {
     return encodeJson(messageTypes.SchedulerCall, { type: "SUBSCRIBE", ...framework, subscribe });
   }
 
-  private follow(stream: Stream): void {
+  private readStream(stream: Stream): void {
     if (this.stopped) {
-      stream.answer.close();
+      stream.response.close();
       return;
     }
     this.stream = stream;
     const decoder = new RecordDecoder(EVENT_BYTES_MAX);
-    this.heard(stream);
-    stream.answer.read({
+    this.resetHeartbeatTimer(stream);
+    stream.response.read({
       onBytes: (bytes) => {
         const records = decoder.push(bytes);
-        if (!records.ok) this.broken(stream, records.error);
-        else for (const record of records.value) this.take(stream, record);
+        if (!records.ok) this.onStreamBroken(stream, records.error);
+        else for (const record of records.value) this.onRecord(stream, record);
       },
-      onEnd: (error) => this.broken(stream, error?.message ?? "the master closed the stream"),
+      onEnd: (error) => this.onStreamBroken(stream, error?.message ?? "the master closed the stream"),
     });
   }
 
-  private take(stream: Stream, record: Uint8Array): void {
+  private onRecord(stream: Stream, record: Uint8Array): void {
     if (this.stream !== stream) return;
     const event = decodeJson(messageTypes.SchedulerEvent, Buffer.from(record).toString("utf8"));
     if (!event.ok) {
-      this.broken(stream, `invalid event: ${event.error}`);
+      this.onStreamBroken(stream, `invalid event: ${event.error}`);
       return;
     }
     if (event.value.subscribed !== undefined) this.onSubscribed(event.value.subscribed);
-    this.heard(stream);
+    this.resetHeartbeatTimer(stream);
     if (event.value.error === undefined) this.options.onEvent(event.value);
     else {
       this.stop();
@@ -241,44 +246,44 @@ export class Subscription {
     this.subscribed = true;
     this.failures = 0;
     if (subscribed.heartbeat_interval_seconds !== undefined) {
-      this.silenceMs = subscribed.heartbeat_interval_seconds * 1000 * HEARTBEATS_MISSED_MAX;
+      this.heartbeatTimeoutMs = subscribed.heartbeat_interval_seconds * 1000 * HEARTBEATS_MISSED_MAX;
     }
   }
 
-  private heard(stream: Stream): void {
-    this.silence?.cancel();
-    this.silence = this.options.outside.clock.after(this.silenceMs, () =>
-      this.broken(stream, "no heartbeat"),
+  private resetHeartbeatTimer(stream: Stream): void {
+    this.heartbeatTimer?.cancel();
+    this.heartbeatTimer = this.options.platform.clock.after(this.heartbeatTimeoutMs, () =>
+      this.onStreamBroken(stream, "no heartbeat"),
     );
   }
 
-  private broken(stream: Stream, reason: string): void {
+  private onStreamBroken(stream: Stream, reason: string): void {
     if (this.stream !== stream) return;
     this.stream = null;
     this.subscribed = false;
-    this.silence?.cancel();
-    stream.answer.close();
+    this.heartbeatTimer?.cancel();
+    stream.response.close();
     if (this.stopped) return;
     this.options.onBroken(reason);
-    this.later();
+    this.scheduleRetry();
   }
 
   /** The backoff grows once per round of all masters, not per attempt, so that a new leader is found quickly. */
-  private later(): void {
+  private scheduleRetry(): void {
     if (this.stopped) return;
     const round = Math.floor(this.failures++ / Math.max(1, this.options.masters.length));
-    const longest = Math.min(BACKOFF_MS_MIN * BACKOFF_FACTOR ** round, BACKOFF_MS_MAX);
-    const { clock, random } = this.options.outside;
-    const wait = longest * (0.5 + random.uint32() / 2 ** 33);
-    this.retry = clock.after(wait, () => void this.attempt(undefined, 0));
+    const maxDelayMs = Math.min(BACKOFF_MS_MIN * BACKOFF_FACTOR ** round, BACKOFF_MS_MAX);
+    const { clock, random } = this.options.platform;
+    const delayMs = maxDelayMs * (0.5 + random.uint32() / 2 ** 33);
+    this.retry = clock.after(delayMs, () => void this.attempt(undefined, 0));
   }
 }
 
 /** @throws FrameworkError unless the master accepted the call */
-function judge(status: number, text: string): void {
+function checkCallResponse(status: number, text: string): void {
   if (status === 202 || status === 200) return;
   const message = `the master responded with ${status} ${text}`;
-  if (status === 307 || isOfOldStream(status, text)) {
+  if (status === 307 || isStaleStream(status, text)) {
     throw new FrameworkError("not-connected", message, status);
   }
   if ((status >= 400 && status < 500) || status === 501) throw new FrameworkError("refused", text, status);
@@ -286,7 +291,7 @@ function judge(status: number, text: string): void {
 }
 
 /** The master has already replaced or closed this stream. Mesos reports that only in the message text. */
-function isOfOldStream(status: number, text: string): boolean {
+function isStaleStream(status: number, text: string): boolean {
   return (
     (status === 403 && text.includes("not subscribed")) ||
     (status === 400 && text.includes("didn't match the stream ID"))

@@ -8,8 +8,8 @@ import type {
   Resource,
   TaskInfo,
 } from "../../contract/types.ts";
-import { addressText } from "../../kernel/address.ts";
-import { healthCheckOf, type TaskHealthCheck, wordsOf } from "./health-check.ts";
+import { formatAddress } from "../../kernel/address.ts";
+import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
 import { networkInfo, OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
 
 /** A task to run, for `taskInfo` and `runTasks`. */
@@ -75,7 +75,7 @@ export function taskInfo(
   if (hostPorts === null) throw new Error(`the offer does not have the ports that "${taskId}" publishes`);
   const role = offer.allocation_info?.role;
   const allocation = role === undefined ? {} : { allocation_info: { role } };
-  const of = (name: string, value: number): Resource => ({
+  const scalar = (name: string, value: number): Resource => ({
     name,
     type: "SCALAR",
     scalar: { value },
@@ -86,24 +86,26 @@ export function taskInfo(
     task_id: { value: taskId },
     agent_id: offer.agent_id,
     resources: [
-      of("cpus", request.cpus),
-      of("mem", request.mem),
+      scalar("cpus", request.cpus),
+      scalar("mem", request.mem),
       ...(hostPorts.length === 0 ? [] : [{ ...portsResource(hostPorts), ...allocation }]),
     ],
     command: commandInfo(request),
-    ...containerOf(request, hostPorts),
+    ...containerFields(request, hostPorts),
     ...(request.limits === undefined ? {} : { limits: request.limits }),
-    ...(request.killGraceSeconds === undefined ? {} : { kill_policy: killAfter(request.killGraceSeconds) }),
-    ...(request.healthCheck === undefined ? {} : { health_check: healthCheckOf(request.healthCheck) }),
+    ...(request.killGraceSeconds === undefined
+      ? {}
+      : { kill_policy: killPolicyWithGrace(request.killGraceSeconds) }),
+    ...(request.healthCheck === undefined ? {} : { health_check: toHealthCheck(request.healthCheck) }),
   };
 }
 
 /** @param graceSeconds time from SIGTERM to SIGKILL */
-export function killAfter(graceSeconds: number): KillPolicy {
+export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
   return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
 }
 
-function containerOf(
+function containerFields(
   { image, network, ports, container }: TaskRequest,
   hostPorts: readonly number[],
 ): Pick<TaskInfo, "container"> {
@@ -120,7 +122,7 @@ function commandInfo(request: TaskRequest): CommandInfo {
   const variables = Object.entries(request.environment ?? {}).map(([name, value]) => ({ name, value }));
   const uris = (request.uris ?? []).map((uri) => (typeof uri === "string" ? { value: uri } : uri));
   return {
-    ...wordsOf(command),
+    ...toCommandInfo(command),
     ...(uris.length === 0 ? {} : { uris }),
     ...(request.user === undefined ? {} : { user: request.user }),
     ...(variables.length === 0 ? {} : { environment: { variables } }),
@@ -128,11 +130,11 @@ function commandInfo(request: TaskRequest): CommandInfo {
 }
 
 /** Returns undefined if the offer has no agent address. A command task's executor id equals its task id. */
-export function sandboxOf(offer: Offer, taskId: string): SandboxAddress | undefined {
+export function sandboxAddress(offer: Offer, taskId: string): SandboxAddress | undefined {
   const address = offer.url?.address;
   if (address?.port === undefined) return undefined;
   return {
-    agent: addressText({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
+    agent: formatAddress({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
     path: `/frameworks/${offer.framework_id.value}/executors/${taskId}/runs/latest`,
   };
 }

@@ -1,47 +1,47 @@
 // A FIFO semaphore. Queueing takes constant time, because tens of thousands of acknowledgements may be waiting.
 
-interface Waiting {
-  readonly begin: () => void;
-  next: Waiting | null;
+interface Waiter {
+  readonly resume: () => void;
+  next: Waiter | null;
 }
 
-export class Turns {
-  readonly #places: number;
-  #taken = 0;
-  #first: Waiting | null = null;
-  #last: Waiting | null = null;
+export class Semaphore {
+  readonly #permits: number;
+  #inUse = 0;
+  #first: Waiter | null = null;
+  #last: Waiter | null = null;
 
-  constructor(places: number) {
-    this.#places = places;
+  constructor(permits: number) {
+    this.#permits = permits;
   }
 
   /** Runs `work` as soon as a permit is free. */
-  async take<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#taken < this.#places) this.#taken++;
-    else await new Promise<void>((begin) => this.#wait(begin));
+  async run<T>(work: () => Promise<T>): Promise<T> {
+    if (this.#inUse < this.#permits) this.#inUse++;
+    else await new Promise<void>((resume) => this.#enqueue(resume));
     try {
       return await work();
     } finally {
-      this.#leave();
+      this.#release();
     }
   }
 
-  #wait(begin: () => void): void {
-    const waiting: Waiting = { begin, next: null };
-    if (this.#last === null) this.#first = waiting;
-    else this.#last.next = waiting;
-    this.#last = waiting;
+  #enqueue(resume: () => void): void {
+    const waiter: Waiter = { resume, next: null };
+    if (this.#last === null) this.#first = waiter;
+    else this.#last.next = waiter;
+    this.#last = waiter;
   }
 
   /** Hands the permit to the oldest waiter. */
-  #leave(): void {
-    const waiting = this.#first;
-    if (waiting === null) {
-      this.#taken--;
+  #release(): void {
+    const waiter = this.#first;
+    if (waiter === null) {
+      this.#inUse--;
       return;
     }
-    this.#first = waiting.next;
+    this.#first = waiter.next;
     if (this.#first === null) this.#last = null;
-    waiting.begin();
+    waiter.resume();
   }
 }

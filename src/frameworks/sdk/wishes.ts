@@ -7,7 +7,7 @@ import type {
 } from "../../contract/types.ts";
 
 /** Which offers a framework wants to receive. */
-export interface OfferWishes {
+export interface OfferPreferences {
   /** The roles to receive offers for. Default: `["*"]`. */
   readonly roles?: readonly string[];
   /** The roles that get no offers until `revive` is called. Default: none. */
@@ -53,19 +53,21 @@ export type OfferConstraintTest =
   | { readonly matches: string }
   | { readonly notMatches: string };
 
-export function offerConstraintsOf({ offerConstraints = {} }: OfferWishes): {
+export function toOfferConstraints({ offerConstraints = {} }: OfferPreferences): {
   readonly offer_constraints?: SchedulerOfferConstraints;
 } {
   const roles = Object.entries(offerConstraints).map(([role, groups]) => {
-    const lists = groups.map((group) => ({ attribute_constraints: group.map(constraintOf) }));
+    const lists = groups.map((group) => ({ attribute_constraints: group.map(toConstraint) }));
     return [role, { groups: lists }] as const;
   });
   return roles.length === 0 ? {} : { offer_constraints: { role_constraints: Object.fromEntries(roles) } };
 }
 
-export function offerFiltersOf({ minimumOffers = {} }: OfferWishes): Pick<FrameworkInfo, "offer_filters"> {
+export function toOfferFilters({
+  minimumOffers = {},
+}: OfferPreferences): Pick<FrameworkInfo, "offer_filters"> {
   const roles = Object.entries(minimumOffers).map(([role, sets]) => {
-    const quantities = sets.map((set) => ({ quantities: scalarsOf(set) }));
+    const quantities = sets.map((set) => ({ quantities: toScalars(set) }));
     return [role, { min_allocatable_resources: { quantities } }] as const;
   });
   return roles.length === 0 ? {} : { offer_filters: Object.fromEntries(roles) };
@@ -73,15 +75,15 @@ export function offerFiltersOf({ minimumOffers = {} }: OfferWishes): Pick<Framew
 
 const PSEUDOATTRIBUTES = { hostname: "HOSTNAME", region: "REGION", zone: "ZONE" } as const;
 
-function constraintOf(constraint: OfferConstraint): SchedulerAttributeConstraint {
+function toConstraint(constraint: OfferConstraint): SchedulerAttributeConstraint {
   const selector =
     "attribute" in constraint
       ? { attribute_name: constraint.attribute }
       : { pseudoattribute_type: PSEUDOATTRIBUTES[constraint.agent] };
-  return { selector, predicate: predicateOf(constraint) };
+  return { selector, predicate: toPredicate(constraint) };
 }
 
-function predicateOf(test: OfferConstraintTest): SchedulerAttributeConstraintPredicate {
+function toPredicate(test: OfferConstraintTest): SchedulerAttributeConstraintPredicate {
   if ("exists" in test) return test.exists ? { exists: {} } : { not_exists: {} };
   if ("equals" in test) return { text_equals: { value: test.equals } };
   if ("notEquals" in test) return { text_not_equals: { value: test.notEquals } };
@@ -89,7 +91,7 @@ function predicateOf(test: OfferConstraintTest): SchedulerAttributeConstraintPre
   return { text_not_matches: { regex: test.notMatches } };
 }
 
-function scalarsOf(
+function toScalars(
   amounts: Readonly<Record<string, number>>,
 ): Readonly<Record<string, { readonly value: number }>> {
   return Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, { value }]));

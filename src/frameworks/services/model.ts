@@ -34,7 +34,7 @@ export interface Group {
 }
 
 /** The desired state. Immutable: each change creates a new one. */
-export interface Wanted {
+export interface DesiredState {
   /** Always contains the root group `/`. */
   readonly groups: ReadonlyMap<PathId, Group>;
   readonly specs: ReadonlyMap<PathId, RunSpec>;
@@ -116,7 +116,7 @@ export interface InstanceTask {
   readonly startedAt?: number;
   /** In the order of the definition's ports, with 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
-  readonly ipAddresses: readonly IpOf[];
+  readonly ipAddresses: readonly IpAddress[];
   /** The combined health check result. Absent without health checks and before the first result. */
   readonly health?: Health;
   /** The result of each health check if the app has several. Null before a check's first result. */
@@ -125,7 +125,7 @@ export interface InstanceTask {
   readonly isReady?: boolean;
 }
 
-export interface IpOf {
+export interface IpAddress {
   readonly ipAddress: string;
   readonly protocol: "IPv4" | "IPv6";
 }
@@ -222,7 +222,7 @@ export interface Rejections {
 
 export interface ServicesState {
   readonly frameworkId?: string;
-  readonly wanted: Wanted;
+  readonly desired: DesiredState;
   /** Version history by run spec, oldest first. Includes recently deleted run specs. */
   readonly versions: ReadonlyMap<PathId, ReadonlyMap<string, RunSpec>>;
   readonly instances: ReadonlyMap<string, Instance>;

@@ -5,7 +5,15 @@ import type { Offer, OfferOperation } from "../../contract/types.ts";
 import type { Result } from "../../kernel/result.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { PathId } from "./definitions/types.ts";
-import type { Instance, InstanceTask, Place, RejectReason, RunSpec, ServicesState, Wanted } from "./model.ts";
+import type {
+  DesiredState,
+  Instance,
+  InstanceTask,
+  Place,
+  RejectReason,
+  RunSpec,
+  ServicesState,
+} from "./model.ts";
 import type { FindSecret } from "./placement/secrets.ts";
 
 /** The core's interface for the REST API and the CLI. */
@@ -16,17 +24,20 @@ export interface Services {
    * Changes the desired state and starts a deployment. `change` receives the latest state and can reject the change;
    * the core assigns versions and service ports. Resolves when the change is persisted, before the deployment finishes.
    */
-  change<Refused>(
-    change: (wanted: Wanted, version: string) => Result<Wanted, Refused>,
+  change<ChangeError>(
+    change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
     options?: ChangeOptions,
-  ): Promise<Result<Changed, Refused | Locked>>;
+  ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict>>;
   /** Kills instances. They are replaced unless `scale` also lowers the instance count. Unknown ids are ignored. */
-  kill(instanceIds: readonly string[], options?: KillOptions): Promise<Result<Killed, Locked>>;
+  kill(
+    instanceIds: readonly string[],
+    options?: KillOptions,
+  ): Promise<Result<KillResult, DeploymentConflict>>;
   /** Rolls a deployment back, or with `force` only stops it. The result is undefined if there is no such deployment. */
   cancelDeployment(
     id: string,
     options: { readonly force: boolean },
-  ): Promise<Result<Changed | undefined, Locked>>;
+  ): Promise<Result<ChangeResult | undefined, DeploymentConflict>>;
   /**
    * Records the request in the audit log, together with the write caused by `act`. `act` must call one method of this
    * object.
@@ -57,22 +68,22 @@ export interface KillOptions {
   readonly force?: boolean;
 }
 
-export interface Changed {
+export interface ChangeResult {
   /** Absent if no deployment was needed. */
   readonly deploymentId?: string;
   readonly version: string;
-  readonly wanted: Wanted;
+  readonly desired: DesiredState;
 }
 
-export interface Killed {
+export interface KillResult {
   /** The instances as they were before the kill. */
   readonly instances: readonly Instance[];
   /** Set with `scale`. */
-  readonly changed?: Changed;
+  readonly changed?: ChangeResult;
 }
 
 /** Running deployments affect the same run specs (HTTP 409). */
-export interface Locked {
+export interface DeploymentConflict {
   readonly kind: "locked";
   readonly deploymentIds: readonly string[];
 }
@@ -85,12 +96,12 @@ export interface MarathonEvent {
 }
 
 /** Tries to place one instance on an offer. A pure function. */
-export type PlaceInstance = (offer: OfferRest, request: PlacementRequest) => Placement;
+export type PlaceInstance = (offer: RemainingOffer, request: PlacementRequest) => Placement;
 
 /** An offer and its unused resources. */
-export interface OfferRest {
+export interface RemainingOffer {
   readonly offer: Offer;
-  readonly left: Offer["resources"];
+  readonly resources: Offer["resources"];
 }
 
 export interface PlacementRequest {
@@ -101,7 +112,7 @@ export interface PlacementRequest {
    * Other instances of the run spec, for evaluating constraints. Later calls can pass the same array with more elements
    * appended.
    */
-  readonly neighbours: readonly Instance[];
+  readonly peers: readonly Instance[];
   /** Returns a number in [0, 1). Used to pick random ports. */
   readonly random: () => number;
   readonly nowMs: number;
@@ -123,7 +134,7 @@ export type Placement =
       readonly operations: readonly OfferOperation[];
       readonly place: Place;
       readonly tasks: Readonly<Record<string, InstanceTask>>;
-      readonly rest: OfferRest;
+      readonly remaining: RemainingOffer;
     };
 
 /** Leader election among the services processes. Standbys also serve the API and proxy requests to the leader. */

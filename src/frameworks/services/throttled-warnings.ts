@@ -1,5 +1,5 @@
 // Rate-limits warnings about failures that repeat with every probe or connection.
-import type { Tracer } from "../../kernel/ports.ts";
+import type { Logger } from "../../kernel/ports.ts";
 
 /** Each key is logged at most once per interval. */
 const WARNING_INTERVAL_MS = 60_000;
@@ -7,7 +7,7 @@ const WARNING_INTERVAL_MS = 60_000;
 export type Warn = (key: string, event: string, fields: Readonly<Record<string, unknown>>) => void;
 
 /** A line has the field `suppressed` if warnings with its key were dropped since the previous line. */
-export function throttledWarnings(logger: Pick<Tracer, "warn">, nowMs: () => number): Warn {
+export function throttledWarnings(logger: Pick<Logger, "warn">, nowMs: () => number): Warn {
   // Oldest first, so expired keys are found without a scan.
   const logged = new Map<string, { readonly atMs: number; suppressed: number }>();
   return (key, event, fields) => {

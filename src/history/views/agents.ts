@@ -1,9 +1,9 @@
 // The agent list and details views: address, state, and total and used resources.
-import { format } from "../../allocator/index.ts";
+import { formatResources } from "../../allocator/index.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
-import { tasksOn } from "./maintenance.ts";
-import { usedOn } from "./uses.ts";
+import { countTasks } from "./maintenance.ts";
+import { agentUsage } from "./uses.ts";
 
 export type AgentRow = ReturnType<typeof agentRow>;
 
@@ -14,7 +14,7 @@ export function* agentRows(state: ClusterState): Generator<AgentRow> {
 export function agentRow(state: ClusterState, agent: Agent) {
   const { spec, connection } = agent;
   const total = amountsOf(spec.resources);
-  const used = usedOn(state, agent);
+  const used = agentUsage(state, agent);
   return {
     id: agent.id,
     host: spec.hostname,
@@ -22,7 +22,7 @@ export function agentRow(state: ClusterState, agent: Agent) {
     state: connection.kind,
     version: spec.version,
     keptOut: agent.deactivation === undefined ? null : (agent.deactivation.drain?.state ?? "deactivated"),
-    tasks: tasksOn(agent),
+    tasks: countTasks(agent),
     cpus: total.cpus,
     cpusUsed: used.cpus,
     mem: total.mem,
@@ -34,13 +34,13 @@ export function agentRow(state: ClusterState, agent: Agent) {
 
 /** Returns null for an unknown ID. */
 export function agentDetail(state: ClusterState, id: string) {
-  const agent = [...state.agents.values()].find((each) => each.id === id);
+  const agent = [...state.agents.values()].find((candidate) => candidate.id === id);
   if (agent === undefined) return null;
   const { spec, registeredAt, reregisteredAt, tasks } = agent;
   return {
     ...agentRow(state, agent),
     attributes: spec.attributes,
-    resources: format(spec.resources),
+    resources: formatResources(spec.resources),
     registeredAt,
     reregisteredAt,
     frameworks: [...tasks].map(([frameworkId, { size }]) => ({

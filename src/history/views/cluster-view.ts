@@ -1,18 +1,18 @@
 // Adapts the cluster's state to the interface that the diagnosis of services and jobs uses.
 import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
-import { isWithin, metaOf } from "../../allocator/meta.ts";
-import { consumedOf } from "../../allocator/quota.ts";
+import { isInRoleSubtree, parseMeta } from "../../allocator/meta.ts";
+import { consumedQuota } from "../../allocator/quota.ts";
 import type { QuotaBound } from "../../frameworks/diagnosis/model.ts";
 import { type AgentView, type ClusterView, placementCauses } from "../../frameworks/diagnosis/placement.ts";
 import type { Environment } from "../../frameworks/diagnosis/service.ts";
 import { placeOf } from "../../frameworks/services/placement/place-of.ts";
 import { asId } from "../../kernel/ids.ts";
-import { plannedFor } from "../../state/machines.ts";
+import { findMaintenance } from "../../state/machines.ts";
 import type { Agent, ClusterState, Offer } from "../../state/model.ts";
 
 const MILLIS = 1_000;
 
-export function environmentOf(state: ClusterState, frameworkName: string): Environment {
+export function createDiagnosisEnvironment(state: ClusterState, frameworkName: string): Environment {
   const schedulers = [...state.frameworks.values()].filter(({ spec }) => spec.name === frameworkName);
   let agents: readonly AgentView[] | undefined;
   const view: ClusterView = {
@@ -41,21 +41,21 @@ function agentView(state: ClusterState, agent: Agent): AgentView {
   const info = { ...spec.wire, hostname: spec.hostname, agent_id: { value: id } };
   return {
     place: placeOf(info as unknown as Parameters<typeof placeOf>[0]),
-    total: onWire(entry?.total ?? NO_RESOURCES),
-    free: onWire(sum([entry?.free ?? NO_RESOURCES, offered(offers)])),
+    total: toWireResources(entry?.total ?? NO_RESOURCES),
+    free: toWireResources(sum([entry?.free ?? NO_RESOURCES, offeredResources(offers)])),
     exclusion: exclusionOf(state, agent),
     isRemote: entry?.remote === true,
   };
 }
 
 /** The allocator counts these as allocated, although no task uses them. */
-function offered(offers: readonly Offer[]): Resources {
+function offeredResources(offers: readonly Offer[]): Resources {
   return sum(offers.filter(({ optimistic }) => optimistic !== true).map(({ resources }) => resources));
 }
 
-function onWire(resources: Resources): AgentView["free"] {
+function toWireResources(resources: Resources): AgentView["free"] {
   return resources.map(({ name, meta, value }) => ({
-    ...metaOf(meta),
+    ...parseMeta(meta),
     name,
     ...(value.kind === "scalar" ? { scalar: { value: value.millis / MILLIS } } : {}),
     ...(value.kind === "ranges" ? { ranges: { range: value.ranges } } : {}),
@@ -66,7 +66,7 @@ function exclusionOf(state: ClusterState, { deactivation, spec }: Agent): string
   if (deactivation !== undefined) return deactivation.drain?.state ?? "deactivated";
   const { whitelist } = state.policy;
   if (whitelist !== null && !whitelist.has(spec.hostname)) return "not on the masters' whitelist";
-  const window = plannedFor(state, spec)?.unavailability;
+  const window = findMaintenance(state, spec)?.unavailability;
   if (window === undefined) return null;
   const elapsed = BigInt(Math.round(state.wall)) * 1_000_000n - window.start;
   return elapsed >= 0n && (window.duration === null || elapsed < window.duration) ? "in maintenance" : null;
@@ -76,23 +76,29 @@ function quotaBound(state: ClusterState, role: string, name: string, millis: num
   const { quotas, roles, offerableSums } = state.allocator;
   if (quotas.size === 0) return null;
   const offers = [...state.offers.values()];
-  const used = (each: string): number => {
-    const entry = roles.get(asId(each));
-    const own = offered(offers.filter((offer) => isWithin(offer.role, asId(each))));
-    return (entry === undefined ? 0 : (consumedOf(entry).get(name) ?? 0)) - scalarOf(own, name);
+  const used = (roleName: string): number => {
+    const entry = roles.get(asId(roleName));
+    const own = offeredResources(offers.filter((offer) => isInRoleSubtree(offer.role, asId(roleName))));
+    return (entry === undefined ? 0 : (consumedQuota(entry).get(name) ?? 0)) - scalarOf(own, name);
   };
-  for (const each of withAncestors(asId(role))) {
-    const limit = roles.get(each)?.quota?.limits.get(name);
-    if (limit !== undefined && used(each) + millis > limit)
-      return { kind: "limit", role: each, limit: limit / MILLIS, consumed: used(each) / MILLIS };
+  for (const roleName of withAncestors(asId(role))) {
+    const limit = roles.get(roleName)?.quota?.limits.get(name);
+    if (limit !== undefined && used(roleName) + millis > limit)
+      return { kind: "limit", role: roleName, limit: limit / MILLIS, consumed: used(roleName) / MILLIS };
   }
-  const lack = (each: string) =>
-    Math.max(0, (roles.get(asId(each))?.quota?.guarantees.get(name) ?? 0) - used(each));
-  const others = [...quotas.keys()].filter((each) => !isWithin(asId(role), each) && lack(each) > 0);
+  const unmetGuarantee = (roleName: string) =>
+    Math.max(0, (roles.get(asId(roleName))?.quota?.guarantees.get(name) ?? 0) - used(roleName));
+  const others = [...quotas.keys()].filter(
+    (roleName) => !isInRoleSubtree(asId(role), roleName) && unmetGuarantee(roleName) > 0,
+  );
   // The guarantee of a parent role covers those of its children.
-  const tops = others.filter((each) => !others.some((other) => other !== each && isWithin(each, other)));
-  const free = (offerableSums.get(name) ?? 0) + scalarOf(offered(offers), name);
-  const surplus = tops.reduce((rest, each) => rest - lack(each), free);
-  const isGuaranteed = [...withAncestors(asId(role))].some((each) => lack(each) >= millis);
-  return tops.length === 0 || isGuaranteed || surplus >= millis ? null : { kind: "guarantee", roles: tops };
+  const topRoles = others.filter(
+    (roleName) => !others.some((other) => other !== roleName && isInRoleSubtree(roleName, other)),
+  );
+  const free = (offerableSums.get(name) ?? 0) + scalarOf(offeredResources(offers), name);
+  const surplus = topRoles.reduce((rest, roleName) => rest - unmetGuarantee(roleName), free);
+  const isGuaranteed = [...withAncestors(asId(role))].some((roleName) => unmetGuarantee(roleName) >= millis);
+  return topRoles.length === 0 || isGuaranteed || surplus >= millis
+    ? null
+    : { kind: "guarantee", roles: topRoles };
 }

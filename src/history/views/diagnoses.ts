@@ -1,57 +1,61 @@
 // Diagnoses services and jobs from their stores and the cluster's state, which works at any point in the log.
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import { diagnoseService } from "../../frameworks/diagnosis/service.ts";
-import { type DiagnosisReport, describe } from "../../frameworks/diagnosis/text.ts";
+import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/text.ts";
 import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
 import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
-import { grouped } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/grouped.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { environmentOf } from "./cluster-view.ts";
-import { type Inflate, keptIn } from "./kept.ts";
+import { createDiagnosisEnvironment } from "./cluster-view.ts";
+import { type Inflate, readRecords } from "./kept.ts";
 
 /**
  * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
  */
 export function serviceDiagnoser(state: ClusterState, inflate: Inflate) {
-  const read = <Value>(prefix: string) => new Map(keptIn<Value>(state, "marathon", prefix, inflate));
+  const read = <Value>(prefix: string) => new Map(readRecords<Value>(state, "marathon", prefix, inflate));
   const [specs, wanted] = [read<RunSpec>("spec/"), read<string>("wanted/")];
   const [failures, delays] = [read<TaskFailure>("failure/"), read<Delay>("delay/")];
-  const instances = grouped(read<Instance>("instance/").values(), ({ specId }) => specId);
+  const instances = groupBy(read<Instance>("instance/").values(), ({ specId }) => specId);
   const deployments = new Map<string, Deployment>();
   for (const deployment of read<Deployment>("deployment/").values())
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
-  const environment = environmentOf(state, "marathon");
+  const environment = createDiagnosisEnvironment(state, "marathon");
   return (id: string): DiagnosisReport | undefined => {
     const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
     const spec = specAt(wanted.get(id));
     if (spec === undefined) return undefined;
     const records = { deployment: deployments.get(id), failure: failures.get(id), delay: delays.get(id) };
-    return describe(
+    return describeDiagnosis(
       diagnoseService({ spec, specAt, instances: instances.get(id) ?? [], ...records }, environment),
     );
   };
 }
 
 export function jobDiagnosis(state: ClusterState, id: string, inflate: Inflate): DiagnosisReport | undefined {
-  const read = <Value>(prefix: string) => new Map(keptIn<Value>(state, "jobs", prefix, inflate));
+  const read = <Value>(prefix: string) => new Map(readRecords<Value>(state, "jobs", prefix, inflate));
   if (!read("job/").has(id)) return undefined;
-  const own = [...read<Run>("run/").values()].filter(({ jobId }) => jobId === id);
-  const last = own.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
-  const runs = own
+  const jobRuns = [...read<Run>("run/").values()].filter(({ jobId }) => jobId === id);
+  const last = jobRuns.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
+  const runs = jobRuns
     // Any client may write to a store of this name.
     .filter(({ end, work }) => end === undefined && work.placement !== undefined)
     .map((run) => ({ run, tasks: [...read<Task>(`task/${run.id}/`).values()] }));
-  return describe(diagnoseJob(id, runs, last, environmentOf(state, "jobs")));
+  return describeDiagnosis(diagnoseJob(id, runs, last, createDiagnosisEnvironment(state, "jobs")));
 }
 
 /**
  * Diagnoses the service and the job with this name. With an empty name, returns all services whose diagnosis has a
  * cause.
  */
-export function diagnosesOf(state: ClusterState, name: string, inflate: Inflate): readonly DiagnosisReport[] {
+export function diagnoseByName(
+  state: ClusterState,
+  name: string,
+  inflate: Inflate,
+): readonly DiagnosisReport[] {
   const diagnose = serviceDiagnoser(state, inflate);
   if (name === "") {
-    const all = [...keptIn(state, "marathon", "wanted/", inflate)].flatMap(([id]) => diagnose(id) ?? []);
+    const all = [...readRecords(state, "marathon", "wanted/", inflate)].flatMap(([id]) => diagnose(id) ?? []);
     return all.filter(({ causes }) => causes.length > 0);
   }
   const both = [diagnose(name.startsWith("/") ? name : `/${name}`), jobDiagnosis(state, name, inflate)];

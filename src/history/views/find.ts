@@ -4,7 +4,7 @@ import { jobRows } from "./jobs.ts";
 import type { Inflate } from "./kept.ts";
 import { serviceRows } from "./services.ts";
 
-export interface Found {
+export interface SearchHit {
   readonly kind: "service" | "job" | "framework" | "agent" | "role" | "task";
   readonly id: string;
   readonly name: string;
@@ -14,53 +14,54 @@ export interface Found {
 }
 
 /** The number of results per kind. */
-const FOUND_MAX = 5;
+const HITS_PER_KIND_MAX = 5;
 
-export function find(state: ClusterState, text: string, inflate: Inflate): readonly Found[] {
-  const word = text.trim().toLowerCase();
-  if (word === "") return [];
+export function searchObjects(state: ClusterState, text: string, inflate: Inflate): readonly SearchHit[] {
+  const term = text.trim().toLowerCase();
+  if (term === "") return [];
   const kinds = [services, jobs, frameworks, agents, roles, tasks];
-  return kinds.flatMap((all) => first(all(state, inflate), word));
+  return kinds.flatMap((all) => bestMatches(all(state, inflate), term));
 }
 
 /** Prefix matches come before other substring matches. */
-function first(all: Iterable<Found>, word: string): readonly Found[] {
-  const begin: Found[] = [];
-  const hold: Found[] = [];
-  for (const each of all) {
-    const names = [each.name.toLowerCase().replace(/^\//, ""), each.id.toLowerCase()];
-    if (names.some((name) => name.startsWith(word))) begin.push(each);
-    else if (hold.length < FOUND_MAX && names.some((name) => name.includes(word))) hold.push(each);
-    if (begin.length === FOUND_MAX) break;
+function bestMatches(all: Iterable<SearchHit>, term: string): readonly SearchHit[] {
+  const prefixMatches: SearchHit[] = [];
+  const otherMatches: SearchHit[] = [];
+  for (const candidate of all) {
+    const names = [candidate.name.toLowerCase().replace(/^\//, ""), candidate.id.toLowerCase()];
+    if (names.some((name) => name.startsWith(term))) prefixMatches.push(candidate);
+    else if (otherMatches.length < HITS_PER_KIND_MAX && names.some((name) => name.includes(term)))
+      otherMatches.push(candidate);
+    if (prefixMatches.length === HITS_PER_KIND_MAX) break;
   }
-  return [...begin, ...hold].slice(0, FOUND_MAX);
+  return [...prefixMatches, ...otherMatches].slice(0, HITS_PER_KIND_MAX);
 }
 
-function* services(state: ClusterState, inflate: Inflate): Generator<Found> {
+function* services(state: ClusterState, inflate: Inflate): Generator<SearchHit> {
   for (const row of serviceRows(state, inflate))
     yield { kind: "service", id: row.id, name: row.id, state: row.state };
 }
 
-function* jobs(state: ClusterState, inflate: Inflate): Generator<Found> {
+function* jobs(state: ClusterState, inflate: Inflate): Generator<SearchHit> {
   for (const row of jobRows(state, inflate))
     yield { kind: "job", id: row.id, name: row.id, state: row.state };
 }
 
-function* frameworks({ frameworks: all, completedFrameworks }: ClusterState): Generator<Found> {
+function* frameworks({ frameworks: all, completedFrameworks }: ClusterState): Generator<SearchHit> {
   for (const { id, spec, connection } of [...all.values(), ...completedFrameworks.values()])
     yield { kind: "framework", id, name: spec.name, state: connection.kind };
 }
 
-function* agents({ agents: all }: ClusterState): Generator<Found> {
+function* agents({ agents: all }: ClusterState): Generator<SearchHit> {
   for (const { id, spec, connection } of all.values())
     yield { kind: "agent", id, name: `${spec.hostname}:${spec.port}`, state: connection.kind };
 }
 
-function* roles({ allocator }: ClusterState): Generator<Found> {
+function* roles({ allocator }: ClusterState): Generator<SearchHit> {
   for (const name of allocator.roles.keys()) yield { kind: "role", id: name, name, state: null };
 }
 
-function* tasks(state: ClusterState): Generator<Found> {
+function* tasks(state: ClusterState): Generator<SearchHit> {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     const { id: frameworkId } = framework;
     for (const { id, state: name } of framework.tasks.values())

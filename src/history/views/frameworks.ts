@@ -1,7 +1,7 @@
 // The framework list and details views.
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { sumOf } from "./amounts.ts";
-import { usedBy } from "./uses.ts";
+import { frameworkUsage } from "./uses.ts";
 
 export type FrameworkRow = ReturnType<typeof frameworkRow>;
 
@@ -11,7 +11,7 @@ export function* frameworkRows(state: ClusterState): Generator<FrameworkRow> {
 }
 
 export function frameworkRow(state: ClusterState, framework: Framework) {
-  const used = usedBy(state, framework);
+  const used = frameworkUsage(state, framework);
   const offered = [...framework.offers.keys()].flatMap((id) => state.offers.get(id)?.resources ?? []);
   return {
     id: framework.id,

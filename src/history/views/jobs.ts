@@ -1,7 +1,7 @@
 // The job list and details views, read from the jobs framework's store.
-import { grouped } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/grouped.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type Inflate, keptIn } from "./kept.ts";
+import { type Inflate, readRecords } from "./kept.ts";
 
 const STORE = "jobs";
 
@@ -57,19 +57,21 @@ interface Task {
 export type JobRow = ReturnType<typeof jobRow>;
 
 export function* jobRows(state: ClusterState, inflate: Inflate): Generator<JobRow> {
-  const progress = new Map(keptIn<Progress>(state, STORE, "progress/", inflate));
+  const progress = new Map(readRecords<Progress>(state, STORE, "progress/", inflate));
   const runs = runsByJob(state, inflate);
-  const placed = new Set([...keptIn<Task>(state, STORE, "task/", inflate)].map(([key]) => key.split("/")[0]));
-  for (const [id, job] of keptIn<Definition>(state, STORE, "job/", inflate)) {
-    const own = runs.get(id) ?? [];
-    const isWaiting = own.some((run) => run.end === undefined && !placed.has(run.id));
-    yield { ...jobRow(job, progress.get(id), own), ...(isWaiting ? { state: "waiting" } : {}) };
+  const placed = new Set(
+    [...readRecords<Task>(state, STORE, "task/", inflate)].map(([key]) => key.split("/")[0]),
+  );
+  for (const [id, job] of readRecords<Definition>(state, STORE, "job/", inflate)) {
+    const jobRuns = runs.get(id) ?? [];
+    const isWaiting = jobRuns.some((run) => run.end === undefined && !placed.has(run.id));
+    yield { ...jobRow(job, progress.get(id), jobRuns), ...(isWaiting ? { state: "waiting" } : {}) };
   }
 }
 
 function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Run[]> {
-  const all = [...keptIn<Run>(state, STORE, "run/", inflate)].map(([, run]) => run);
-  return grouped(all, ({ jobId }) => jobId);
+  const all = [...readRecords<Run>(state, STORE, "run/", inflate)].map(([, run]) => run);
+  return groupBy(all, ({ jobId }) => jobId);
 }
 
 function jobRow(
@@ -87,7 +89,7 @@ function jobRow(
     description,
     state: active > 0 ? "running" : last,
     runs: run.docker?.image ?? run.ucr?.image?.id ?? run.cmd ?? run.args?.join(" ") ?? "",
-    when: [...schedules.map(timeOf), ...after].join(", "),
+    when: [...schedules.map(formatSchedule), ...after].join(", "),
     active,
     succeeded: progress?.successCount ?? 0,
     failed: progress?.failureCount ?? 0,
@@ -97,7 +99,7 @@ function jobRow(
   };
 }
 
-function timeOf({
+function formatSchedule({
   cron,
   cronText = cron,
   interval,
@@ -116,8 +118,10 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate): ob
   const runs = [...(runsByJob(state, inflate).get(id) ?? [])]
     .sort((a, b) => b.createdAt - a.createdAt)
     .slice(0, RUNS_SHOWN_MAX);
-  const tasks = grouped(keptIn<Task>(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
-  const [frameworkId] = [...keptIn<string>(state, STORE, "framework", inflate)].map(([, value]) => value);
+  const tasks = groupBy(readRecords<Task>(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
+  const [frameworkId] = [...readRecords<string>(state, STORE, "framework", inflate)].map(
+    ([, value]) => value,
+  );
   return {
     ...row,
     frameworkId: frameworkId ?? null,

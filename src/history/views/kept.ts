@@ -10,9 +10,9 @@ export type Inflate = (packed: string) => string;
  * The principal of the built-in frameworks on a secured cluster. Its stores take precedence over other stores with the
  * same name.
  */
-const KEEPER = "services";
+const BUILT_IN_PRINCIPAL = "services";
 /** The required fields of a value, by key prefix. Other clients can store unrelated values under such keys. */
-const FIELDS: Readonly<Record<string, readonly string[]>> = {
+const REQUIRED_FIELDS: Readonly<Record<string, readonly string[]>> = {
   spec: ["definition"],
   instance: ["specId", "tasks"],
   deployment: ["steps"],
@@ -21,46 +21,47 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
   task: ["attempt", "state"],
 };
 /** Caches parsed values. Store entries are immutable. */
-const read = new WeakMap<StoredEntry, unknown>();
+const parsedValues = new WeakMap<StoredEntry, unknown>();
 
 /** Yields the values whose keys have the prefix, each with the rest of its key. */
-export function* keptIn<Value>(
+export function* readRecords<Value>(
   state: ClusterState,
   store: string,
-  start: string,
+  prefix: string,
   inflate: Inflate,
 ): Generator<readonly [string, Value]> {
-  const [kind = ""] = start.split("/");
-  const fields = FIELDS[kind] ?? [];
-  for (const [key, entry] of storeCalled(state, store)?.entries ?? []) {
-    if (!key.startsWith(start)) continue;
+  const [kind = ""] = prefix.split("/");
+  const fields = REQUIRED_FIELDS[kind] ?? [];
+  for (const [key, entry] of findStoreByName(state, store)?.entries ?? []) {
+    if (!key.startsWith(prefix)) continue;
     const value = readValue(entry, inflate);
-    if (hasAll(value, fields)) yield [key.slice(start.length), value as Value];
+    if (hasFields(value, fields)) yield [key.slice(prefix.length), value as Value];
   }
 }
 
-function storeCalled({ stores }: ClusterState, name: string): Store | undefined {
+function findStoreByName({ stores }: ClusterState, name: string): Store | undefined {
   return (
-    findStore(stores, { owner: KEEPER, name }) ?? [...stores.all.values()].find((each) => each.name === name)
+    findStore(stores, { owner: BUILT_IN_PRINCIPAL, name }) ??
+    [...stores.all.values()].find((each) => each.name === name)
   );
 }
 
-function hasAll(value: unknown, fields: readonly string[]): boolean {
+function hasFields(value: unknown, fields: readonly string[]): boolean {
   if (value === undefined || value === null) return false;
   return fields.every((field) => typeof value === "object" && field in value);
 }
 
 /** Returns undefined if the value cannot be parsed. */
 function readValue(entry: StoredEntry, inflate: Inflate): unknown {
-  if (!read.has(entry)) read.set(entry, parsed(entry.value, inflate));
-  return read.get(entry);
+  if (!parsedValues.has(entry)) parsedValues.set(entry, parseValue(entry.value, inflate));
+  return parsedValues.get(entry);
 }
 
-function parsed(text: string, inflate: Inflate): unknown {
+function parseValue(text: string, inflate: Inflate): unknown {
   try {
     const value: unknown = JSON.parse(text);
-    const isPacked = typeof value === "object" && value !== null && "deflated" in value;
-    return isPacked ? JSON.parse(inflate(String(value.deflated))) : value;
+    const isCompressed = typeof value === "object" && value !== null && "deflated" in value;
+    return isCompressed ? JSON.parse(inflate(String(value.deflated))) : value;
   } catch {
     return undefined;
   }

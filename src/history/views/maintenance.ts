@@ -1,5 +1,5 @@
 // The maintenance view: scheduled maintenance windows, and drained or deactivated agents with their remaining tasks.
-import { grouped } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/grouped.ts";
 import { machineKey, machineOf, machineText } from "../../state/machines.ts";
 import type { Agent, ClusterState, Machine } from "../../state/model.ts";
 
@@ -8,29 +8,29 @@ const NANOS_PER_MS = 1_000_000n;
 const LAST_DATE_MS = 8.64e15;
 
 export function maintenanceView(state: ClusterState) {
-  const byMachine = grouped(state.agents.values(), ({ spec }) => machineKey(machineOf(spec)));
+  const byMachine = groupBy(state.agents.values(), ({ spec }) => machineKey(machineOf(spec)));
   const machines = [...state.maintenance.machines].map(([key, machine]) =>
     machineRow(machine, byMachine.get(key) ?? []),
   );
-  const agents = [...state.agents.values()].flatMap((agent) => keptOutRow(agent) ?? []);
+  const agents = [...state.agents.values()].flatMap((agent) => deactivatedAgentRow(agent) ?? []);
   return { machines, agents };
 }
 
 function machineRow({ id, mode, unavailability: { start, duration } }: Machine, agents: readonly Agent[]) {
-  const from = msOf(start);
+  const from = nanosToMs(start);
   return {
     name: machineText(id),
     state: mode === "down" ? "down" : "planned",
     from,
     /** Null for an indefinite window. */
-    until: duration === null ? null : Math.min(LAST_DATE_MS, from + msOf(duration)),
+    until: duration === null ? null : Math.min(LAST_DATE_MS, from + nanosToMs(duration)),
     agents: agents.length,
-    tasks: agents.reduce((sum, agent) => sum + tasksOn(agent), 0),
+    tasks: agents.reduce((sum, agent) => sum + countTasks(agent), 0),
   };
 }
 
 /** Returns null for an active agent. */
-function keptOutRow(agent: Agent) {
+function deactivatedAgentRow(agent: Agent) {
   const { id, spec, deactivation } = agent;
   if (deactivation === undefined) return null;
   const { since, drain } = deactivation;
@@ -40,14 +40,14 @@ function keptOutRow(agent: Agent) {
     state: drain?.state ?? "deactivated",
     since: drain?.since ?? since,
     willGo: drain?.markGone === true,
-    tasks: tasksOn(agent),
+    tasks: countTasks(agent),
   };
 }
 
-export function tasksOn({ tasks }: Agent): number {
+export function countTasks({ tasks }: Agent): number {
   return [...tasks.values()].reduce((sum, { size }) => sum + size, 0);
 }
 
-function msOf(nanos: bigint): number {
+function nanosToMs(nanos: bigint): number {
   return Math.min(Number(nanos / NANOS_PER_MS), LAST_DATE_MS);
 }

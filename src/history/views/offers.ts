@@ -1,6 +1,6 @@
 // The list view of outstanding offers.
 import type { ClusterState, Offer } from "../../state/model.ts";
-import { shownAt } from "../../state/shown-times.ts";
+import { toWallTime } from "../../state/shown-times.ts";
 import { amountsOf } from "./amounts.ts";
 
 export type OfferRow = ReturnType<typeof offerRow>;
@@ -24,7 +24,7 @@ function offerRow(
     cpus,
     mem,
     gpus,
-    madeAt: shownAt(state, madeAt),
+    madeAt: toWallTime(state, madeAt),
     /** Whether the resources are also offered to other frameworks, which may accept them first. */
     isOptimistic: optimistic === true,
   };

@@ -1,8 +1,8 @@
 // The cluster overview: leader, agent and task counts, and resource totals.
 import type { ClusterState } from "../../state/model.ts";
 import { amountsOf, sumOf } from "./amounts.ts";
-import { usedByAll } from "./uses.ts";
-import { asksInVain } from "./waiting.ts";
+import { clusterUsage } from "./uses.ts";
+import { isWaitingForOffers } from "./waiting.ts";
 
 /** Limits the list of frameworks that are waiting for offers. */
 const WAITING_SHOWN_MAX = 20;
@@ -13,8 +13,8 @@ export function overview(state: ClusterState) {
   for (const { connection, spec } of state.agents.values()) {
     agents[connection.kind] += 1;
     if (connection.kind === "unreachable") continue;
-    const own = amountsOf(spec.resources);
-    for (const name of ["cpus", "mem", "gpus"] as const) total[name] += own[name];
+    const capacity = amountsOf(spec.resources);
+    for (const name of ["cpus", "mem", "gpus"] as const) total[name] += capacity[name];
   }
   const tasks: Record<string, number> = {};
   for (const framework of state.frameworks.values())
@@ -27,9 +27,9 @@ export function overview(state: ClusterState) {
     frameworks: state.frameworks.size,
     tasks,
     total,
-    used: usedByAll(state),
+    used: clusterUsage(state),
     waiting: [...state.frameworks.values()]
-      .filter(asksInVain)
+      .filter(isWaitingForOffers)
       .slice(0, WAITING_SHOWN_MAX)
       .map(({ id, spec }) => ({ id, name: spec.name })),
     offered: sumOf([...state.offers.values()].map(({ resources }) => resources)),

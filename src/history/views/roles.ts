@@ -21,14 +21,15 @@ export function* roleRows(state: ClusterState): Generator<RoleRow> {
 function roleRow(state: ClusterState, name: RoleName, frameworks: number, offered: Sums) {
   const { allocator, policy } = state;
   const role = allocator.roles.get(name);
-  const held = role?.allocated ?? new Map<string, number>();
+  const allocated = role?.allocated ?? new Map<string, number>();
   const { resource, numerator, denominator } = dominantShare(
     allocator,
     { role: name },
     policy.fairShareExcluded,
   );
   const share = Number(numerator) / Number(denominator);
-  const used = (of: string): number => ((held.get(of) ?? 0) - (offered.get(of) ?? 0)) / MILLIS;
+  const used = (resourceName: string): number =>
+    ((allocated.get(resourceName) ?? 0) - (offered.get(resourceName) ?? 0)) / MILLIS;
   const weight = (role?.weightMillis ?? MILLIS) / MILLIS;
   return {
     name,
@@ -64,11 +65,11 @@ function offeredByRole({ offers }: ClusterState): ReadonlyMap<RoleName, Sums> {
   const sums = new Map<RoleName, Sums>();
   for (const { role, resources, optimistic } of offers.values()) {
     if (optimistic === true) continue;
-    for (const each of withAncestors(role)) {
-      const sum = sums.get(each) ?? new Map<string, number>();
+    for (const ancestor of withAncestors(role)) {
+      const sum = sums.get(ancestor) ?? new Map<string, number>();
       for (const { name, value } of resources)
         if (value.kind === "scalar") sum.set(name, (sum.get(name) ?? 0) + value.millis);
-      sums.set(each, sum);
+      sums.set(ancestor, sum);
     }
   }
   return sums;

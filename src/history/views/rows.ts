@@ -1,6 +1,6 @@
 // Filters, sorts and paginates lists. A list can have 200,000 tasks, so only the rows up to the requested page are
 // sorted.
-import { ROWS_ANSWERED_DEFAULT, ROWS_ANSWERED_MAX } from "../limits.ts";
+import { ROWS_PER_RESPONSE_DEFAULT, ROWS_PER_RESPONSE_MAX } from "../limits.ts";
 
 export interface ListQuery {
   /** A case-insensitive substring of any string field. */
@@ -13,7 +13,7 @@ export interface ListQuery {
   readonly limit?: number;
 }
 
-export interface Listed<Row> {
+export interface Page<Row> {
   /** The number of matching rows on all pages. */
   readonly total: number;
   readonly rows: readonly Row[];
@@ -23,7 +23,7 @@ export type Cell = string | number | boolean | null;
 type AnyRow = Readonly<Record<string, Cell | object>>;
 
 /** Reads fields directly from items, so that full rows are built only for the returned page. */
-export interface Making<Item, Row> {
+export interface RowAccessors<Item, Row> {
   /** Returns one field of the item's row; undefined for an unknown field. */
   cell(item: Item, field: string): unknown;
   /** Returns the fields that `search` applies to. */
@@ -31,88 +31,88 @@ export interface Making<Item, Row> {
   row(item: Item): Row;
 }
 
-export function listed<Row extends AnyRow>(all: Iterable<Row>, query: ListQuery): Listed<Row> {
-  return listedOf<Row, Row>(all, query, {
+export function paginate<Row extends AnyRow>(items: Iterable<Row>, query: ListQuery): Page<Row> {
+  return paginateItems<Row, Row>(items, query, {
     cell: (row, field) => row[field],
     cells: Object.values,
     row: (row) => row,
   });
 }
 
-export function listedOf<Item, Row extends object>(
-  all: Iterable<Item>,
+export function paginateItems<Item, Row extends object>(
+  items: Iterable<Item>,
   query: ListQuery,
-  { cell, cells, row }: Making<Item, Row>,
-): Listed<Row> {
+  { cell, cells, row }: RowAccessors<Item, Row>,
+): Page<Row> {
   const { search = "", only = {}, sort, isDescending = false, offset = 0 } = query;
-  const limit = Math.min(query.limit ?? ROWS_ANSWERED_DEFAULT, ROWS_ANSWERED_MAX);
-  const word = search.trim().toLowerCase();
-  const wanted = Object.entries(only);
+  const limit = Math.min(query.limit ?? ROWS_PER_RESPONSE_DEFAULT, ROWS_PER_RESPONSE_MAX);
+  const term = search.trim().toLowerCase();
+  const filters = Object.entries(only);
   const direction = isDescending ? -1 : 1;
-  const first = new First<Item>(offset + limit, (a, b) =>
+  const top = new TopN<Item>(offset + limit, (a, b) =>
     sort === undefined ? 0 : compare(cell(a, sort), cell(b, sort), direction),
   );
   let total = 0;
-  for (const item of all) {
-    if (!wanted.every(([field, value]) => String(cell(item, field)) === value)) continue;
-    if (word !== "" && !cells(item).some((each) => holds(each, word))) continue;
+  for (const item of items) {
+    if (!filters.every(([field, value]) => String(cell(item, field)) === value)) continue;
+    if (term !== "" && !cells(item).some((each) => containsTerm(each, term))) continue;
     total += 1;
-    first.take(item);
+    top.add(item);
   }
-  return { total, rows: first.inOrder().slice(offset).map(row) };
+  return { total, rows: top.sorted().slice(offset).map(row) };
 }
 
 /** Selects the first N items of a stream in sort order. The sort is stable. */
-class First<Item> {
+class TopN<Item> {
   readonly #count: number;
   readonly #compare: (a: Item, b: Item) => number;
-  #found: Item[] = [];
+  #items: Item[] = [];
   /** The cutoff: an item that does not sort before it cannot be among the first N. */
-  #last: Item | undefined;
+  #cutoff: Item | undefined;
 
   constructor(count: number, compareItems: (a: Item, b: Item) => number) {
     this.#count = count;
     this.#compare = compareItems;
   }
 
-  take(item: Item): void {
-    if (this.#last !== undefined && this.#compare(item, this.#last) >= 0) return;
-    this.#found.push(item);
-    if (this.#found.length < 2 * this.#count) return;
-    this.#found = [...this.inOrder()];
-    this.#last = this.#found.at(-1);
+  add(item: Item): void {
+    if (this.#cutoff !== undefined && this.#compare(item, this.#cutoff) >= 0) return;
+    this.#items.push(item);
+    if (this.#items.length < 2 * this.#count) return;
+    this.#items = [...this.sorted()];
+    this.#cutoff = this.#items.at(-1);
   }
 
-  inOrder(): readonly Item[] {
-    return this.#found.toSorted(this.#compare).slice(0, this.#count);
+  sorted(): readonly Item[] {
+    return this.#items.toSorted(this.#compare).slice(0, this.#count);
   }
 }
 
-function holds(cell: unknown, word: string): boolean {
-  return typeof cell === "string" && cell.toLowerCase().includes(word);
+function containsTerm(cell: unknown, term: string): boolean {
+  return typeof cell === "string" && cell.toLowerCase().includes(term);
 }
 
 /** Null values sort last in both directions. */
 function compare(a: unknown, b: unknown, direction: 1 | -1): number {
   if (typeof a === "number" && typeof b === "number") return (a - b) * direction;
-  const [isNoOne, isNoOther] = [a ?? null, b ?? null].map((cell) => cell === null);
-  if (isNoOne || isNoOther) return Number(isNoOne) - Number(isNoOther);
-  return compareNames(String(a), String(b)) * direction;
+  const [isANull, isBNull] = [a ?? null, b ?? null].map((cell) => cell === null);
+  if (isANull || isBNull) return Number(isANull) - Number(isBNull);
+  return compareNatural(String(a), String(b)) * direction;
 }
 
 const DIGITS = /^\d+/;
 
 /** Natural order: host-2 comes before host-10. */
-function compareNames(a: string, b: string): number {
+function compareNatural(a: string, b: string): number {
   if (a === b) return 0;
-  let same = 0;
-  while (a[same] === b[same]) same++;
+  let commonLength = 0;
+  while (a[commonLength] === b[commonLength]) commonLength++;
   // If the strings diverge inside a number, compares the whole number.
-  while (same > 0 && isDigit(a[same - 1])) same--;
-  const [one, other] = [a.slice(same), b.slice(same)];
-  const [number, otherNumber] = [one, other].map((text) => Number(DIGITS.exec(text)?.[0] ?? Number.NaN));
+  while (commonLength > 0 && isDigit(a[commonLength - 1])) commonLength--;
+  const [restA, restB] = [a.slice(commonLength), b.slice(commonLength)];
+  const [number, otherNumber] = [restA, restB].map((text) => Number(DIGITS.exec(text)?.[0] ?? Number.NaN));
   const difference = (number ?? Number.NaN) - (otherNumber ?? Number.NaN);
-  return difference || (one < other ? -1 : 1);
+  return difference || (restA < restB ? -1 : 1);
 }
 
 function isDigit(character: string | undefined): boolean {

@@ -3,11 +3,11 @@
 
 import { isTransient } from "../../frameworks/diagnosis/model.ts";
 import type { DiagnosisReport } from "../../frameworks/diagnosis/text.ts";
-import { grouped } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/grouped.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { serviceDiagnoser } from "./diagnoses.ts";
-import { type Inflate, keptIn } from "./kept.ts";
+import { type Inflate, readRecords } from "./kept.ts";
 
 const STORE = "marathon";
 
@@ -73,19 +73,21 @@ const FAILING: ReadonlySet<string | undefined> = new Set([
 ]);
 
 export function* serviceRows(state: ClusterState, inflate: Inflate): Generator<ServiceRow> {
-  const specs = new Map(keptIn<Spec>(state, STORE, "spec/", inflate));
+  const specs = new Map(readRecords<Spec>(state, STORE, "spec/", inflate));
   const instances = instancesBySpec(state, inflate);
-  const deployments = [...keptIn<Deployment>(state, STORE, "deployment/", inflate)].map(([, each]) => each);
+  const deployments = [...readRecords<Deployment>(state, STORE, "deployment/", inflate)].map(
+    ([, each]) => each,
+  );
   const diagnose = serviceDiagnoser(state, inflate);
-  for (const [id, version] of keptIn<string>(state, STORE, "wanted/", inflate)) {
+  for (const [id, version] of readRecords<string>(state, STORE, "wanted/", inflate)) {
     const spec = specs.get(`${id}@${version}`);
     if (spec !== undefined) yield serviceRow(spec, instances.get(id) ?? [], deployments, diagnose(id));
   }
 }
 
 function instancesBySpec(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Instance[]> {
-  const all = [...keptIn<Instance>(state, STORE, "instance/", inflate)].map(([, instance]) => instance);
-  return grouped(all, ({ specId }) => specId);
+  const all = [...readRecords<Instance>(state, STORE, "instance/", inflate)].map(([, instance]) => instance);
+  return groupBy(all, ({ specId }) => specId);
 }
 
 function serviceRow(
@@ -99,13 +101,13 @@ function serviceRow(
   const running = live.filter(({ condition }) => condition === "Running");
   const unhealthy = running.filter(isUnhealthy).length;
   const wanted = definition.instances ?? definition.scaling?.instances ?? 0;
-  const unplaced = Math.max(0, wanted - counted(definition, instances, deployments, wanted));
+  const unplaced = Math.max(0, wanted - countAccountedFor(definition, instances, deployments, wanted));
   const waiting = live.filter(({ condition }) => condition === WAITING).length + unplaced;
-  const isDeploying = deployments.some((each) => touches(each, definition.id));
+  const isDeploying = deployments.some((each) => affectsService(each, definition.id));
   return {
     id: definition.id,
     kind,
-    runs: runsOf(definition),
+    runs: imageOrCommand(definition),
     state: FAILING.has(cause?.kind)
       ? "failing"
       : stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying }),
@@ -114,7 +116,7 @@ function serviceRow(
     running: diagnosis?.running ?? running.length,
     waiting,
     unhealthy,
-    ...needsOf(definition),
+    ...resourcesOf(definition),
     role: definition.role,
     version: definition.version,
   };
@@ -124,7 +126,7 @@ function serviceRow(
  * Returns how many of the desired instances need no placement now. An instance that has never been placed is not
  * persisted, so it shows only as a shortfall.
  */
-function counted(
+function countAccountedFor(
   { id, version, labels }: Definition,
   instances: readonly Instance[],
   deployments: readonly Deployment[],
@@ -132,20 +134,20 @@ function counted(
 ): number {
   if (labels?.TEPUI_EVERY_AGENT?.trim().toLowerCase() === "true") return wanted;
   const live = instances.filter(({ goal }) => goal === "Running");
-  const ahead = deployments.find((each) => touches(each, id));
-  const own = (ahead?.steps.slice(ahead.step) ?? []).map((actions) =>
+  const deployment = deployments.find((each) => affectsService(each, id));
+  const remainingActions = (deployment?.steps.slice(deployment.step) ?? []).map((actions) =>
     actions.find(({ specId }) => specId === id),
   );
-  const [now] = own;
+  const [currentAction] = remainingActions;
   // The service's dependencies are deployed first.
-  if (now === undefined && own.some((action) => action !== undefined)) return wanted;
-  if (now?.action.startsWith("Restart") !== true) return live.length;
+  if (currentAction === undefined && remainingActions.some((action) => action !== undefined)) return wanted;
+  if (currentAction?.action.startsWith("Restart") !== true) return live.length;
   const current = live.filter(({ specVersion }) => specVersion === version);
   // A rolling update launches more instances only after the new ones are healthy and the old ones have exited.
-  const isHeld =
+  const isPaused =
     live.length < instances.length ||
     current.some((each) => each.condition !== "Running" || isUnhealthy(each));
-  return isHeld ? wanted : current.length;
+  return isPaused ? wanted : current.length;
 }
 
 interface Counts {
@@ -168,17 +170,17 @@ function isUnhealthy({ tasks }: Instance): boolean {
   return Object.values(tasks).some(({ health }) => health?.isHealthy === false);
 }
 
-function touches({ steps }: Deployment, id: string): boolean {
+function affectsService({ steps }: Deployment, id: string): boolean {
   return steps.some((actions) => actions.some(({ specId }) => specId === id));
 }
 
-function needsOf({ cpus = 0, mem = 0, containers }: Definition) {
+function resourcesOf({ cpus = 0, mem = 0, containers }: Definition) {
   if (containers === undefined) return { cpus, mem };
   const sum = (name: "cpus" | "mem") => containers.reduce((all, { resources }) => all + resources[name], 0);
   return { cpus: sum("cpus"), mem: sum("mem") };
 }
 
-function runsOf({ cmd, args = [], container, containers }: Definition): string {
+function imageOrCommand({ cmd, args = [], container, containers }: Definition): string {
   const images = containers?.map(({ image }) => image?.id ?? "").filter((image) => image !== "");
   return container?.docker?.image ?? images?.join(", ") ?? cmd ?? args.join(" ");
 }
@@ -188,11 +190,11 @@ const INSTANCES_SHOWN_MAX = 500;
 
 /** If the list must be truncated, unhealthy and non-running instances come first. */
 function instanceRows(instances: readonly Instance[]): readonly ReturnType<typeof instanceRow>[] {
-  const isWell = ({ state, isHealthy }: ReturnType<typeof instanceRow>): boolean =>
+  const isOk = ({ state, isHealthy }: ReturnType<typeof instanceRow>): boolean =>
     state === "running" && isHealthy !== false;
   const rows = instances.map(instanceRow);
   if (rows.length <= INSTANCES_SHOWN_MAX) return rows;
-  return rows.sort((a, b) => Number(isWell(a)) - Number(isWell(b))).slice(0, INSTANCES_SHOWN_MAX);
+  return rows.sort((a, b) => Number(isOk(a)) - Number(isOk(b))).slice(0, INSTANCES_SHOWN_MAX);
 }
 
 /** Returns null for an unknown ID. */
@@ -200,8 +202,10 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
   const row = [...serviceRows(state, inflate)].find((each) => each.id === id);
   if (row === undefined) return null;
   const instances = instancesBySpec(state, inflate).get(id) ?? [];
-  const [frameworkId] = [...keptIn<string>(state, STORE, "framework", inflate)].map(([, value]) => value);
-  const [failure] = [...keptIn<object>(state, STORE, `failure/${id}`, inflate)].filter(
+  const [frameworkId] = [...readRecords<string>(state, STORE, "framework", inflate)].map(
+    ([, value]) => value,
+  );
+  const [failure] = [...readRecords<object>(state, STORE, `failure/${id}`, inflate)].filter(
     ([rest]) => rest === "",
   );
   return {
@@ -209,10 +213,10 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
     frameworkId: frameworkId ?? null,
     instances: instanceRows(instances.map((each) => withAgentState(state, each))),
     notShown: Math.max(0, instances.length - INSTANCES_SHOWN_MAX),
-    deployments: [...keptIn<Deployment>(state, STORE, "deployment/", inflate)]
-      .filter(([, deployment]) => touches(deployment, id))
+    deployments: [...readRecords<Deployment>(state, STORE, "deployment/", inflate)]
+      .filter(([, deployment]) => affectsService(deployment, id))
       .map(([, deployment]) => deploymentRow(deployment)),
-    versions: [...keptIn<Spec>(state, STORE, `spec/${id}@`, inflate)]
+    versions: [...readRecords<Spec>(state, STORE, `spec/${id}@`, inflate)]
       .map(([, spec]) => versionRow(spec))
       .reverse(),
     lastFailure: failure?.[1] ?? null,
@@ -254,8 +258,8 @@ function versionRow({ definition, wasHealthy }: Spec) {
   return {
     version,
     ...(wasHealthy === true ? { wasHealthy } : {}),
-    runs: runsOf(definition),
+    runs: imageOrCommand(definition),
     wanted: instances ?? scaling?.instances ?? 0,
-    ...needsOf(definition),
+    ...resourcesOf(definition),
   };
 }

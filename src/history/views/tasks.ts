@@ -1,17 +1,17 @@
 // The task list and details views, covering active, unreachable and recently completed tasks.
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
-import { type Cell, type ListQuery, listedOf } from "./rows.ts";
+import { type Cell, type ListQuery, paginateItems } from "./rows.ts";
 
 /** A task with the context that its row needs. */
-interface Placed {
+interface TaskContext {
   readonly state: ClusterState;
   readonly framework: Framework;
   readonly task: Task;
 }
 
 /** One getter per field, because filtering and sorting a long list reads only a few fields. */
-const TEXTS = {
+const TEXT_FIELDS = {
   id: ({ task }) => task.id,
   state: ({ task }) => task.state,
   frameworkId: ({ framework }) => framework.id,
@@ -19,24 +19,24 @@ const TEXTS = {
   agentId: ({ task }) => task.agentId,
   agent: ({ state, task }) => state.agents.get(task.agentId)?.spec.hostname ?? null,
   role: ({ task }) => task.role,
-} satisfies Readonly<Record<string, (placed: Placed) => string | null>>;
+} satisfies Readonly<Record<string, (context: TaskContext) => string | null>>;
 const FIELDS = {
-  ...TEXTS,
+  ...TEXT_FIELDS,
   cpus: ({ task }) => amountsOf(task.resources).cpus,
   mem: ({ task }) => amountsOf(task.resources).mem,
   launchedAt: ({ task }) => task.launchedAt,
   changedAt: ({ task }) => (task.unacknowledged ?? task.statuses.at(-1))?.at ?? task.launchedAt,
-} satisfies Readonly<Record<string, (placed: Placed) => Cell>>;
+} satisfies Readonly<Record<string, (context: TaskContext) => Cell>>;
 
 export function taskList(state: ClusterState, query: ListQuery) {
-  const fields: Readonly<Record<string, (placed: Placed) => Cell>> = FIELDS;
-  const cell = (placed: Placed, field: string) =>
-    Object.hasOwn(fields, field) ? fields[field]?.(placed) : undefined;
-  const cells = (placed: Placed) => Object.values(TEXTS).map((read) => read(placed));
-  return listedOf(allTasks(state), query, { cell, cells, row: taskRow });
+  const fields: Readonly<Record<string, (context: TaskContext) => Cell>> = FIELDS;
+  const cell = (context: TaskContext, field: string) =>
+    Object.hasOwn(fields, field) ? fields[field]?.(context) : undefined;
+  const cells = (context: TaskContext) => Object.values(TEXT_FIELDS).map((read) => read(context));
+  return paginateItems(allTasks(state), query, { cell, cells, row: taskRow });
 }
 
-function* allTasks(state: ClusterState): Generator<Placed> {
+function* allTasks(state: ClusterState): Generator<TaskContext> {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     for (const task of framework.tasks.values()) yield { state, framework, task };
     for (const task of framework.unreachableTasks.values()) yield { state, framework, task };
@@ -44,8 +44,8 @@ function* allTasks(state: ClusterState): Generator<Placed> {
   }
 }
 
-function taskRow(placed: Placed) {
-  return Object.fromEntries(Object.entries(FIELDS).map(([name, read]) => [name, read(placed)]));
+function taskRow(context: TaskContext) {
+  return Object.fromEntries(Object.entries(FIELDS).map(([name, read]) => [name, read(context)]));
 }
 
 /** Returns null for an unknown task. */

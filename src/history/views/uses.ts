@@ -4,34 +4,34 @@ import type { Agent, ClusterState, Framework, Offer } from "../../state/model.ts
 import { usesOf } from "../../state/usage.ts";
 import { type Amounts, sumOf } from "./amounts.ts";
 
-type Used = Omit<Amounts, "disk">;
+type Usage = Omit<Amounts, "disk">;
 /** Returns the allocated amount of a resource, in thousandths. */
-type Held = (name: string) => number;
+type AllocatedAmount = (name: string) => number;
 
 const MILLIS = 1_000;
 
 /** The usage of tasks and executors on all reachable agents. */
-export function usedByAll({ allocator, offers }: ClusterState): Used {
+export function clusterUsage({ allocator, offers }: ClusterState): Usage {
   const clients = [...allocator.clients.values()];
-  return withoutOffers((name) => heldBy(clients, name), offers.values());
+  return withoutOffers((name) => sumAllocated(clients, name), offers.values());
 }
 
 /** For an unreachable agent, returns the resources that its tasks will use again if it reregisters. */
-export function usedOn(state: ClusterState, agent: Agent): Used {
+export function agentUsage(state: ClusterState, agent: Agent): Usage {
   if (agent.connection.kind === "unreachable") return sumOf(usesOf(state, agent));
-  const held = state.allocator.agents.get(agent.id)?.allocated ?? [];
-  return withoutOffers((name) => scalarOf(held, name), offersOf(state, agent));
+  const allocated = state.allocator.agents.get(agent.id)?.allocated ?? [];
+  return withoutOffers((name) => scalarOf(allocated, name), offersOf(state, agent));
 }
 
-export function usedBy(state: ClusterState, framework: Framework): Used {
+export function frameworkUsage(state: ClusterState, framework: Framework): Usage {
   const { clients, frameworks } = state.allocator;
   const own = [...(frameworks.get(framework.id)?.clients.values() ?? [])].flatMap(
     (number) => clients.get(number) ?? [],
   );
-  return withoutOffers((name) => heldBy(own, name), offersOf(state, framework));
+  return withoutOffers((name) => sumAllocated(own, name), offersOf(state, framework));
 }
 
-function heldBy(
+function sumAllocated(
   clients: readonly { readonly allocated: ReadonlyMap<string, number> }[],
   name: string,
 ): number {
@@ -43,11 +43,11 @@ function offersOf({ offers }: ClusterState, owner: Pick<Agent, "offers">): reado
 }
 
 /** The allocator counts offered resources as allocated, except for optimistic offers. */
-function withoutOffers(held: Held, offers: Iterable<Offer>): Used {
+function withoutOffers(allocated: AllocatedAmount, offers: Iterable<Offer>): Usage {
   const offered: readonly Resources[] = [...offers]
     .filter(({ optimistic }) => optimistic !== true)
     .map(({ resources }) => resources);
   const used = (name: string): number =>
-    offered.reduce((rest, resources) => rest - scalarOf(resources, name), held(name)) / MILLIS;
+    offered.reduce((rest, resources) => rest - scalarOf(resources, name), allocated(name)) / MILLIS;
   return { cpus: used("cpus"), mem: used("mem"), gpus: used("gpus") };
 }

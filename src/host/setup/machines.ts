@@ -1,6 +1,6 @@
 // Generates the settings, certificates and systemd units for each machine of a new secured cluster.
-import { type Address, addressText, DEFAULT_PORTS } from "../../kernel/address.ts";
-import { issue, type KeyPair } from "../tls/authority.ts";
+import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
+import { issueCertificate, type KeyPair } from "../tls/authority.ts";
 
 export interface Machine {
   readonly name: string;
@@ -13,10 +13,10 @@ export interface ClusterPlan {
   readonly masters: readonly Machine[];
   readonly agents: readonly Machine[];
   /** The initial members; null if the masters join an existing cluster. */
-  readonly founders: readonly Machine[] | null;
+  readonly initialMembers: readonly Machine[] | null;
 }
 
-export interface Authorities {
+export interface ClusterSecrets {
   /** The CA for masters, agents and clients. The masters also have its key. */
   readonly cluster: KeyPair;
   /** The CA for Raft connections only. Its key stays with the operator. */
@@ -30,14 +30,14 @@ export interface Authorities {
 /** File contents by path, relative to the machine's directory. */
 export type Files = Readonly<Record<string, string>>;
 
-const OWN_HOSTS = ["localhost", "127.0.0.1"];
+const LOOPBACK_HOSTS = ["localhost", "127.0.0.1"];
 /** The DNS port offsets from the API port, for masters that share a machine. */
-const OWN_NAMES_PORTS = { dns: 3, http: 4 };
+const DNS_PORT_OFFSETS = { dns: 3, http: 4 };
 
-type Process = "master" | "agent" | "services";
+type Daemon = "master" | "agent" | "services";
 
 /** A trial cluster runs on one machine. Each member then has its own ports and stores its data next to its settings. */
-export function isThisMachine({ address: { host } }: Machine): boolean {
+export function isLocalMachine({ address: { host } }: Machine): boolean {
   return host === "localhost" || host === "::1" || host.startsWith("127.");
 }
 
@@ -45,39 +45,39 @@ export function isThisMachine({ address: { host } }: Machine): boolean {
  * The configuration directory. If a machine runs both a master and an agent, each gets its own, because their
  * certificates differ.
  */
-export function folderOn(
+export function configDir(
   { masters, agents }: ClusterPlan,
   { address }: Machine,
-  what: "master" | "agent",
+  daemon: "master" | "agent",
 ): string {
-  const others = what === "master" ? agents : masters;
-  return others.some((other) => other.address.host === address.host) ? `/etc/tepui-${what}` : "/etc/tepui";
+  const others = daemon === "master" ? agents : masters;
+  return others.some((other) => other.address.host === address.host) ? `/etc/tepui-${daemon}` : "/etc/tepui";
 }
 
 export async function masterFiles(
   plan: ClusterPlan,
   machine: Machine,
-  { cluster, masters, storeKey, credentials }: Authorities,
+  { cluster, masters, storeKey, credentials }: ClusterSecrets,
   nowMs: number,
 ): Promise<Files> {
   const { name, address } = machine;
-  const hosts = [...new Set([address.host, ...OWN_HOSTS])];
+  const hosts = [...new Set([address.host, ...LOOPBACK_HOSTS])];
   const [tls, services, raft] = await Promise.all([
-    issue(cluster, { name, hosts }, nowMs),
+    issueCertificate(cluster, { name, hosts }, nowMs),
     // The same name on all machines, so that one principal owns the stores.
-    issue(cluster, { name: "services", role: "framework", hosts }, nowMs),
-    issue(masters, { name, hosts: [name] }, nowMs),
+    issueCertificate(cluster, { name: "services", role: "framework", hosts }, nowMs),
+    issueCertificate(masters, { name, hosts: [name] }, nowMs),
   ]);
   const settings = {
     id: name,
     cluster: plan.cluster,
-    member: (plan.founders ?? [machine]).map(memberText),
-    ...(plan.founders === null ? { join: true } : {}),
-    ...(isThisMachine(machine)
+    member: (plan.initialMembers ?? [machine]).map(memberText),
+    ...(plan.initialMembers === null ? { join: true } : {}),
+    ...(isLocalMachine(machine)
       ? {
           listen: address.host,
-          "dns-port": address.port + OWN_NAMES_PORTS.dns,
-          "dns-http-port": address.port + OWN_NAMES_PORTS.http,
+          "dns-port": address.port + DNS_PORT_OFFSETS.dns,
+          "dns-http-port": address.port + DNS_PORT_OFFSETS.http,
           "data-dir": "data",
         }
       : {
@@ -106,12 +106,12 @@ export async function masterFiles(
     "raft.pem": raft.cert,
     "raft.key": raft.key,
     "raft-ca.pem": masters.cert,
-    "master.json": jsonOf(settings),
-    "tepui-master.service": unitOf("master", folderOn(plan, machine, "master"), MASTER_UNIT),
+    "master.json": formatJson(settings),
+    "tepui-master.service": systemdUnit("master", configDir(plan, machine, "master"), MASTER_UNIT),
     "services.pem": services.cert,
     "services.key": services.key,
-    "services.json": jsonOf(servicesSettings(plan, machine)),
-    "tepui-services.service": unitOf("services", folderOn(plan, machine, "master"), SERVICES_UNIT),
+    "services.json": formatJson(servicesSettings(plan, machine)),
+    "tepui-services.service": systemdUnit("services", configDir(plan, machine, "master"), SERVICES_UNIT),
   };
 }
 
@@ -119,8 +119,8 @@ export async function masterFiles(
 function servicesSettings({ masters }: ClusterPlan, machine: Machine): object {
   const { address } = machine;
   return {
-    master: masters.map((each) => addressText(each.address)),
-    ...(isThisMachine(machine)
+    master: masters.map((each) => formatAddress(each.address)),
+    ...(isLocalMachine(machine)
       ? { listen: address.host, port: address.port + DEFAULT_PORTS.services - DEFAULT_PORTS.api }
       : { listen: "0.0.0.0" }),
     hostname: address.host,
@@ -133,17 +133,17 @@ function servicesSettings({ masters }: ClusterPlan, machine: Machine): object {
 export async function agentFiles(
   plan: ClusterPlan,
   machine: Machine,
-  { cluster }: Authorities,
+  { cluster }: ClusterSecrets,
   nowMs: number,
 ): Promise<Files> {
   const { name, address } = machine;
-  const hosts = [...new Set([address.host, ...OWN_HOSTS])];
+  const hosts = [...new Set([address.host, ...LOOPBACK_HOSTS])];
   const settings = {
-    master: plan.masters.map((each) => addressText(each.address)),
-    listen: isThisMachine(machine) ? address.host : "0.0.0.0",
+    master: plan.masters.map((each) => formatAddress(each.address)),
+    listen: isLocalMachine(machine) ? address.host : "0.0.0.0",
     port: address.port,
     ip: address.host,
-    "work-dir": isThisMachine(machine) ? "data" : "/var/lib/tepui/agent",
+    "work-dir": isLocalMachine(machine) ? "data" : "/var/lib/tepui/agent",
     runtime: "process",
     ...TLS_SETTINGS,
     "authenticate-http-readonly": true,
@@ -151,9 +151,12 @@ export async function agentFiles(
     "authenticate-http-executors": true,
   };
   return {
-    ...tlsFiles(cluster, await issue(cluster, { name: `agent:${name}`, role: "agent", hosts }, nowMs)),
-    "agent.json": jsonOf(settings),
-    "tepui-agent.service": unitOf("agent", folderOn(plan, machine, "agent"), AGENT_UNIT),
+    ...tlsFiles(
+      cluster,
+      await issueCertificate(cluster, { name: `agent:${name}`, role: "agent", hosts }, nowMs),
+    ),
+    "agent.json": formatJson(settings),
+    "tepui-agent.service": systemdUnit("agent", configDir(plan, machine, "agent"), AGENT_UNIT),
   };
 }
 
@@ -163,41 +166,41 @@ export async function agentFiles(
  */
 export async function adminFiles(
   { masters }: ClusterPlan,
-  { cluster }: Authorities,
-  folder: string,
+  { cluster }: ClusterSecrets,
+  dir: string,
   nowMs: number,
 ): Promise<Files> {
   const variables = {
-    TEPUI_MASTER: masters.map(({ address }) => addressText(address)).join(","),
-    TEPUI_CA: `${folder}/ca.pem`,
-    TEPUI_CERT: `${folder}/tls.pem`,
-    TEPUI_KEY: `${folder}/tls.key`,
+    TEPUI_MASTER: masters.map(({ address }) => formatAddress(address)).join(","),
+    TEPUI_CA: `${dir}/ca.pem`,
+    TEPUI_CERT: `${dir}/tls.pem`,
+    TEPUI_KEY: `${dir}/tls.key`,
   };
   const lines = Object.entries(variables).map(
     ([name, value]) => `export ${name}='${value.replaceAll("'", "'\\''")}'`,
   );
   return {
-    ...tlsFiles(cluster, await issue(cluster, { name: "admin", role: "admin", hosts: [] }, nowMs)),
+    ...tlsFiles(cluster, await issueCertificate(cluster, { name: "admin", role: "admin", hosts: [] }, nowMs)),
     env: `${lines.join("\n")}\n`,
   };
 }
 
 const TLS_SETTINGS = { "tls-cert": "tls.pem", "tls-key": "tls.key", "tls-ca": "ca.pem" };
 
-function tlsFiles(authority: KeyPair, { cert, key }: KeyPair): Files {
-  return { "ca.pem": authority.cert, "tls.pem": cert, "tls.key": key };
+function tlsFiles(ca: KeyPair, { cert, key }: KeyPair): Files {
+  return { "ca.pem": ca.cert, "tls.pem": cert, "tls.key": key };
 }
 
 /** The Raft port has the same offset from the API port as with the default ports. */
 export function raftAddressOf({ address }: Machine): string {
-  return addressText({ ...address, port: address.port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api });
+  return formatAddress({ ...address, port: address.port + DEFAULT_PORTS.raft - DEFAULT_PORTS.api });
 }
 
 function memberText(machine: Machine): string {
-  return `${machine.name}=${raftAddressOf(machine)},${addressText(machine.address)}`;
+  return `${machine.name}=${raftAddressOf(machine)},${formatAddress(machine.address)}`;
 }
 
-function jsonOf(settings: object): string {
+function formatJson(settings: object): string {
   return `${JSON.stringify(settings, null, 2)}\n`;
 }
 
@@ -216,15 +219,15 @@ const AGENT_UNIT = [
   "Delegate=yes",
 ];
 
-function unitOf(what: Process, folder: string, lines: readonly string[]): string {
+function systemdUnit(daemon: Daemon, dir: string, lines: readonly string[]): string {
   return `[Unit]
-Description=Tepui ${what}
+Description=Tepui ${daemon}
 After=network-online.target
 Wants=network-online.target
 
 [Service]
-WorkingDirectory=${folder}
-ExecStart=/usr/bin/env tepui ${what} --config ${what}.json
+WorkingDirectory=${dir}
+ExecStart=/usr/bin/env tepui ${daemon} --config ${daemon}.json
 Restart=always
 RestartSec=1
 LimitNOFILE=131072

@@ -1,9 +1,9 @@
 // Loads an API's certificates at startup and reloads them when they change.
 import type { IncomingMessage } from "node:http";
-import type { Tracer } from "../../kernel/ports.ts";
-import { readTlsFiles, type TlsPaths, wholePaths } from "./files.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import { readTlsFiles, requireAllTlsPaths, type TlsPaths } from "./files.ts";
 import { type LiveTlsFiles, watchTlsFiles } from "./live-files.ts";
-import type { EndingTlsPort } from "./port.ts";
+import type { RevocableTlsPort } from "./port.ts";
 
 export interface ApiTls {
   readonly paths: Partial<TlsPaths>;
@@ -13,7 +13,7 @@ export interface ApiTls {
 
 export interface OpenTls {
   readonly files: LiveTlsFiles;
-  readonly port: EndingTlsPort;
+  readonly port: RevocableTlsPort;
 }
 
 /**
@@ -23,16 +23,16 @@ export interface OpenTls {
  */
 export async function openApiTls(
   { paths, isOptional }: ApiTls,
-  tracer: Tracer,
+  logger: Logger,
   allowsPlain: (request: IncomingMessage) => boolean = () => false,
 ): Promise<OpenTls | null> {
-  const whole = wholePaths(paths, "tls");
-  if (whole === null) {
+  const completePaths = requireAllTlsPaths(paths, "tls");
+  if (completePaths === null) {
     if (isOptional) throw new Error("--tls-optional requires --tls-cert, --tls-key and --tls-ca");
     return null;
   }
-  const files = await watchTlsFiles(() => readTlsFiles(whole, null, Date.now(), "tls"), tracer);
+  const files = await watchTlsFiles(() => readTlsFiles(completePaths, null, Date.now(), "tls"), logger);
   const { createTlsPort } = await import("./port.ts");
-  const port = createTlsPort({ files, allowsPlain: (request) => isOptional || allowsPlain(request), tracer });
+  const port = createTlsPort({ files, allowsPlain: (request) => isOptional || allowsPlain(request), logger });
   return { files, port };
 }

@@ -20,10 +20,10 @@ import {
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
-const AUTHORITY_DAYS = 3_650;
+const CA_DAYS = 3_650;
 const CERTIFICATE_DAYS = 365;
 /** Certificates are backdated to allow for clock skew. */
-const EARLIER_MS = 3_600_000;
+const BACKDATE_MS = 3_600_000;
 const SERIAL_BYTES = 16;
 
 /** PEM. */
@@ -41,11 +41,11 @@ export interface Subject {
 }
 
 /** @param nowMs wall time */
-export async function createAuthority(name: string, nowMs: number): Promise<KeyPair> {
+export async function createCa(name: string, nowMs: number): Promise<KeyPair> {
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await X509CertificateGenerator.createSelfSigned({
-    ...lifetime(nowMs, AUTHORITY_DAYS),
-    name: distinguished({ name }),
+    ...lifetime(nowMs, CA_DAYS),
+    name: distinguishedName({ name }),
     keys,
     signingAlgorithm: ALGORITHM,
     extensions: [
@@ -57,9 +57,9 @@ export async function createAuthority(name: string, nowMs: number): Promise<KeyP
 }
 
 /** Generates a key and a certificate for it. */
-export async function issue(authority: KeyPair, subject: Subject, nowMs: number): Promise<KeyPair> {
+export async function issueCertificate(ca: KeyPair, subject: Subject, nowMs: number): Promise<KeyPair> {
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
-  return { cert: await sign(authority, subject, keys.publicKey, nowMs), key: await keyPem(keys.privateKey) };
+  return { cert: await sign(ca, subject, keys.publicKey, nowMs), key: await keyPem(keys.privateKey) };
 }
 
 /** Generates a key and a certificate signing request. The key never leaves the machine. */
@@ -68,7 +68,7 @@ export async function requestCertificate(
 ): Promise<{ readonly request: string; readonly key: string }> {
   const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const request = await Pkcs10CertificateRequestGenerator.create({
-    name: distinguished({ name }),
+    name: distinguishedName({ name }),
     keys,
     signingAlgorithm: ALGORITHM,
   });
@@ -80,29 +80,29 @@ export async function requestCertificate(
  * @throws Error if the request's signature does not match its key
  */
 export async function signRequest(
-  authority: KeyPair,
+  ca: KeyPair,
   request: string,
   subject: Subject,
   nowMs: number,
 ): Promise<string> {
-  const asked = new Pkcs10CertificateRequest(request);
-  if (!(await asked.verify())) throw new Error("the request's signature is invalid");
-  return sign(authority, subject, await asked.publicKey.export(), nowMs);
+  const csr = new Pkcs10CertificateRequest(request);
+  if (!(await csr.verify())) throw new Error("the request's signature is invalid");
+  return sign(ca, subject, await csr.publicKey.export(), nowMs);
 }
 
 async function sign(
-  authority: KeyPair,
+  ca: KeyPair,
   subject: Subject,
   publicKey: webcrypto.CryptoKey,
   nowMs: number,
 ): Promise<string> {
-  const issuer = new X509Certificate(authority.cert);
-  const [der] = PemConverter.decode(authority.key);
+  const issuer = new X509Certificate(ca.cert);
+  const [der] = PemConverter.decode(ca.key);
   if (der === undefined) throw new Error("the CA key is not in PEM format");
   const signingKey = await crypto.subtle.importKey("pkcs8", der, ALGORITHM, false, ["sign"]);
   const certificate = await X509CertificateGenerator.create({
     ...lifetime(nowMs, CERTIFICATE_DAYS),
-    subject: distinguished(subject),
+    subject: distinguishedName(subject),
     issuer: issuer.subjectName,
     publicKey,
     signingKey,
@@ -123,14 +123,17 @@ function generalName(host: string): JsonGeneralNames[number] {
   return { type: isIP(host) === 0 ? "dns" : "ip", value: host };
 }
 
-function distinguished({ name, role }: Pick<Subject, "name" | "role">): Readonly<Record<string, string[]>>[] {
+function distinguishedName({
+  name,
+  role,
+}: Pick<Subject, "name" | "role">): Readonly<Record<string, string[]>>[] {
   return [{ CN: [name] }, ...(role === undefined ? [] : [{ OU: [role] }])];
 }
 
 function lifetime(nowMs: number, days: number) {
   return {
     serialNumber: Buffer.from(crypto.getRandomValues(new Uint8Array(SERIAL_BYTES))).toString("hex"),
-    notBefore: new Date(nowMs - EARLIER_MS),
+    notBefore: new Date(nowMs - BACKDATE_MS),
     notAfter: new Date(nowMs + days * DAY_MS),
   };
 }

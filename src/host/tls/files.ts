@@ -2,7 +2,7 @@
 // as failed connections.
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { textOf } from "../../contract/text-bytes.ts";
+import { decodeText } from "../../contract/text-bytes.ts";
 
 export interface TlsPaths {
   readonly cert: string;
@@ -36,10 +36,10 @@ export async function readTlsFiles(
     read(`--${flags}-key`, paths.key),
     read(`--${flags}-ca`, paths.ca),
   ]);
-  const certificate = parsed(`--${flags}-cert`, paths.cert, () => new X509Certificate(cert));
-  const privateKey = parsed(`--${flags}-key`, paths.key, () => createPrivateKey(key));
-  parsed(`--${flags}-ca`, paths.ca, () => new X509Certificate(ca));
-  const names = namesOf(certificate);
+  const certificate = parseOrThrow(`--${flags}-cert`, paths.cert, () => new X509Certificate(cert));
+  const privateKey = parseOrThrow(`--${flags}-key`, paths.key, () => createPrivateKey(key));
+  parseOrThrow(`--${flags}-ca`, paths.ca, () => new X509Certificate(ca));
+  const names = certificateNames(certificate);
   if (member !== null && !names.includes(member)) {
     throw new Error(
       `--${flags}-cert ${paths.cert} was issued to ${names.join(", ") || "no name"}, not to this member: ` +
@@ -59,7 +59,7 @@ export async function readTlsFiles(
  * Returns all three paths, or null if none is set.
  * @throws Error that names the missing flags
  */
-export function wholePaths({ cert, key, ca }: Partial<TlsPaths>, flags: TlsFlags): TlsPaths | null {
+export function requireAllTlsPaths({ cert, key, ca }: Partial<TlsPaths>, flags: TlsFlags): TlsPaths | null {
   if (cert !== undefined && key !== undefined && ca !== undefined) return { cert, key, ca };
   const names = [
     { name: `--${flags}-cert`, path: cert },
@@ -74,7 +74,9 @@ export function wholePaths({ cert, key, ca }: Partial<TlsPaths>, flags: TlsFlags
 }
 
 /** Returns a certificate's common names and DNS names. */
-export function namesOf(certificate: Pick<X509Certificate, "subject" | "subjectAltName">): readonly string[] {
+export function certificateNames(
+  certificate: Pick<X509Certificate, "subject" | "subjectAltName">,
+): readonly string[] {
   const common = [...certificate.subject.matchAll(/^CN=(.+)$/gm)].map(([, name = ""]) => name);
   // A name that contains a comma or a quote is quoted. Such names are ignored.
   const bare = (certificate.subjectAltName ?? "").replaceAll(/"(?:[^"\\]|\\.)*"/g, "");
@@ -84,13 +86,13 @@ export function namesOf(certificate: Pick<X509Certificate, "subject" | "subjectA
 
 async function read(flag: string, path: string): Promise<Buffer> {
   try {
-    return Buffer.from(textOf(await readFile(path)));
+    return Buffer.from(decodeText(await readFile(path)));
   } catch (error) {
     throw new Error(`${flag} ${path} cannot be read: ${messageOf(error)}`);
   }
 }
 
-function parsed<Value>(flag: string, path: string, parse: () => Value): Value {
+function parseOrThrow<Value>(flag: string, path: string, parse: () => Value): Value {
   try {
     return parse();
   } catch (error) {

@@ -10,18 +10,18 @@ export interface Invitation {
 
 const PREFIX = "tepui-join-";
 
-export function invitationText(invitation: Invitation): string {
+export function formatInvitation(invitation: Invitation): string {
   return PREFIX + Buffer.from(JSON.stringify(invitation)).toString("base64url");
 }
 
 /** @throws Error if the text is not a valid invitation */
-export function readInvitation(text: string): Invitation {
-  const plain = text.trim();
-  if (!plain.startsWith(PREFIX))
+export function parseInvitation(text: string): Invitation {
+  const trimmed = text.trim();
+  if (!trimmed.startsWith(PREFIX))
     throw new Error(`an invitation begins with ${PREFIX}: create one with tepui agents invite`);
   try {
     const { masters, authority, token } = JSON.parse(
-      Buffer.from(plain.slice(PREFIX.length), "base64url").toString("utf8"),
+      Buffer.from(trimmed.slice(PREFIX.length), "base64url").toString("utf8"),
     );
     if (Array.isArray(masters) && typeof authority === "string" && typeof token === "string")
       return { masters: masters.map(String), authority, token };

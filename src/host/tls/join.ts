@@ -4,35 +4,35 @@ import { createHash, X509Certificate } from "node:crypto";
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { detectMachine } from "../../agents/edge/detect.ts";
-import { authorizationHeaders, headerOf } from "../../contract/authorization.ts";
-import { certificateFacts } from "../../contract/certificate-facts.ts";
+import { authorizationHeaders, formatAuthorization } from "../../contract/authorization.ts";
+import { certificateInfo } from "../../contract/certificate-facts.ts";
 import { requestCluster, type Trust } from "../../contract/cluster-request.ts";
-import type { Tracer } from "../../kernel/ports.ts";
+import type { Logger } from "../../kernel/ports.ts";
 import { readTlsFiles, type TlsPaths } from "./files.ts";
-import { type Invitation, readInvitation } from "./invitation.ts";
+import { type Invitation, parseInvitation } from "./invitation.ts";
 
-const ANSWER_TIMEOUT_MS = 10_000;
+const RESPONSE_TIMEOUT_MS = 10_000;
 const RENEWAL_INTERVAL_MS = 3_600_000;
 /** A certificate is renewed when this fraction of its lifetime remains. */
-const RENEWED_AT = 1 / 3;
+const RENEW_AT_FRACTION = 1 / 3;
 
 export interface Joined {
   readonly masters: readonly string[];
   readonly tls: TlsPaths;
   /** Starts renewing the certificate before it expires. */
-  keepUp(tracer: Tracer): void;
+  startRenewal(logger: Logger): void;
 }
 
 /** The operator's settings. Unset values are detected. */
-export interface ToldOfMachine {
+export interface MachineOverrides {
   readonly hostname: string | undefined;
   readonly ip: string | undefined;
 }
 
-export async function joinFrom(
+export async function joinWithInvitation(
   workDirectory: string,
   invitation: string,
-  { hostname, ip }: ToldOfMachine,
+  { hostname, ip }: MachineOverrides,
 ): Promise<Joined> {
   await mkdir(workDirectory, { recursive: true });
   const machine = await detectMachine(workDirectory);
@@ -54,20 +54,21 @@ interface Member {
  * Requests a certificate unless the directory has a usable one.
  * @throws Error if joining fails
  */
-async function joinCluster(text: string, folder: string, self: Member): Promise<Joined> {
-  const invitation = readInvitation(text);
-  const tls = { cert: join(folder, "cert.pem"), key: join(folder, "key.pem"), ca: join(folder, "ca.pem") };
+async function joinCluster(text: string, dir: string, self: Member): Promise<Joined> {
+  const invitation = parseInvitation(text);
+  const tls = { cert: join(dir, "cert.pem"), key: join(dir, "key.pem"), ca: join(dir, "ca.pem") };
   const { masters } = invitation;
   const isMember = await hasJoined(tls, invitation);
-  const used = join(folder, "invitation");
+  const usedTokenPath = join(dir, "invitation");
   const token = createHash("sha256").update(invitation.token).digest("hex");
-  const usedBefore = await readFile(used, "utf8").catch(() => token);
-  await mkdir(folder, { recursive: true, mode: 0o700 });
+  const previousToken = await readFile(usedTokenPath, "utf8").catch(() => token);
+  await mkdir(dir, { recursive: true, mode: 0o700 });
   try {
     // A new invitation forces a new certificate, because the current one may be unusable although it looks valid
     // locally.
-    if (!isMember || usedBefore !== token) await joinBy(invitation, tls, await asBefore(self, tls.cert));
-    await writeFile(used, token, { mode: 0o600 });
+    if (!isMember || previousToken !== token)
+      await redeemInvitation(invitation, tls, await withPreviousName(self, tls.cert));
+    await writeFile(usedTokenPath, token, { mode: 0o600 });
   } catch (error) {
     // An existing member continues, and retries the invitation at its next start.
     if (!isMember) throw error;
@@ -75,28 +76,34 @@ async function joinCluster(text: string, folder: string, self: Member): Promise<
   return {
     masters,
     tls,
-    keepUp(tracer) {
-      const look = () => renewInTime(tls, masters, self, tracer);
-      setInterval(() => void look(), RENEWAL_INTERVAL_MS).unref();
-      void look();
+    startRenewal(logger) {
+      const check = () => renewIfDue(tls, masters, self, logger);
+      setInterval(() => void check(), RENEWAL_INTERVAL_MS).unref();
+      void check();
     },
   };
 }
 
-async function joinBy(invitation: Invitation, tls: TlsPaths, self: Member): Promise<void> {
+async function redeemInvitation(invitation: Invitation, tls: TlsPaths, self: Member): Promise<void> {
   const { masters, token } = invitation;
-  const ca = await fromAny(masters, (master) => authorityOf(master, invitation));
-  await renew(tls, masters, self, { ca }, authorizationHeaders(headerOf({ kind: "bearer", token })));
+  const ca = await tryEachMaster(masters, (master) => fetchCa(master, invitation));
+  await renew(
+    tls,
+    masters,
+    self,
+    { ca },
+    authorizationHeaders(formatAuthorization({ kind: "bearer", token })),
+  );
 }
 
 /**
  * Keeps the name of the previous certificate, even an invalid one. The agent id is bound to that name, and the host
  * name may have changed.
  */
-async function asBefore(self: Member, cert: string): Promise<Member> {
+async function withPreviousName(self: Member, cert: string): Promise<Member> {
   try {
-    const known = certificateFacts(new X509Certificate(await readFile(cert)));
-    return known === null ? self : { ...self, name: known.name.replace(/^agent:/, "") };
+    const previous = certificateInfo(new X509Certificate(await readFile(cert)));
+    return previous === null ? self : { ...self, name: previous.name.replace(/^agent:/, "") };
   } catch {
     return self;
   }
@@ -106,27 +113,27 @@ async function asBefore(self: Member, cert: string): Promise<Member> {
  * False if the certificate has expired, has lost its key or belongs to another cluster. The masters would never accept
  * it.
  */
-async function hasJoined(tls: TlsPaths, { authority }: Invitation): Promise<boolean> {
+async function hasJoined(tls: TlsPaths, { authority: caDigest }: Invitation): Promise<boolean> {
   return await readTlsFiles(tls, null, Date.now(), "tls").then(
-    ({ ca }) => digestOf(ca.toString("utf8")) === authority,
+    ({ ca }) => certificateDigest(ca.toString("utf8")) === caDigest,
     () => false,
   );
 }
 
-async function renewInTime(
+async function renewIfDue(
   tls: TlsPaths,
   masters: readonly string[],
   self: Member,
-  tracer: Tracer,
+  logger: Logger,
 ): Promise<void> {
   try {
     const [cert, key, ca] = await Promise.all([readFile(tls.cert), readFile(tls.key), readFile(tls.ca)]);
     const { validFrom, validTo } = new X509Certificate(cert);
     const [from, to] = [Date.parse(validFrom), Date.parse(validTo)];
-    if (to - Date.now() > (to - from) * RENEWED_AT) return;
-    await renew(tls, masters, await asBefore(self, tls.cert), { ca, cert, key }, {});
+    if (to - Date.now() > (to - from) * RENEW_AT_FRACTION) return;
+    await renew(tls, masters, await withPreviousName(self, tls.cert), { ca, cert, key }, {});
   } catch (error) {
-    tracer.warn("certificate not renewed", {
+    logger.warn("certificate not renewed", {
       reason: error instanceof Error ? error.message : String(error),
     });
   }
@@ -142,8 +149,8 @@ async function renew(
   const { requestCertificate } = await import("./authority.ts");
   const { request, key } = await requestCertificate(self.name);
   const body = JSON.stringify({ request, ...self });
-  const cert = await fromAny(masters, (master) =>
-    ask(`http://${master}/tepui/v1/certificates`, { trust, headers, body }),
+  const cert = await tryEachMaster(masters, (master) =>
+    fetchText(`http://${master}/tepui/v1/certificates`, { trust, headers, body }),
   );
   const files = [
     [tls.ca, String(trust.ca)],
@@ -156,24 +163,24 @@ async function renew(
 }
 
 /** Fetches the CA certificate over unverified TLS, and checks it against the invitation's digest. */
-async function authorityOf(master: string, { authority }: Invitation): Promise<string> {
-  const pem = await ask(`http://${master}/tepui/v1/authority`, { trust: {}, isUnknown: true });
-  if (digestOf(pem) === authority) return pem;
+async function fetchCa(master: string, { authority: caDigest }: Invitation): Promise<string> {
+  const pem = await fetchText(`http://${master}/tepui/v1/authority`, { trust: {}, skipsVerification: true });
+  if (certificateDigest(pem) === caDigest) return pem;
   throw new Error(`${master} does not belong to the cluster that issued the invitation`);
 }
 
-export function digestOf(pem: string): string {
+export function certificateDigest(pem: string): string {
   return createHash("sha256").update(new X509Certificate(pem).raw).digest("hex");
 }
 
-async function fromAny(
+async function tryEachMaster(
   masters: readonly string[],
-  from: (master: string) => Promise<string>,
+  attempt: (master: string) => Promise<string>,
 ): Promise<string> {
   const failures: string[] = [];
   for (const master of masters) {
     try {
-      return await from(master);
+      return await attempt(master);
     } catch (error) {
       failures.push(error instanceof Error ? error.message : String(error));
     }
@@ -181,29 +188,29 @@ async function fromAny(
   throw new Error(`failed to join the cluster: ${failures.join("; ")}`);
 }
 
-interface Question {
+interface RequestSpec {
   readonly trust: Trust;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
   /** Do not verify the server's certificate. */
-  readonly isUnknown?: true;
+  readonly skipsVerification?: true;
 }
 
 /** Followers redirect to the leader. */
 const REDIRECTS_MAX = 3;
 
-function ask(url: string, question: Question, redirects = 0): Promise<string> {
-  const { trust, headers = {}, body, isUnknown } = question;
+function fetchText(url: string, spec: RequestSpec, redirects = 0): Promise<string> {
+  const { trust, headers = {}, body, skipsVerification } = spec;
   return new Promise((resolve, reject) => {
     const method = body === undefined ? "GET" : "POST";
     const options = {
       method,
       headers,
       agent: false,
-      timeout: ANSWER_TIMEOUT_MS,
-      rejectUnauthorized: isUnknown !== true,
+      timeout: RESPONSE_TIMEOUT_MS,
+      rejectUnauthorized: skipsVerification !== true,
     };
-    const asked = requestCluster(
+    const clientRequest = requestCluster(
       url,
       options,
       (response) => {
@@ -212,14 +219,14 @@ function ask(url: string, question: Question, redirects = 0): Promise<string> {
           const { location } = response.headers;
           if (response.statusCode === 200) resolve(text);
           else if (response.statusCode === 307 && location !== undefined && redirects < REDIRECTS_MAX)
-            resolve(ask(new URL(location, url).href, question, redirects + 1));
+            resolve(fetchText(new URL(location, url).href, spec, redirects + 1));
           else reject(new Error(`${url}: ${response.statusCode} ${text}`));
         }, reject);
       },
       trust,
     );
-    asked.once("timeout", () => asked.destroy(new Error("request timed out")));
-    asked.once("error", (error) => reject(new Error(`${url}: ${error.message}`)));
-    asked.end(body);
+    clientRequest.once("timeout", () => clientRequest.destroy(new Error("request timed out")));
+    clientRequest.once("error", (error) => reject(new Error(`${url}: ${error.message}`)));
+    clientRequest.end(body);
   });
 }

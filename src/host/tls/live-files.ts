@@ -1,6 +1,6 @@
 // Reloads certificate files, so that renewal needs no restart. Invalid or partially written files are logged and
 // ignored.
-import type { Tracer } from "../../kernel/ports.ts";
+import type { Logger } from "../../kernel/ports.ts";
 import type { TlsFiles } from "./files.ts";
 
 /** How often the files are read. */
@@ -18,28 +18,28 @@ export interface LiveTlsFiles {
  */
 export async function watchTlsFiles(
   read: () => Promise<TlsFiles>,
-  tracer: Tracer,
+  logger: Logger,
   intervalMs: number = TLS_FILES_INTERVAL_MS,
 ): Promise<LiveTlsFiles> {
   let files = await read();
-  let fault = "";
+  let lastError = "";
   const listeners: ((files: TlsFiles) => void)[] = [];
-  async function readAgain(): Promise<void> {
+  async function reload(): Promise<void> {
     try {
       const renewed = await read();
-      fault = "";
+      lastError = "";
       if (isSame(renewed, files)) return;
       files = renewed;
       for (const listener of listeners) listener(files);
-      tracer.info("certificates renewed");
+      logger.info("certificates renewed");
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      if (reason !== fault)
-        tracer.warn("failed to reload the certificates; keeping the previous ones", { reason });
-      fault = reason;
+      if (reason !== lastError)
+        logger.warn("failed to reload the certificates; keeping the previous ones", { reason });
+      lastError = reason;
     }
   }
-  const timer = setInterval(() => void readAgain(), intervalMs);
+  const timer = setInterval(() => void reload(), intervalMs);
   timer.unref();
   return {
     current: () => files,

@@ -3,8 +3,8 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from "node:tls";
 import type { TlsPort } from "../../contract/http-server.ts";
-import { shownOn } from "../../contract/shown-proof.ts";
-import type { Tracer } from "../../kernel/ports.ts";
+import { usedCertificate } from "../../contract/shown-proof.ts";
+import type { Logger } from "../../kernel/ports.ts";
 import type { TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
@@ -17,24 +17,31 @@ export interface TlsPortOptions {
   readonly files: LiveTlsFiles;
   /** Selects requests that are served without TLS. By default none are. */
   readonly allowsPlain?: (request: IncomingMessage) => boolean;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
 }
 
 /** A TLS port that can close the connections of revoked client certificates. */
-export interface EndingTlsPort extends TlsPort {
+export interface RevocableTlsPort extends TlsPort {
   /** @param isRevoked takes a certificate id */
-  endRevoked(isRevoked: (id: string) => boolean): void;
+  closeRevoked(isRevoked: (id: string) => boolean): void;
 }
 
-export function createTlsPort({ files, allowsPlain = () => false, tracer }: TlsPortOptions): EndingTlsPort {
+export function createTlsPort({
+  files,
+  allowsPlain = () => false,
+  logger,
+}: TlsPortOptions): RevocableTlsPort {
   const encrypted = new Set<Socket>();
   return {
     allowsPlain,
-    endRevoked(isRevoked) {
+    closeRevoked(isRevoked) {
       for (const socket of encrypted) {
-        const shown = shownOn(socket);
-        if (shown === undefined || !isRevoked(shown.id)) continue;
-        tracer.info("connection closed: its certificate is revoked", { id: shown.id, name: shown.name });
+        const certificate = usedCertificate(socket);
+        if (certificate === undefined || !isRevoked(certificate.id)) continue;
+        logger.info("connection closed: its certificate is revoked", {
+          id: certificate.id,
+          name: certificate.name,
+        });
         socket.destroy();
       }
     },
@@ -44,14 +51,14 @@ export function createTlsPort({ files, allowsPlain = () => false, tracer }: TlsP
         socket.once("close", () => encrypted.delete(socket));
         serve(socket);
       };
-      const server = tlsServer(files, serveEncrypted, tracer);
+      const server = tlsServer(files, serveEncrypted, logger);
       const sockets = new Set<Socket>();
       return {
         accept(socket) {
           sockets.add(socket);
           socket.on("error", () => socket.destroy());
           socket.once("close", () => sockets.delete(socket));
-          whenBegun(socket, (first) => {
+          peekFirstByte(socket, (first) => {
             if (first === HANDSHAKE_RECORD) server.emit("connection", socket);
             else serve(socket);
           });
@@ -65,7 +72,7 @@ export function createTlsPort({ files, allowsPlain = () => false, tracer }: TlsP
 }
 
 /** A client certificate is optional. If present, it identifies the client. */
-function tlsServer(files: LiveTlsFiles, serve: (socket: Socket) => void, tracer: Tracer): Server {
+function tlsServer(files: LiveTlsFiles, serve: (socket: Socket) => void, logger: Logger): Server {
   const options = {
     requestCert: true,
     rejectUnauthorized: false,
@@ -74,7 +81,7 @@ function tlsServer(files: LiveTlsFiles, serve: (socket: Socket) => void, tracer:
   const server = createServer({ ...options, ...contextOf(files.current()) }, serve);
   files.onChange((renewed) => server.setSecureContext(contextOf(renewed)));
   server.on("tlsClientError", (error: Error, socket: TLSSocket) => {
-    tracer.debug("tls handshake failed", { from: socket.remoteAddress, reason: error.message });
+    logger.debug("tls handshake failed", { from: socket.remoteAddress, reason: error.message });
     socket.destroy();
   });
   return server;
@@ -85,14 +92,14 @@ function contextOf({ cert, key, ca }: TlsFiles): SecureContextOptions {
 }
 
 /** Peeks at the first byte without consuming it. An idle connection stays open until the peer closes it. */
-function whenBegun(socket: Socket, begin: (first: number) => void): void {
+function peekFirstByte(socket: Socket, onFirstByte: (first: number) => void): void {
   const end = () => socket.destroy();
-  const look = () => {
+  const onReadable = () => {
     const bytes = socket.read(1) as Buffer | null;
     if (bytes === null) return;
-    socket.off("readable", look).off("end", end);
+    socket.off("readable", onReadable).off("end", end);
     socket.unshift(bytes);
-    begin(bytes[0] ?? 0);
+    onFirstByte(bytes[0] ?? 0);
   };
-  socket.on("readable", look).once("end", end);
+  socket.on("readable", onReadable).once("end", end);
 }

@@ -7,7 +7,7 @@ import { certificateId } from "../../contract/certificate-facts.ts";
  * Returns a `checkServerIdentity` function for a TLS connection.
  * @param isRevoked takes a certificate id
  */
-export function refusingRevoked(
+export function rejectRevokedServers(
   isRevoked: (id: string) => boolean,
 ): (host: string, certificate: PeerCertificate) => Error | undefined {
   return (host, certificate) =>

@@ -19,35 +19,38 @@ const ROLE = "agent";
 export async function openSigner(
   keyPath: string,
   files: Pick<LiveTlsFiles, "current">,
-  mastersHosts: () => readonly string[],
-  addressesOf: (host: string) => Promise<readonly string[]> = addressesByName,
+  masterHosts: () => readonly string[],
+  resolveHost: (host: string) => Promise<readonly string[]> = lookupAddresses,
 ): Promise<CertificateSigner> {
   /**
    * Reads the CA on each use, because it can be renewed while the master runs.
    * @throws Error if the key does not match
    */
-  const authorityNow = async (): Promise<KeyPair> => {
+  const loadCa = async (): Promise<KeyPair> => {
     const key = await readFile(keyPath, "utf8");
     const { ca } = files.current();
     if (!new X509Certificate(ca).checkPrivateKey(createPrivateKey(key)))
       throw new Error(`--tls-ca-key ${keyPath} is not the key of --tls-ca`);
     return { cert: ca.toString("utf8"), key };
   };
-  await authorityNow();
-  const isMasters = (host: string): boolean => {
-    const plain = plainHost(host);
-    return mastersHosts().some((each) => plainHost(each) === plain) || isNamedBy(files.current().cert, plain);
+  await loadCa();
+  const isMasterHost = (host: string): boolean => {
+    const normalized = normalizeHost(host);
+    return (
+      masterHosts().some((each) => normalizeHost(each) === normalized) ||
+      certificateCovers(files.current().cert, normalized)
+    );
   };
   return {
     authority: () => files.current().ca.toString("utf8"),
     async sign({ request, name, hosts }, from) {
-      for (const host of hosts.filter(isMasters))
-        if (!(await addressesOf(host)).includes(from.replace(/^::ffff:/, "")))
+      for (const host of hosts.filter(isMasterHost))
+        if (!(await resolveHost(host)).includes(from.replace(/^::ffff:/, "")))
           return err(`${host} belongs to a master: only an agent on that machine may use this name`);
       const { signRequest } = await import("./authority.ts");
       try {
-        const authority = await authorityNow();
-        return ok(await signRequest(authority, request, { name, role: ROLE, hosts }, Date.now()));
+        const ca = await loadCa();
+        return ok(await signRequest(ca, request, { name, role: ROLE, hosts }, Date.now()));
       } catch (error) {
         return err(`the request cannot be signed: ${error instanceof Error ? error.message : String(error)}`);
       }
@@ -56,11 +59,11 @@ export async function openSigner(
 }
 
 /** Normalizes a host, because clients ignore case, leading zeros and a trailing dot when they compare hosts. */
-function plainHost(host: string): string {
+function normalizeHost(host: string): string {
   if (isIP(host) !== 6) return host.toLowerCase().replace(/\.$/, "");
-  const plain = new URL(`http://[${host}]`).hostname.slice(1, -1);
-  const [, high, low] = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(plain) ?? [];
-  if (high === undefined || low === undefined) return plain;
+  const normalized = new URL(`http://[${host}]`).hostname.slice(1, -1);
+  const [, high, low] = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(normalized) ?? [];
+  if (high === undefined || low === undefined) return normalized;
   return [high, low]
     .flatMap((word) => [Number.parseInt(word, 16) >> 8, Number.parseInt(word, 16) & 255])
     .join(".");
@@ -69,13 +72,13 @@ function plainHost(host: string): string {
 const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
 
 /** Whether this master's certificate covers the host. Loopback names are excluded, because every machine has them. */
-function isNamedBy(cert: Buffer, host: string): boolean {
+function certificateCovers(cert: Buffer, host: string): boolean {
   if (LOOPBACK.includes(host)) return false;
   const own = new X509Certificate(cert);
   return (isIP(host) === 0 ? own.checkHost(host, { wildcards: false }) : own.checkIP(host)) !== undefined;
 }
 
-async function addressesByName(host: string): Promise<readonly string[]> {
+async function lookupAddresses(host: string): Promise<readonly string[]> {
   const found = await lookup(host, { all: true }).catch(() => []);
   return found.map(({ address }) => address);
 }

@@ -4,7 +4,7 @@ import type { Clock } from "../../kernel/ports.ts";
 
 export interface Channel<Out, In> {
   /** @param transfer buffers in the message to transfer instead of copying */
-  post(message: Out, moved?: readonly ArrayBuffer[]): void;
+  post(message: Out, transfer?: readonly ArrayBuffer[]): void;
   /** Call once, before the other side posts. */
   listen(onMessage: (message: In) => void): void;
 }
@@ -13,18 +13,18 @@ export interface Channel<Out, In> {
  * Creates both ends of a channel within one thread. Each message is delivered in its own tick of the receiver's clock.
  */
 export function channelPair<A, B>(
-  clockOfFirst: Clock,
-  clockOfSecond: Clock,
+  firstClock: Clock,
+  secondClock: Clock,
 ): readonly [Channel<A, B>, Channel<B, A>] {
-  const toFirst = new Delivery<B>(clockOfFirst);
-  const toSecond = new Delivery<A>(clockOfSecond);
+  const toFirst = new Mailbox<B>(firstClock);
+  const toSecond = new Mailbox<A>(secondClock);
   return [
     { post: (message) => toSecond.post(message), listen: (on) => toFirst.listen(on) },
     { post: (message) => toFirst.post(message), listen: (on) => toSecond.listen(on) },
   ];
 }
 
-class Delivery<Message> {
+class Mailbox<Message> {
   readonly #clock: Clock;
   #onMessage: ((message: Message) => void) | null = null;
   #waiting: Message[] = [];
@@ -47,6 +47,6 @@ class Delivery<Message> {
 }
 
 /** Copies the bytes into a buffer of their own. Transferring a view would transfer its whole underlying buffer. */
-export function ownBytes(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
+export function copyForTransfer(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
   return new Uint8Array(bytes);
 }

@@ -11,23 +11,23 @@ export interface EntryBundle {
   readonly bytes: Uint8Array<ArrayBuffer>;
 }
 
-export function bundled(entries: readonly Entry[]): EntryBundle {
+export function bundleEntries(entries: readonly Entry[]): EntryBundle {
   let size = 0;
   const ends = entries.map(({ payload }) => {
     size += payload.length;
     return size;
   });
   const bytes = new Uint8Array(size);
-  let at = 0;
+  let offset = 0;
   for (const { payload } of entries) {
-    bytes.set(payload, at);
-    at += payload.length;
+    bytes.set(payload, offset);
+    offset += payload.length;
   }
   return { first: entries[0]?.index ?? asIndex(0), terms: entries.map(({ term }) => term), ends, bytes };
 }
 
 /** Payloads are views of the bundle's bytes. */
-export function entriesOf({ first, terms, ends, bytes }: EntryBundle): readonly Entry[] {
+export function unbundleEntries({ first, terms, ends, bytes }: EntryBundle): readonly Entry[] {
   return terms.map((term, i) => ({
     index: asIndex(first + i),
     term,

@@ -1,11 +1,11 @@
 // Serializes errors between threads, because structured cloning loses their class and fields.
 import { InvariantError } from "../../kernel/assert.ts";
-import { LogDamage, LogFailure } from "../../log/index.ts";
-import { MembershipError, type MembershipRefusal } from "../../raft/index.ts";
+import { LogCorruptionError, LogIoError } from "../../log/index.ts";
+import { MembershipError, type MembershipRejection } from "../../raft/index.ts";
 
-export type FailureNote =
+export type SerializedError =
   | { readonly kind: "bug" | "other"; readonly message: string }
-  | { readonly kind: "refused"; readonly reason: MembershipRefusal }
+  | { readonly kind: "refused"; readonly reason: MembershipRejection }
   | { readonly kind: "log-failure"; readonly operation: string; readonly cause: string }
   | {
       readonly kind: "log-damage";
@@ -15,30 +15,30 @@ export type FailureNote =
       readonly advice: string;
     };
 
-export function noteOf(error: unknown): FailureNote {
+export function serializeError(error: unknown): SerializedError {
   if (error instanceof MembershipError) return { kind: "refused", reason: error.reason };
-  if (error instanceof LogFailure) {
+  if (error instanceof LogIoError) {
     return { kind: "log-failure", operation: error.operation, cause: messageOf(error.cause) };
   }
-  if (error instanceof LogDamage) {
+  if (error instanceof LogCorruptionError) {
     const { file, offset, why, advice } = error;
     return { kind: "log-damage", file, offset, why, advice };
   }
   return { kind: error instanceof InvariantError ? "bug" : "other", message: messageOf(error) };
 }
 
-export function asError(note: FailureNote): Error {
-  switch (note.kind) {
+export function deserializeError(serialized: SerializedError): Error {
+  switch (serialized.kind) {
     case "refused":
-      return new MembershipError(note.reason);
+      return new MembershipError(serialized.reason);
     case "log-failure":
-      return new LogFailure(note.operation, note.cause);
+      return new LogIoError(serialized.operation, serialized.cause);
     case "log-damage":
-      return new LogDamage(note.file, note.offset, note.why, note.advice);
+      return new LogCorruptionError(serialized.file, serialized.offset, serialized.why, serialized.advice);
     case "bug":
-      return new InvariantError(note.message);
+      return new InvariantError(serialized.message);
     default:
-      return new Error(note.message);
+      return new Error(serialized.message);
   }
 }
 

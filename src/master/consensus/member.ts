@@ -6,32 +6,32 @@ import { openLog } from "../../log/index.ts";
 import {
   createRaftNode,
   type Entry,
-  HistoryConflict,
+  HistoryConflictError,
   type RaftNode,
   type RaftStatus,
   type RoleStatus,
   type SnapshotMeta,
 } from "../../raft/index.ts";
-import { DECIDER_SILENT_MS_MAX, MEMBER_STATUS_MS, OPEN_LOG_POLL_MS } from "../limits.ts";
+import { MAIN_THREAD_TIMEOUT_MS, MEMBER_STATUS_MS, OPEN_LOG_POLL_MS } from "../limits.ts";
 import { LogStorage } from "../log-storage.ts";
 import type { FatalCause, MemberOptions } from "../options.ts";
 import { raftOptions } from "../raft-options.ts";
 import { repairWithPeers } from "../repair-choice.ts";
-import { Timers } from "../timers.ts";
-import { ThreadCalls } from "./calls.ts";
+import { TimerGroup } from "../timers.ts";
+import { ThreadRpc } from "./calls.ts";
 import type { Channel } from "./channel.ts";
-import { committedPage } from "./committed-page.ts";
+import { readCommittedPage } from "./committed-page.ts";
 import type {
-  DeciderAnswers,
-  MemberAnswers,
+  DeciderRpc,
+  MemberRpc,
   MemberStatus,
-  OpenLog,
+  ProposalPermit,
   SnapshotToSave,
   ToDecider,
   ToMember,
 } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
-import { ProposalsInOrder } from "./proposals.ts";
+import { ProposalQueue } from "./proposals.ts";
 
 /** The information that the main thread needs in order to start, available once the log is open. */
 export interface OpenedMember {
@@ -50,19 +50,19 @@ export async function openMember(
   options: MemberOptions,
   channel: Channel<ToDecider, ToMember>,
 ): Promise<OpenedMember> {
-  const { self, members, clock, disk, directory, tracer, archive } = options;
-  const beganMs = clock.monotonicMs();
-  const founders = options.joining === true ? [] : members.map(({ id }) => id);
+  const { self, members, clock, disk, directory, logger, archive } = options;
+  const startedMs = clock.monotonicMs();
+  const initialMembers = options.joining === true ? [] : members.map(({ id }) => id);
   const opened = await openLog({
     disk,
     directory,
-    tracer,
-    repair: repairWithPeers(self, founders),
+    logger,
+    repair: repairWithPeers(self, initialMembers),
     limits: options.tuning?.log ?? {},
     ...(archive === undefined ? {} : { archive }),
   });
   const storage = await LogStorage.open(opened, clock);
-  return new Member(options, storage, channel, clock.monotonicMs() - beganMs).opened();
+  return new Member(options, storage, channel, clock.monotonicMs() - startedMs).opened();
 }
 
 class Member {
@@ -70,19 +70,19 @@ class Member {
   readonly #storage: LogStorage;
   readonly #channel: Channel<ToDecider, ToMember>;
   readonly #outbox: Outbox;
-  readonly #calls: ThreadCalls<DeciderAnswers>;
+  readonly #rpc: ThreadRpc<DeciderRpc>;
   readonly #node: RaftNode;
-  readonly #proposals: ProposalsInOrder;
-  readonly #timers: Timers;
+  readonly #proposals: ProposalQueue;
+  readonly #timers: TimerGroup;
   readonly #openedInMs: number;
   #role: RoleStatus | null = null;
   /** The sequence number of the last `close` message from the main thread. */
   #closing = 0;
   #isClosed = true;
   #changes = 0;
-  #told: RaftStatus | null = null;
+  #sentStatus: RaftStatus | null = null;
   /** When the main thread last responded, on the monotonic clock. */
-  #awakeMs: number;
+  #lastPongMs: number;
 
   constructor(
     options: MemberOptions,
@@ -95,11 +95,14 @@ class Member {
     this.#storage = storage;
     this.#channel = channel;
     this.#outbox = new Outbox(channel);
-    this.#timers = new Timers(options.clock);
-    this.#awakeMs = options.clock.monotonicMs();
-    this.#calls = new ThreadCalls((message, moved) => this.#outbox.post(message, moved), this.#answers());
+    this.#timers = new TimerGroup(options.clock);
+    this.#lastPongMs = options.clock.monotonicMs();
+    this.#rpc = new ThreadRpc(
+      (message, transfer) => this.#outbox.post(message, transfer),
+      this.#rpcHandlers(),
+    );
     this.#node = this.#createNode();
-    this.#proposals = new ProposalsInOrder(options.clock, (payload) => this.#node.propose(payload));
+    this.#proposals = new ProposalQueue(options.clock, (payload) => this.#node.propose(payload));
     channel.listen((message) => this.#onMessage(message));
   }
 
@@ -122,26 +125,26 @@ class Member {
     );
   }
 
-  #answers(): MemberAnswers {
+  #rpcHandlers(): MemberRpc {
     return {
       start: async () => {
-        this.#timers.every(MEMBER_STATUS_MS, () => this.#look());
+        this.#timers.every(MEMBER_STATUS_MS, () => this.#checkMainThread());
         await this.#node.start();
         return null;
       },
       measure: async () => ({
         status: this.#status(),
         log: this.#storage.written(),
-        appends: this.#storage.appends.measured(),
+        appends: this.#storage.appends.snapshot(),
         snapshotBytes: this.#storage.snapshotBytes(),
         openedInMs: this.#openedInMs,
         lag: this.#options.lag?.() ?? null,
       }),
       confirmRead: () => this.#node.readIndex(),
       saveSnapshot: (snapshot) => this.#saveSnapshot(snapshot),
-      readCommitted: async (from) => committedPage(this.#node, from),
+      readCommitted: async (from) => readCommittedPage(this.#node, from),
       openSnapshot: () => this.#openSnapshot(),
-      changeMembership: (change) => this.#changing(() => this.#node.changeMembership(change)),
+      changeMembership: (change) => this.#trackChange(() => this.#node.changeMembership(change)),
       stop: async () => {
         this.#timers.cancelAll();
         await this.#node.stop();
@@ -165,13 +168,13 @@ class Member {
         this.#node.transferLeadership(message.to ?? undefined);
         break;
       case "taken":
-        this.#outbox.taken(message.bytes);
+        this.#outbox.acknowledge(message.bytes);
         break;
       case "awake":
-        this.#awakeMs = this.#options.clock.monotonicMs();
+        this.#lastPongMs = this.#options.clock.monotonicMs();
         break;
       default:
-        this.#calls.onMessage(message);
+        this.#rpc.onMessage(message);
     }
   }
 
@@ -190,23 +193,23 @@ class Member {
     this.#role = role;
     this.#isClosed = true;
     if (role.role !== "leader") this.#proposals.endTerm();
-    else this.#awakeMs = this.#options.clock.monotonicMs();
-    const open = this.#opened();
+    else this.#lastPongMs = this.#options.clock.monotonicMs();
+    const open = this.#tryOpen();
     this.#outbox.post({ kind: "role", role, open, status: this.#status() });
     if (role.ready && open === null) this.#openSoon();
   }
 
   /** Opens the log for proposals. Returns null if this member is not the leader or may still append entries itself. */
-  #opened(): OpenLog | null {
+  #tryOpen(): ProposalPermit | null {
     const { role, term, ready } = this.#role ?? {};
     if (role !== "leader" || ready !== true || term === undefined || this.#changes > 0) return null;
-    if (!this.#node.acceptsProposals() || !this.#proposals.areTaken()) return null;
+    if (!this.#node.acceptsProposals() || !this.#proposals.isEmpty()) return null;
     const { last, membership } = this.#node.status();
     const { self } = this.#options;
     if (membership.outgoing.length > 0 || !membership.voters.includes(self)) return null;
     this.#isClosed = false;
     const end = asIndex(Math.max(last, this.#proposals.last()));
-    this.#proposals.beginAt(term, end);
+    this.#proposals.startTerm(term, end);
     return { last: end, closing: this.#closing };
   }
 
@@ -214,72 +217,72 @@ class Member {
     this.#options.clock.after(OPEN_LOG_POLL_MS, () => {
       const { role, term, ready } = this.#role ?? {};
       if (!this.#isClosed || role !== "leader" || ready !== true || term === undefined) return;
-      const open = this.#opened();
+      const open = this.#tryOpen();
       if (open === null) this.#openSoon();
       else this.#outbox.post({ kind: "open", term, open });
     });
   }
 
-  async #changing<Value>(change: () => Promise<Value>): Promise<Value> {
+  async #trackChange<Value>(change: () => Promise<Value>): Promise<Value> {
     this.#changes += 1;
     try {
       return await change();
     } finally {
       this.#changes -= 1;
-      this.#tellStatus();
+      this.#sendStatus();
     }
   }
 
   async #saveSnapshot({ index, stream }: SnapshotToSave): Promise<null> {
-    await this.#node.saveSnapshot(index, this.#calls.pull(stream));
+    await this.#node.saveSnapshot(index, this.#rpc.readStream(stream));
     return null;
   }
 
   async #restore(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const stream = this.#calls.lend(chunks);
-    await this.#calls.ask("restore", { index: meta.index, stream });
-    this.#calls.takeBack(stream);
+    const stream = this.#rpc.openStream(chunks);
+    await this.#rpc.call("restore", { index: meta.index, stream });
+    this.#rpc.closeStream(stream);
   }
 
   /** The snapshot stays open until the main thread finishes or cancels the stream. */
-  #openSnapshot(): ReturnType<MemberAnswers["openSnapshot"]> {
+  #openSnapshot(): ReturnType<MemberRpc["openSnapshot"]> {
     return new Promise((resolve, reject) => {
       const read = this.#node.readSnapshot(
         ({ index }, chunks) =>
-          new Promise<void>((over) => {
-            resolve({ index, stream: this.#calls.lend(untilOver(chunks, over)) });
+          new Promise<void>((onDone) => {
+            resolve({ index, stream: this.#rpc.openStream(withOnDone(chunks, onDone)) });
           }),
       );
       read.then(() => resolve(null), reject);
     });
   }
 
-  #look(): void {
-    this.#tellStatus();
+  #checkMainThread(): void {
+    this.#sendStatus();
     if (this.#role?.role !== "leader") return;
     this.#channel.post({ kind: "ping" });
-    const silentMs = this.#options.clock.monotonicMs() - this.#awakeMs;
-    if (silentMs < DECIDER_SILENT_MS_MAX) return;
-    this.#awakeMs += DECIDER_SILENT_MS_MAX;
-    this.#options.tracer.error("the main thread is unresponsive: transferring leadership", {
+    const silentMs = this.#options.clock.monotonicMs() - this.#lastPongMs;
+    if (silentMs < MAIN_THREAD_TIMEOUT_MS) return;
+    this.#lastPongMs += MAIN_THREAD_TIMEOUT_MS;
+    this.#options.logger.error("the main thread is unresponsive: transferring leadership", {
       silentMs: Math.round(silentMs),
     });
     this.#node.transferLeadership();
   }
 
   /** Sends the status if it has changed. A leader always sends it, because it includes follower progress. */
-  #tellStatus(): void {
+  #sendStatus(): void {
     const status = this.#status();
-    const before = this.#told;
-    const isNews =
+    const before = this.#sentStatus;
+    const hasChanged =
       status.role === "leader" ||
       before?.leader !== status.leader ||
       before.membership !== status.membership ||
       before.groupId !== status.groupId ||
       before.healing !== status.healing ||
       before.impediment !== status.impediment;
-    if (!isNews) return;
-    this.#told = status;
+    if (!hasChanged) return;
+    this.#sentStatus = status;
     this.#outbox.post({ kind: "status", status });
   }
 
@@ -294,7 +297,7 @@ class Member {
 }
 
 function causeOf(error: unknown): FatalCause {
-  if (error instanceof HistoryConflict) return "diverged";
+  if (error instanceof HistoryConflictError) return "diverged";
   return error instanceof InvariantError ? "bug" : "disk";
 }
 
@@ -302,18 +305,18 @@ function causeOf(error: unknown): FatalCause {
  * Calls `onDone` when the iteration finishes or is canceled. A generator cannot: its `finally` block does not run if it
  * never started.
  */
-function untilOver(chunks: AsyncIterable<Uint8Array>, over: () => void): AsyncIterable<Uint8Array> {
+function withOnDone(chunks: AsyncIterable<Uint8Array>, onDone: () => void): AsyncIterable<Uint8Array> {
   return {
     [Symbol.asyncIterator]() {
       const iterator = chunks[Symbol.asyncIterator]();
       return {
         async next() {
           const result = await iterator.next();
-          if (result.done === true) over();
+          if (result.done === true) onDone();
           return result;
         },
         async return() {
-          over();
+          onDone();
           return { done: true, value: undefined };
         },
       };

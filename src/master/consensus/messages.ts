@@ -3,9 +3,9 @@
 import type { LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import type { ArchiveHealth } from "../../log/index.ts";
 import type { Entry, Membership, MembershipChange, RaftStatus, RoleStatus } from "../../raft/index.ts";
-import type { MemberMeasures } from "../counts/measures.ts";
+import type { MemberMetrics } from "../counts/measures.ts";
 import type { FatalCause } from "../options.ts";
-import type { CallMessage, StreamId } from "./calls.ts";
+import type { RpcMessage, StreamId } from "./calls.ts";
 import type { EntryBundle } from "./entry-bundle.ts";
 
 /**
@@ -13,7 +13,7 @@ import type { EntryBundle } from "./entry-bundle.ts";
  * only writer. The Raft node appends membership entries, so the main thread closes the log before a membership change
  * or a leadership transfer, and the Raft thread reopens it afterwards.
  */
-export interface OpenLog {
+export interface ProposalPermit {
   readonly last: LogIndex;
   /**
    * The sequence number of the last `close` that the Raft thread received. The permission is void if a newer one was
@@ -27,7 +27,7 @@ export interface MemberStatus extends RaftStatus {
 }
 
 export type ToMember =
-  | CallMessage
+  | RpcMessage
   /** Proposes the entry with index `first` in the leader's term. */
   | {
       readonly kind: "propose";
@@ -44,14 +44,14 @@ export type ToMember =
   | { readonly kind: "awake" };
 
 export type ToDecider =
-  | CallMessage
+  | RpcMessage
   | {
       readonly kind: "role";
       readonly role: RoleStatus;
-      readonly open: OpenLog | null;
+      readonly open: ProposalPermit | null;
       readonly status: MemberStatus;
     }
-  | { readonly kind: "open"; readonly term: Term; readonly open: OpenLog }
+  | { readonly kind: "open"; readonly term: Term; readonly open: ProposalPermit }
   /** Committed entries that the main thread does not have. */
   | { readonly kind: "entries"; readonly entries: EntryBundle }
   /** The commit index. Entries that were not sent are the main thread's own proposals from this term. */
@@ -61,22 +61,22 @@ export type ToDecider =
   | { readonly kind: "fatal"; readonly reason: string; readonly cause: FatalCause };
 
 /** The RPC methods of the Raft thread. */
-export type MemberAnswers = {
-  readonly start: (nothing: null) => Promise<null>;
-  readonly measure: (nothing: null) => Promise<MemberMeasures>;
-  readonly confirmRead: (nothing: null) => Promise<LogIndex>;
+export type MemberRpc = {
+  readonly start: (unused: null) => Promise<null>;
+  readonly measure: (unused: null) => Promise<MemberMetrics>;
+  readonly confirmRead: (unused: null) => Promise<LogIndex>;
   readonly saveSnapshot: (snapshot: SnapshotToSave) => Promise<null>;
   /** Returns a page of committed entries from this index, and the commit index. */
   readonly readCommitted: (from: LogIndex) => Promise<CommittedPage>;
-  readonly openSnapshot: (nothing: null) => Promise<LentSnapshot | null>;
+  readonly openSnapshot: (unused: null) => Promise<SnapshotStream | null>;
   readonly changeMembership: (change: MembershipChange) => Promise<Membership>;
-  readonly stop: (nothing: null) => Promise<null>;
+  readonly stop: (unused: null) => Promise<null>;
 };
 
 /** The RPC methods of the main thread. */
-export type DeciderAnswers = {
+export type DeciderRpc = {
   /** Replaces the state with the snapshot's. */
-  readonly restore: (snapshot: LentSnapshot) => Promise<null>;
+  readonly restore: (snapshot: SnapshotStream) => Promise<null>;
 };
 
 export interface SnapshotToSave {
@@ -84,7 +84,7 @@ export interface SnapshotToSave {
   readonly stream: StreamId;
 }
 
-export interface LentSnapshot {
+export interface SnapshotStream {
   readonly index: LogIndex;
   readonly stream: StreamId;
 }
@@ -95,8 +95,8 @@ export interface CommittedPage {
 }
 
 /** The memory overhead of an entry in transit. */
-const ENTRY_PLACE_BYTES = 64;
+const ENTRY_OVERHEAD_BYTES = 64;
 
-export function placeBytes(entries: readonly Pick<Entry, "payload">[]): number {
-  return entries.reduce((sum, { payload }) => sum + payload.length + ENTRY_PLACE_BYTES, 0);
+export function transitBytes(entries: readonly Pick<Entry, "payload">[]): number {
+  return entries.reduce((sum, { payload }) => sum + payload.length + ENTRY_OVERHEAD_BYTES, 0);
 }

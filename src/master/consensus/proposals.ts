@@ -12,7 +12,7 @@ export interface Proposal {
   readonly payload: Uint8Array;
 }
 
-export class ProposalsInOrder {
+export class ProposalQueue {
   readonly #clock: Clock;
   readonly #propose: (payload: Uint8Array) => ProposeResult;
   /** Proposals that Raft cannot accept yet. */
@@ -28,7 +28,7 @@ export class ProposalsInOrder {
   }
 
   /** Accepts proposals for this term, starting after index `last`. */
-  beginAt(term: Term, last: LogIndex): void {
+  startTerm(term: Term, last: LogIndex): void {
     this.#term = term;
     this.#last = last;
   }
@@ -38,7 +38,7 @@ export class ProposalsInOrder {
     return this.#last;
   }
 
-  areTaken(): boolean {
+  isEmpty(): boolean {
     return this.#waiting.length === 0;
   }
 
@@ -56,10 +56,10 @@ export class ProposalsInOrder {
 
   add(proposal: Proposal): void {
     if (proposal.term !== this.#term) return;
-    if (this.#waiting.length > 0 || !this.#take(proposal)) this.#wait(proposal);
+    if (this.#waiting.length > 0 || !this.#tryPropose(proposal)) this.#enqueue(proposal);
   }
 
-  #take({ first, payload }: Proposal): boolean {
+  #tryPropose({ first, payload }: Proposal): boolean {
     const result = this.#propose(payload);
     if (!result.ok) return result.reason !== "overloaded";
     assert(result.index === first, "an entry must get the index that the main thread assigned", {
@@ -71,16 +71,16 @@ export class ProposalsInOrder {
     return true;
   }
 
-  #wait(proposal: Proposal): void {
+  #enqueue(proposal: Proposal): void {
     this.#waiting.push(proposal);
-    if (this.#waiting.length === 1) this.#tryLater();
+    if (this.#waiting.length === 1) this.#scheduleRetry();
   }
 
-  #tryLater(): void {
+  #scheduleRetry(): void {
     this.#clock.after(LOG_RETRY_MS, () => {
       for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
-        if (!this.#take(next)) {
-          this.#tryLater();
+        if (!this.#tryPropose(next)) {
+          this.#scheduleRetry();
           return;
         }
         this.#waiting.shift();

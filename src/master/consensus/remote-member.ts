@@ -2,19 +2,19 @@
 // state can run ahead of the log without a round trip.
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Entry, Membership, MembershipChange, RoleStatus } from "../../raft/index.ts";
-import type { MemberMeasures } from "../counts/measures.ts";
+import type { MemberMetrics } from "../counts/measures.ts";
 import type { FatalCause } from "../options.ts";
-import { ThreadCalls } from "./calls.ts";
-import { type Channel, ownBytes } from "./channel.ts";
-import { entriesOf } from "./entry-bundle.ts";
+import { ThreadRpc } from "./calls.ts";
+import { type Channel, copyForTransfer } from "./channel.ts";
+import { unbundleEntries } from "./entry-bundle.ts";
 import {
-  type LentSnapshot,
-  type MemberAnswers,
+  type MemberRpc,
   type MemberStatus,
-  type OpenLog,
-  placeBytes,
+  type ProposalPermit,
+  type SnapshotStream,
   type ToDecider,
   type ToMember,
+  transitBytes,
 } from "./messages.ts";
 
 /** Callbacks from the Raft thread, in the order of the events. */
@@ -31,7 +31,7 @@ export interface Decider {
 export class RemoteMember {
   readonly #channel: Channel<ToMember, ToDecider>;
   readonly #decider: Decider;
-  readonly #calls: ThreadCalls<MemberAnswers>;
+  readonly #rpc: ThreadRpc<MemberRpc>;
   #status: MemberStatus;
   /** The last known index, including local proposals. */
   #last: LogIndex;
@@ -45,20 +45,20 @@ export class RemoteMember {
     this.#status = status;
     this.#last = asIndex(status.last);
     this.#committed = asIndex(0);
-    this.#calls = new ThreadCalls((message, moved) => channel.post(message, moved), {
-      restore: (snapshot: LentSnapshot) => this.#restore(snapshot),
+    this.#rpc = new ThreadRpc((message, transfer) => channel.post(message, transfer), {
+      restore: (snapshot: SnapshotStream) => this.#restore(snapshot),
     });
     channel.listen((message) => this.#onMessage(message));
   }
 
   async start(): Promise<void> {
-    await this.#calls.ask("start", null);
+    await this.#rpc.call("start", null);
   }
 
   /** Transfers leadership if possible and waits for pending writes. */
   async stop(): Promise<void> {
     this.#isOpen = false;
-    await this.#calls.ask("stop", null);
+    await this.#rpc.call("stop", null);
   }
 
   /** Whether `propose` may be called. */
@@ -71,7 +71,7 @@ export class RemoteMember {
     if (!this.#isOpen) return null;
     const first = asIndex(this.#last + 1);
     this.#last = first;
-    const bytes = ownBytes(payload);
+    const bytes = copyForTransfer(payload);
     this.#channel.post({ kind: "propose", term: this.#status.term, first, payload: bytes }, [bytes.buffer]);
     return first;
   }
@@ -81,19 +81,19 @@ export class RemoteMember {
    * otherwise.
    */
   async confirmRead(): Promise<void> {
-    await this.#calls.ask("confirmRead", null);
+    await this.#rpc.call("confirmRead", null);
   }
 
-  measure(): Promise<MemberMeasures> {
-    return this.#calls.ask("measure", null);
+  measure(): Promise<MemberMetrics> {
+    return this.#rpc.call("measure", null);
   }
 
   async saveSnapshot(index: LogIndex, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const stream = this.#calls.lend(chunks);
+    const stream = this.#rpc.openStream(chunks);
     try {
-      await this.#calls.ask("saveSnapshot", { index, stream });
+      await this.#rpc.call("saveSnapshot", { index, stream });
     } finally {
-      this.#calls.takeBack(stream);
+      this.#rpc.closeStream(stream);
     }
   }
 
@@ -101,16 +101,16 @@ export class RemoteMember {
   async readCommitted(
     from: LogIndex,
   ): Promise<{ readonly entries: readonly Entry[]; readonly commit: LogIndex }> {
-    const { entries, commit } = await this.#calls.ask("readCommitted", from);
-    return { entries: entriesOf(entries), commit };
+    const { entries, commit } = await this.#rpc.call("readCommitted", from);
+    return { entries: unbundleEntries(entries), commit };
   }
 
   /** Does nothing if there is no snapshot. */
   async readSnapshot(
     use: (index: LogIndex, chunks: AsyncIterable<Uint8Array>) => Promise<void>,
   ): Promise<void> {
-    const snapshot = await this.#calls.ask("openSnapshot", null);
-    if (snapshot !== null) await use(snapshot.index, this.#calls.pull(snapshot.stream));
+    const snapshot = await this.#rpc.call("openSnapshot", null);
+    if (snapshot !== null) await use(snapshot.index, this.#rpc.readStream(snapshot.stream));
   }
 
   transferLeadership(to: MemberId | null): void {
@@ -120,7 +120,7 @@ export class RemoteMember {
 
   async changeMembership(change: MembershipChange): Promise<Membership> {
     this.#close();
-    const membership = await this.#calls.ask("changeMembership", change);
+    const membership = await this.#rpc.call("changeMembership", change);
     this.#status = { ...this.#status, membership };
     return membership;
   }
@@ -148,7 +148,7 @@ export class RemoteMember {
     this.#channel.post({ kind: "close", closing: this.#closing });
   }
 
-  #open({ last, closing }: OpenLog): void {
+  #open({ last, closing }: ProposalPermit): void {
     if (closing !== this.#closing) return;
     this.#last = last;
     this.#isOpen = true;
@@ -157,7 +157,7 @@ export class RemoteMember {
   #onMessage(message: ToDecider): void {
     switch (message.kind) {
       case "entries":
-        this.#take(entriesOf(message.entries));
+        this.#onEntries(unbundleEntries(message.entries));
         break;
       case "committed":
         this.#committed = message.index;
@@ -176,18 +176,18 @@ export class RemoteMember {
         this.#channel.post({ kind: "awake" });
         break;
       case "fatal":
-        this.#calls.end(new Error(message.reason));
+        this.#rpc.close(new Error(message.reason));
         this.#decider.onFatal(message.reason, message.cause);
         break;
       default:
-        this.#calls.onMessage(message);
+        this.#rpc.onMessage(message);
     }
   }
 
-  #take(entries: readonly Entry[]): void {
+  #onEntries(entries: readonly Entry[]): void {
     this.#committed = entries.at(-1)?.index ?? this.#committed;
     this.#decider.applyCommitted(entries);
-    this.#channel.post({ kind: "taken", bytes: placeBytes(entries) });
+    this.#channel.post({ kind: "taken", bytes: transitBytes(entries) });
   }
 
   #onRole({ role, open, status }: Extract<ToDecider, { kind: "role" }>): void {
@@ -198,8 +198,8 @@ export class RemoteMember {
     this.#decider.onRoleChange(role);
   }
 
-  async #restore({ index, stream }: LentSnapshot): Promise<null> {
-    await this.#decider.restore(index, this.#calls.pull(stream));
+  async #restore({ index, stream }: SnapshotStream): Promise<null> {
+    await this.#decider.restore(index, this.#rpc.readStream(stream));
     this.#committed = index;
     return null;
   }

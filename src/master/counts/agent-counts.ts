@@ -10,7 +10,7 @@ import { ScalarSums } from "./scalar-sums.ts";
 export type AgentKind = "active" | "deactivated" | "disconnected" | "unreachable";
 
 export class AgentCounts {
-  readonly kinds: Record<AgentKind, number> = none();
+  readonly kinds: Record<AgentKind, number> = zeroCounts();
   /** The resources of all agents that are not unreachable. */
   readonly totals: ScalarSums = new ScalarSums();
   /** This and the following counters start at zero with the process. */
@@ -29,30 +29,30 @@ export class AgentCounts {
   readonly #scheduled = new Set<AgentId>();
 
   /** Recounts after the state was replaced. */
-  begin(state: ClusterState): void {
+  reset(state: ClusterState): void {
     this.#scheduled.clear();
     this.#countAll(state);
   }
 
   before(state: ClusterState, event: Event): void {
-    const agent = changedBy(state, event);
+    const agent = affectedAgent(state, event);
     if (agent !== undefined) this.#count(agent, -1);
   }
 
   /** @param isNew false for a replayed event, which updates gauges but not counters */
   after(state: ClusterState, event: Event, isNew: boolean): void {
     if (event.kind === "LeaderElected") {
-      this.begin(state);
+      this.reset(state);
       return;
     }
-    const agent = changedBy(state, event);
+    const agent = affectedAgent(state, event);
     if (agent !== undefined) this.#count(agent, 1);
-    if (isNew) this.#note(event);
+    if (isNew) this.#countEvent(event);
     if (event.kind === "AgentDisconnected") this.#scheduled.add(event.agentId);
     else if (changesAgent(event)) this.#scheduled.delete(event.agentId);
   }
 
-  #note(event: Event): void {
+  #countEvent(event: Event): void {
     switch (event.kind) {
       case "AgentRegistered":
         this.registered += 1;
@@ -76,19 +76,19 @@ export class AgentCounts {
   }
 
   #countAll(state: ClusterState): void {
-    Object.assign(this.kinds, none());
+    Object.assign(this.kinds, zeroCounts());
     this.totals.clear();
     for (const agent of state.agents.values()) this.#count(agent, 1);
   }
 
-  #count(agent: Agent, by: 1 | -1): void {
+  #count(agent: Agent, delta: 1 | -1): void {
     const kind = kindOf(agent);
-    this.kinds[kind] += by;
-    if (kind !== "unreachable") this.totals.add(agent.spec.resources, by);
+    this.kinds[kind] += delta;
+    if (kind !== "unreachable") this.totals.add(agent.spec.resources, delta);
   }
 }
 
-function none(): Record<AgentKind, number> {
+function zeroCounts(): Record<AgentKind, number> {
   return { active: 0, deactivated: 0, disconnected: 0, unreachable: 0 };
 }
 
@@ -97,7 +97,7 @@ function kindOf({ connection, deactivation }: Agent): AgentKind {
   return deactivation === undefined ? "active" : "deactivated";
 }
 
-function changedBy(state: ClusterState, event: Event): Agent | undefined {
+function affectedAgent(state: ClusterState, event: Event): Agent | undefined {
   return changesAgent(event) ? state.agents.get(event.agentId) : undefined;
 }
 

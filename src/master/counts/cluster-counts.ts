@@ -17,16 +17,16 @@ export class ClusterCounts {
   #counted: LogIndex;
 
   /** @param lastIndexAtStartup the log's last index when this process opened it */
-  constructor(opened: LogIndex) {
-    this.#counted = opened;
+  constructor(lastIndexAtStartup: LogIndex) {
+    this.#counted = lastIndexAtStartup;
   }
 
   /** Recounts after the state was replaced. */
-  begin(state: ClusterState): void {
-    this.tasks.begin(state);
-    this.agents.begin(state);
-    this.offers.begin(state);
-    this.commands.begin(state);
+  reset(state: ClusterState): void {
+    this.tasks.reset(state);
+    this.agents.reset(state);
+    this.offers.reset(state);
+    this.commands.reset(state);
   }
 
   /** Call before applying the event, and call `after` afterwards. */

@@ -10,7 +10,7 @@ import type { ClusterState } from "../../state/model.ts";
 /** Counts resubscriptions, reregistrations and declined inverse offers separately. */
 export type CommandKind = Command["kind"] | "resubscribe" | "reregister-agent" | "decline-inverse-offers";
 
-export interface Successes {
+export interface CommandOutcomes {
   /** The command produced events or effects. */
   effective: number;
   /** The command was valid but had no effect: a duplicate, or its target no longer exists. */
@@ -18,17 +18,17 @@ export interface Successes {
   rejected: number;
 }
 
-export interface Traffic {
+export interface FrameworkTraffic {
   /** Accepted calls, whether or not they had an effect. */
   readonly calls: Map<CommandKind, number>;
   readonly events: Map<FrameworkEvent["kind"], number>;
 }
 
 export class CommandCounts {
-  readonly kinds: Map<CommandKind, Successes> = new Map();
-  readonly byFramework: Map<FrameworkId, Traffic> = new Map();
+  readonly kinds: Map<CommandKind, CommandOutcomes> = new Map();
+  readonly byFramework: Map<FrameworkId, FrameworkTraffic> = new Map();
 
-  decided(command: Command, decision: Decision): void {
+  recordDecision(command: Command, decision: Decision): void {
     const kind = kindOf(command);
     const sums = this.kinds.get(kind) ?? { effective: 0, idle: 0, rejected: 0 };
     this.kinds.set(kind, sums);
@@ -42,17 +42,17 @@ export class CommandCounts {
       sums.idle += Math.max(0, command.updates.length - updated);
     } else if (decision.events.length + decision.effects.length > 0) sums.effective += 1;
     else sums.idle += 1;
-    const frameworkId = callerOf(command);
-    if (frameworkId !== null) addOne(this.#trafficOf(frameworkId).calls, kind);
+    const frameworkId = frameworkIdOf(command);
+    if (frameworkId !== null) increment(this.#trafficOf(frameworkId).calls, kind);
   }
 
   /** The framework must exist, or its counters would never be removed. */
-  told(frameworkId: FrameworkId, event: FrameworkEvent): void {
-    addOne(this.#trafficOf(frameworkId).events, event.kind);
+  recordEvent(frameworkId: FrameworkId, event: FrameworkEvent): void {
+    increment(this.#trafficOf(frameworkId).events, event.kind);
   }
 
   /** Drops the counters of removed frameworks after the state was replaced. */
-  begin({ frameworks }: ClusterState): void {
+  reset({ frameworks }: ClusterState): void {
     for (const id of this.byFramework.keys()) if (!frameworks.has(id)) this.byFramework.delete(id);
   }
 
@@ -60,10 +60,10 @@ export class CommandCounts {
     if (event.kind === "FrameworkRemoved") this.byFramework.delete(event.frameworkId);
   }
 
-  #trafficOf(frameworkId: FrameworkId): Traffic {
+  #trafficOf(frameworkId: FrameworkId): FrameworkTraffic {
     const known = this.byFramework.get(frameworkId);
     if (known !== undefined) return known;
-    const created: Traffic = { calls: new Map(), events: new Map() };
+    const created: FrameworkTraffic = { calls: new Map(), events: new Map() };
     this.byFramework.set(frameworkId, created);
     return created;
   }
@@ -73,7 +73,7 @@ function isUpdate({ kind }: Event): boolean {
   return kind === "TaskStatusUpdated";
 }
 
-function addOne<Key>(counts: Map<Key, number>, key: Key): void {
+function increment<Key>(counts: Map<Key, number>, key: Key): void {
   counts.set(key, (counts.get(key) ?? 0) + 1);
 }
 
@@ -86,7 +86,7 @@ function kindOf(command: Command): CommandKind {
 }
 
 /** Returns null if the command did not come from a framework. */
-function callerOf(command: Command): FrameworkId | null {
+function frameworkIdOf(command: Command): FrameworkId | null {
   switch (command.kind) {
     case "subscribe":
     case "update-framework":

@@ -5,7 +5,7 @@ import type { ClusterState, Offer } from "../../state/model.ts";
 import { ScalarSums } from "./scalar-sums.ts";
 
 /** Counters since the process started. */
-export interface OfferSums {
+export interface OfferTotals {
   made: number;
   accepted: number;
   declined: number;
@@ -13,20 +13,20 @@ export interface OfferSums {
 }
 
 export class OfferCounts {
-  readonly sums: OfferSums = noOffers();
-  readonly byFramework: Map<FrameworkId, OfferSums> = new Map();
+  readonly sums: OfferTotals = noOffers();
+  readonly byFramework: Map<FrameworkId, OfferTotals> = new Map();
   /** The resources in outstanding offers. Optimistic offers hold none. */
   readonly held: ScalarSums = new ScalarSums();
 
   /** Recounts after the state was replaced. */
-  begin(state: ClusterState): void {
+  reset(state: ClusterState): void {
     for (const id of this.byFramework.keys()) if (!state.frameworks.has(id)) this.byFramework.delete(id);
     this.held.clear();
     for (const offer of state.offers.values()) this.#hold(offer, 1);
   }
 
   before(state: ClusterState, event: Event): void {
-    for (const offerId of endedBy(state, event)) {
+    for (const offerId of offersRemovedBy(state, event)) {
       const offer = state.offers.get(offerId);
       if (offer !== undefined) this.#hold(offer, -1);
     }
@@ -35,11 +35,11 @@ export class OfferCounts {
   /** @param isNew false for a replayed event, which updates gauges but not counters */
   after(event: Event, isNew: boolean): void {
     if (event.kind === "OffersMade") for (const offer of event.offers) this.#hold(offer, 1);
-    if (isNew) this.#note(event);
+    if (isNew) this.#countEvent(event);
     if (event.kind === "FrameworkRemoved") this.byFramework.delete(event.frameworkId);
   }
 
-  #note(event: Event): void {
+  #countEvent(event: Event): void {
     switch (event.kind) {
       case "OffersMade":
         for (const { frameworkId } of event.offers) this.#add(frameworkId, "made", 1);
@@ -57,23 +57,23 @@ export class OfferCounts {
     }
   }
 
-  #add(frameworkId: FrameworkId, what: keyof OfferSums, count: number): void {
-    const own = this.byFramework.get(frameworkId) ?? noOffers();
-    this.byFramework.set(frameworkId, own);
-    own[what] += count;
-    this.sums[what] += count;
+  #add(frameworkId: FrameworkId, outcome: keyof OfferTotals, count: number): void {
+    const totals = this.byFramework.get(frameworkId) ?? noOffers();
+    this.byFramework.set(frameworkId, totals);
+    totals[outcome] += count;
+    this.sums[outcome] += count;
   }
 
-  #hold({ resources, optimistic }: Offer, by: 1 | -1): void {
-    if (optimistic !== true) this.held.add(resources, by);
+  #hold({ resources, optimistic }: Offer, delta: 1 | -1): void {
+    if (optimistic !== true) this.held.add(resources, delta);
   }
 }
 
-function noOffers(): OfferSums {
+function noOffers(): OfferTotals {
   return { made: 0, accepted: 0, declined: 0, rescinded: 0 };
 }
 
-function endedBy(state: ClusterState, event: Event): Iterable<OfferId> {
+function offersRemovedBy(state: ClusterState, event: Event): Iterable<OfferId> {
   switch (event.kind) {
     case "OffersAccepted":
     case "OffersDeclined":

@@ -1,7 +1,7 @@
 // Sums of the four standard scalar resources, with revocable resources counted separately.
 
 import type { Resources } from "../../allocator/index.ts";
-import { factsOf } from "../../allocator/meta.ts";
+import { traitsOf } from "../../allocator/meta.ts";
 
 export const SCALARS = ["cpus", "gpus", "mem", "disk"] as const;
 export type Scalar = (typeof SCALARS)[number];
@@ -10,19 +10,19 @@ export type Scalar = (typeof SCALARS)[number];
 export type Scalars = Record<Scalar, number>;
 
 export class ScalarSums {
-  readonly lasting: Scalars = none();
-  readonly revocable: Scalars = none();
+  readonly nonRevocable: Scalars = zeroScalars();
+  readonly revocable: Scalars = zeroScalars();
 
   clear(): void {
-    Object.assign(this.lasting, none());
-    Object.assign(this.revocable, none());
+    Object.assign(this.nonRevocable, zeroScalars());
+    Object.assign(this.revocable, zeroScalars());
   }
 
-  add(resources: Resources, by: 1 | -1): void {
+  add(resources: Resources, delta: 1 | -1): void {
     for (const { name, meta, value } of resources) {
       if (value.kind !== "scalar" || !isKnown(name)) continue;
-      const sums = factsOf(meta).revocable ? this.revocable : this.lasting;
-      sums[name] += by * value.millis;
+      const sums = traitsOf(meta).revocable ? this.revocable : this.nonRevocable;
+      sums[name] += delta * value.millis;
     }
   }
 }
@@ -31,6 +31,6 @@ function isKnown(name: string): name is Scalar {
   return (SCALARS as readonly string[]).includes(name);
 }
 
-function none(): Scalars {
+function zeroScalars(): Scalars {
   return { cpus: 0, gpus: 0, mem: 0, disk: 0 };
 }

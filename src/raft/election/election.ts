@@ -2,9 +2,9 @@
 import { asIndex, asTerm, type MemberId } from "../../kernel/ids.ts";
 import { below } from "../../kernel/random.ts";
 import type { Output } from "../io.ts";
-import { isUnsettled, previousMembership } from "../membership/configurations.ts";
-import { mayNotFound, termStartPayload } from "../membership/group-id.ts";
-import { electionResult, everyMember, isVoter, type VoteResult } from "../membership/membership.ts";
+import { hasUncommittedConfiguration, previousMembership } from "../membership/configurations.ts";
+import { isBootstrapBlocked, termStartPayload } from "../membership/group-id.ts";
+import { allMembers, electionResult, isVoter, type VoteResult } from "../membership/membership.ts";
 import type { PreVote, PreVoteReply, Vote, VoteReply } from "../messages.ts";
 import { isStalled, sendDurable } from "../replication/durability.ts";
 import {
@@ -14,36 +14,36 @@ import {
   lastTerm,
   totalMemoryBytes,
 } from "../replication/entry-log.ts";
-import { isAmnesiac, restartHealing } from "../replication/healing.ts";
+import { isAmnesiac, restartRepair } from "../replication/healing.ts";
 import { newProgress } from "../replication/progress.ts";
-import { lacksCommitted, objectTo } from "../replication/promises.ts";
-import { appendOwn, broadcastAppends } from "../replication/sending.ts";
+import { lacksCommitted, objectIfBehind } from "../replication/promises.ts";
+import { appendAsLeader, broadcastAppends } from "../replication/sending.ts";
 import type { Candidate, Leader, LostEnd, PreCandidate, RaftState } from "../state.ts";
-import { adaptPatience } from "./failure-detection.ts";
-import { abortReceive, becomeFollower, giveUpLeader, hasLiveLeader, resetElectionTimer } from "./roles.ts";
+import { updateTimeoutExtension } from "./failure-detection.ts";
+import { abortReceive, becomeFollower, hasLiveLeader, resetElectionTimer, suspectLeader } from "./roles.ts";
 
 /** Advances the election timer of a non-leader. */
 export function tickElection(state: RaftState, out: Output): void {
-  if (!mayStand(state)) return;
+  if (!canCampaign(state)) return;
   state.elapsed++;
-  if (state.elapsed >= state.timeout + state.patience) {
+  if (state.elapsed >= state.timeout + state.timeoutExtension) {
     // A member with a stalled disk cannot persist its vote, so its campaign would only disrupt the others.
     const stalled = isStalled(state, state.tuning.electionMaxTicks);
     if (!stalled && !awaitsOwnVote(state)) becomePreCandidate(state, out);
     return;
   }
-  const canvassing = state.role.kind === "precandidate" || state.role.kind === "candidate";
-  if (canvassing && state.elapsed % state.tuning.heartbeatTicks === 0) canvass(state, out);
+  const isCampaigning = state.role.kind === "precandidate" || state.role.kind === "candidate";
+  if (isCampaigning && state.elapsed % state.tuning.heartbeatTicks === 0) requestVotes(state, out);
 }
 
 /**
  * A voter may campaign unless its log needs repair. So may a removed voter until the removal is known to be committed,
  * because the others may need it to commit that entry (dissertation, 4.2.2).
  */
-export function mayStand(state: RaftState): boolean {
+export function canCampaign(state: RaftState): boolean {
   if (state.healing?.kind === "damage" || lacksCommitted(state)) return false;
   if (isVoter(state.membership, state.self)) return true;
-  const before = isUnsettled(state) ? previousMembership(state) : null;
+  const before = hasUncommittedConfiguration(state) ? previousMembership(state) : null;
   return before !== null && isVoter(before, state.self);
 }
 
@@ -54,24 +54,24 @@ export function mayStand(state: RaftState): boolean {
 export function onLeaderGone(state: RaftState, member: MemberId): void {
   const { role, tuning } = state;
   if (role.kind !== "follower" || role.leader !== member) return;
-  state.patience = 0;
+  state.timeoutExtension = 0;
   if (state.goneTerm === state.term) return;
   state.goneTerm = state.term;
-  state.leaderHeardAt = Number.NEGATIVE_INFINITY;
+  state.lastLeaderContact = Number.NEGATIVE_INFINITY;
   const soon = state.elapsed + 1 + below(state.random, tuning.heartbeatTicks);
   state.timeout = Math.min(state.timeout, soon);
 }
 
 /** Starts a pre-vote, which checks whether an election could be won without incrementing any term. */
 export function becomePreCandidate(state: RaftState, out: Output): void {
-  if (mayNotFound(state)) {
-    sayBarred(state, out);
+  if (isBootstrapBlocked(state)) {
+    logBootstrapBlocked(state, out);
     // Check again after a full timeout instead of at every tick, even in a single-member group.
     resetElectionTimer(state);
     state.timeout = Math.max(state.timeout, state.tuning.electionMinTicks);
     return;
   }
-  giveUpLeader(state);
+  suspectLeader(state);
   state.role = {
     kind: "precandidate",
     votes: new Map([[state.self, true]]),
@@ -79,19 +79,19 @@ export function becomePreCandidate(state: RaftState, out: Output): void {
   };
   resetElectionTimer(state);
   if (resultFor(state, state.role) === "won") becomeCandidate(state, false, out);
-  else canvass(state, out);
+  else requestVotes(state, out);
 }
 
-function sayBarred(state: RaftState, out: Output): void {
-  if (state.barredSaid) return;
-  state.barredSaid = true;
-  const { foundedElsewhere, knownGroup } = state;
-  const why =
+function logBootstrapBlocked(state: RaftState, out: Output): void {
+  if (state.loggedBootstrapBlocked) return;
+  state.loggedBootstrapBlocked = true;
+  const { existingGroupPeer: foundedElsewhere, persistedGroupId: knownGroup } = state;
+  const cause =
     foundedElsewhere === null
       ? `this member belonged to group ${knownGroup} and has lost its log`
       : `${foundedElsewhere} already belongs to a cluster with this name, and this member has no data`;
-  const reason = `${why}: not bootstrapping a new cluster; waiting for the existing cluster's leader to send its log`;
-  out.trace.push({ level: "warn", event: "raft.bootstrap-blocked", facts: { reason } });
+  const reason = `${cause}: not bootstrapping a new cluster; waiting for the existing cluster's leader to send its log`;
+  out.logEvents.push({ level: "warn", event: "raft.bootstrap-blocked", fields: { reason } });
 }
 
 /**
@@ -100,15 +100,15 @@ function sayBarred(state: RaftState, out: Output): void {
 export function becomeCandidate(state: RaftState, transfer: boolean, out: Output): void {
   state.term = asTerm(state.term + 1);
   state.votedFor = state.self;
-  restartHealing(state);
+  restartRepair(state);
   const amnesiacs = new Set(isAmnesiac(state) ? [state.self] : []);
   state.role = { kind: "candidate", votes: new Map(), amnesiacs, transfer, ownVoteAfter: null };
   resetElectionTimer(state);
-  canvass(state, out);
+  requestVotes(state, out);
 }
 
 /** Records which write must be durable before the candidate's own vote counts. */
-export function tieOwnVote(state: RaftState): void {
+export function bindOwnVoteToWrite(state: RaftState): void {
   if (state.role.kind === "candidate") state.role.ownVoteAfter ??= state.durability.lastWrite;
 }
 
@@ -125,13 +125,13 @@ export function countOwnVote(state: RaftState, durable: number, out: Output): vo
   if (state.role.kind !== "candidate" || state.role.ownVoteAfter === null) return;
   if (state.role.ownVoteAfter > durable || state.role.votes.has(state.self)) return;
   state.role.votes.set(state.self, true);
-  concludeVote(state, state.role, out);
+  tallyVotes(state, state.role, out);
 }
 
 export function onPreVote(state: RaftState, message: PreVote, out: Output): void {
-  const open = message.forTerm > state.term && !hasLiveLeader(state) && knowsItsEnd(state);
-  const granted = open && mayFollow(state, message);
-  if (!granted) objectTo(state, message, out);
+  const canVote = message.forTerm > state.term && !hasLiveLeader(state) && knowsLastEntry(state);
+  const granted = canVote && isCandidateAcceptable(state, message);
+  if (!granted) objectIfBehind(state, message, out);
   out.messages.push({
     kind: "pre-vote-reply",
     from: state.self,
@@ -146,15 +146,15 @@ export function onPreVote(state: RaftState, message: PreVote, out: Output): void
 export function onPreVoteReply(state: RaftState, message: PreVoteReply, out: Output): void {
   if (state.role.kind !== "precandidate" || message.forTerm !== state.term + 1) return;
   // The latest response wins: a rejection can become a grant once the voter's leader has timed out.
-  note(state.role, message);
+  recordVote(state.role, message);
   if (resultFor(state, state.role) === "won") becomeCandidate(state, false, out);
 }
 
 /** The terms are equal by now. A repeated request from the same candidate gets the same response. */
 export function onVote(state: RaftState, message: Vote, out: Output): void {
   const free = state.votedFor === null && state.role.kind === "follower" && state.role.leader === null;
-  const open = (free || state.votedFor === message.from) && knowsItsEnd(state);
-  const granted = open && mayFollow(state, message);
+  const canVote = (free || state.votedFor === message.from) && knowsLastEntry(state);
+  const granted = canVote && isCandidateAcceptable(state, message);
   const reply: VoteReply = {
     kind: "vote-reply",
     from: state.self,
@@ -165,7 +165,7 @@ export function onVote(state: RaftState, message: Vote, out: Output): void {
   };
   if (!granted) {
     out.messages.push(reply);
-    objectTo(state, message, out);
+    objectIfBehind(state, message, out);
     return;
   }
   state.votedFor = message.from;
@@ -174,63 +174,63 @@ export function onVote(state: RaftState, message: Vote, out: Output): void {
 }
 
 /** True if the candidate's log is up to date, and electing it would not bootstrap a second group. */
-function mayFollow(state: RaftState, message: PreVote | Vote): boolean {
+function isCandidateAcceptable(state: RaftState, message: PreVote | Vote): boolean {
   const { lostEnd } = state;
-  if (lostEnd !== null && !reaches(message, lostEnd)) return false;
-  return isUpToDate(state.log, message) && !(mayNotFound(state) && message.lastIndex === 0);
+  if (lostEnd !== null && !isUpToDateWith(message, lostEnd)) return false;
+  return isUpToDate(state.log, message) && !(isBootstrapBlocked(state) && message.lastIndex === 0);
 }
 
 /**
  * Voting needs only the voter's last index and term. A member with a corrupt log can therefore vote if it knows where
  * that log ended.
  */
-function knowsItsEnd({ healing, lostEnd }: RaftState): boolean {
+function knowsLastEntry({ healing, lostEnd }: RaftState): boolean {
   return healing?.kind !== "damage" || lostEnd !== null;
 }
 
 /** The up-to-date check (Raft paper, 5.4.1) against the end of the log before it was corrupted. */
-function reaches({ lastIndex, lastTerm }: PreVote | Vote, end: LostEnd): boolean {
+function isUpToDateWith({ lastIndex, lastTerm }: PreVote | Vote, end: LostEnd): boolean {
   return lastTerm === end.term ? lastIndex >= end.index : lastTerm > end.term;
 }
 
 export function onVoteReply(state: RaftState, message: VoteReply, out: Output): void {
   if (state.role.kind !== "candidate" || state.role.votes.has(message.from)) return;
-  note(state.role, message);
-  concludeVote(state, state.role, out);
+  recordVote(state.role, message);
+  tallyVotes(state, state.role, out);
 }
 
 /**
  * Sends requests to all voters that have not granted theirs. Repeated every heartbeat interval, because messages can be
  * lost.
  */
-function canvass(state: RaftState, out: Output): void {
+function requestVotes(state: RaftState, out: Output): void {
   if (state.role.kind !== "precandidate" && state.role.kind !== "candidate") return;
-  for (const member of everyMember(state.membership)) {
+  for (const member of allMembers(state.membership)) {
     if (member === state.self || !isVoter(state.membership, member)) continue;
     if (state.role.votes.get(member) === true) continue;
-    if (state.role.kind === "candidate") sendDurable(state, voteFor(state, member, state.role.transfer));
-    else out.messages.push(preVoteFor(state, member));
+    if (state.role.kind === "candidate") sendDurable(state, voteRequest(state, member, state.role.transfer));
+    else out.messages.push(preVoteRequest(state, member));
   }
 }
 
-function voteFor(state: RaftState, to: MemberId, transfer: boolean): Vote {
+function voteRequest(state: RaftState, to: MemberId, transfer: boolean): Vote {
   const { self: from, term, log } = state;
   return { kind: "vote", from, to, term, lastIndex: lastIndex(log), lastTerm: lastTerm(log), transfer };
 }
 
-function preVoteFor(state: RaftState, to: MemberId): PreVote {
+function preVoteRequest(state: RaftState, to: MemberId): PreVote {
   const { self: from, term, log } = state;
   const forTerm = asTerm(term + 1);
   return { kind: "pre-vote", from, to, term, forTerm, lastIndex: lastIndex(log), lastTerm: lastTerm(log) };
 }
 
-function concludeVote(state: RaftState, candidate: Candidate, out: Output): void {
+function tallyVotes(state: RaftState, candidate: Candidate, out: Output): void {
   const result = resultFor(state, candidate);
   if (result === "won") becomeLeader(state, out);
   if (result === "lost") becomeFollower(state, state.term, null, out);
 }
 
-function note(role: PreCandidate | Candidate, reply: PreVoteReply | VoteReply): void {
+function recordVote(role: PreCandidate | Candidate, reply: PreVoteReply | VoteReply): void {
   role.votes.set(reply.from, reply.granted);
   if (reply.amnesia) role.amnesiacs.add(reply.from);
   else role.amnesiacs.delete(reply.from);
@@ -246,29 +246,29 @@ function becomeLeader(state: RaftState, out: Output): void {
   const end = lastIndex(state.log);
   const next = asIndex(end + 1);
   const progress: Leader["progress"] = new Map();
-  for (const member of everyMember(state.membership)) {
+  for (const member of allMembers(state.membership)) {
     if (member !== state.self) progress.set(member, newProgress(next, state.now));
   }
-  const open = state.commit < end ? entriesBetween(state.log, state.commit + 1, end) : [];
+  const uncommitted = state.commit < end ? entriesBetween(state.log, state.commit + 1, end) : [];
   const leader: Leader = {
     kind: "leader",
     progress,
     termStart: next,
     heartbeatElapsed: 0,
-    uncommittedBytes: totalMemoryBytes(open),
+    uncommittedBytes: totalMemoryBytes(uncommitted),
     round: 0,
-    roundWanted: false,
+    roundPending: false,
     reads: [],
     earlyReads: [],
     transfer: null,
     retiring: false,
-    heals: new Map(),
+    repairRequests: new Map(),
   };
   state.role = leader;
-  adaptPatience(state);
+  updateTimeoutExtension(state);
   // Every voter granted its vote, so this log is complete and needs no repair.
   state.healing = null;
   state.lostEnd = null;
-  appendOwn(state, leader, [termStartPayload(state)]);
+  appendAsLeader(state, leader, [termStartPayload(state)]);
   broadcastAppends(state, leader, out);
 }

@@ -10,48 +10,48 @@
 //
 // A quiet cluster therefore keeps its short timeout. A crashed leader is always replaced immediately, because its host
 // refuses connections (`onLeaderGone`). Only a hung or unreachable leader is detected later under load.
-import { isAlone } from "../membership/membership.ts";
+import { isSoleVoter } from "../membership/membership.ts";
 import type { RaftState } from "../state.ts";
 
 /** The timeout is this multiple of the largest recent delay. */
-const LATENESSES = 4;
+const DELAY_MULTIPLIER = 4;
 
 /** Records the gap between two messages from a live member. One heartbeat interval of it is expected. */
-export function noteSilence(state: RaftState, ticks: number): void {
-  noteLateness(state, ticks - state.tuning.heartbeatTicks);
+export function recordSilence(state: RaftState, ticks: number): void {
+  recordDelay(state, ticks - state.tuning.heartbeatTicks);
 }
 
 /** Records a delay of a live member. */
-export function noteLateness(state: RaftState, ticks: number): void {
-  const { tuning, lateness, now } = state;
-  if (ticks * LATENESSES <= tuning.electionMinTicks || ticks > tuning.electionCeilingTicks) return;
-  if (ticks < remembered(state)) return;
-  lateness.late = ticks;
-  lateness.at = now;
-  adaptPatience(state);
+export function recordDelay(state: RaftState, ticks: number): void {
+  const { tuning, peakDelay, now } = state;
+  if (ticks * DELAY_MULTIPLIER <= tuning.electionMinTicks || ticks > tuning.electionCeilingTicks) return;
+  if (ticks < decayedDelay(state)) return;
+  peakDelay.ticks = ticks;
+  peakDelay.at = now;
+  updateTimeoutExtension(state);
 }
 
 /** Recomputes the timeout extension. Call after a message from the leader or a role change. */
-export function adaptPatience(state: RaftState): void {
-  state.patience = state.lateness.late === 0 ? 0 : patienceOf(state);
+export function updateTimeoutExtension(state: RaftState): void {
+  state.timeoutExtension = state.peakDelay.ticks === 0 ? 0 : computeExtension(state);
 }
 
 /** Returns the ticks to add to the randomized timeout. */
-function patienceOf(state: RaftState): number {
-  const { tuning, lateness, role, membership, self } = state;
-  const late = remembered(state);
-  if (late * LATENESSES <= tuning.electionMinTicks) {
-    lateness.late = 0;
+function computeExtension(state: RaftState): number {
+  const { tuning, peakDelay, role, membership, self } = state;
+  const delay = decayedDelay(state);
+  if (delay * DELAY_MULTIPLIER <= tuning.electionMinTicks) {
+    peakDelay.ticks = 0;
     return 0;
   }
-  if (isAlone(membership, self)) return 0;
-  const isLed = role.kind === "leader" || (role.kind === "follower" && role.leader !== null);
-  const wanted = isLed
-    ? LATENESSES * late - tuning.electionMinTicks
-    : Math.min(late, tuning.electionMinTicks);
-  return Math.min(wanted, tuning.electionCeilingTicks - tuning.electionMaxTicks);
+  if (isSoleVoter(membership, self)) return 0;
+  const hasLeader = role.kind === "leader" || (role.kind === "follower" && role.leader !== null);
+  const extension = hasLeader
+    ? DELAY_MULTIPLIER * delay - tuning.electionMinTicks
+    : Math.min(delay, tuning.electionMinTicks);
+  return Math.min(extension, tuning.electionCeilingTicks - tuning.electionMaxTicks);
 }
 
-function remembered({ lateness, now, tuning }: RaftState): number {
-  return Math.floor(lateness.late / 2 ** Math.floor((now - lateness.at) / tuning.calmTicks));
+function decayedDelay({ peakDelay, now, tuning }: RaftState): number {
+  return Math.floor(peakDelay.ticks / 2 ** Math.floor((now - peakDelay.at) / tuning.delayHalfLifeTicks));
 }

@@ -3,16 +3,16 @@ import type { MemberId } from "../../kernel/ids.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { between } from "../../kernel/random.ts";
 import type { CoreTuning } from "../limits.ts";
-import { isAlone } from "../membership/membership.ts";
+import { isSoleVoter } from "../membership/membership.ts";
 import type { Membership } from "../types.ts";
 
 /** Returns ticks. A sole voter cannot disrupt anyone, so it campaigns on its first tick. */
-export function drawTimeout(
+export function randomElectionTimeout(
   tuning: CoreTuning,
   membership: Membership,
   self: MemberId,
   random: Random,
 ): number {
-  if (isAlone(membership, self)) return 1;
+  if (isSoleVoter(membership, self)) return 1;
   return between(random, tuning.electionMinTicks, tuning.electionMaxTicks);
 }

@@ -6,20 +6,20 @@ import { isVoter } from "../membership/membership.ts";
 import { lastIndex } from "../replication/entry-log.ts";
 import type { Leader, RaftState } from "../state.ts";
 
-export function onTransfer(state: RaftState, wanted: MemberId | null, out: Output): void {
+export function onTransfer(state: RaftState, target: MemberId | null, out: Output): void {
   const leader = state.role;
   if (leader.kind !== "leader") return;
-  const to = wanted ?? furthest(state, leader);
+  const to = target ?? bestTransferTarget(state, leader);
   if (to === null || to === state.self || !isVoter(state.membership, to)) return;
   leader.transfer = { to, elapsed: 0 };
-  out.trace.push({ level: "info", event: "raft.transfer", facts: { to, term: state.term } });
-  completeTransfer(state, leader, to, out);
+  out.logEvents.push({ level: "info", event: "raft.transfer", fields: { to, term: state.term } });
+  sendTimeoutNowIfReady(state, leader, to, out);
 }
 
 /**
  * Sends TimeoutNow once the target has the whole log. Repeated on each of its responses, because messages can be lost.
  */
-export function completeTransfer(state: RaftState, leader: Leader, member: MemberId, out: Output): void {
+export function sendTimeoutNowIfReady(state: RaftState, leader: Leader, member: MemberId, out: Output): void {
   if (leader.transfer?.to !== member) return;
   if (leader.progress.get(member)?.match !== lastIndex(state.log)) return;
   out.messages.push({ kind: "timeout-now", from: state.self, to: member, term: state.term });
@@ -29,17 +29,18 @@ export function tickTransfer(state: RaftState, leader: Leader, out: Output): voi
   if (leader.transfer === null) return;
   leader.transfer.elapsed++;
   if (leader.transfer.elapsed < state.tuning.electionMinTicks) return;
-  out.trace.push({ level: "warn", event: "raft.transfer-failed", facts: { to: leader.transfer.to } });
+  out.logEvents.push({ level: "warn", event: "raft.transfer-failed", fields: { to: leader.transfer.to } });
   leader.transfer = null;
 }
 
 /** Returns the voter with the highest match index that needs no repair. The most recent contact breaks ties. */
-function furthest(state: RaftState, leader: Leader): MemberId | null {
+function bestTransferTarget(state: RaftState, leader: Leader): MemberId | null {
   let best: { member: MemberId; match: number; heardAt: number } | null = null;
-  for (const [member, { match, heardAt, healsAt }] of leader.progress) {
+  for (const [member, { match, lastContact, repairTarget: healsAt }] of leader.progress) {
     if (!isVoter(state.membership, member) || healsAt !== null) continue;
-    const better = best === null || match > best.match || (match === best.match && heardAt > best.heardAt);
-    if (better) best = { member, match, heardAt };
+    const better =
+      best === null || match > best.match || (match === best.match && lastContact > best.heardAt);
+    if (better) best = { member, match, heardAt: lastContact };
   }
   return best?.member ?? null;
 }

@@ -10,24 +10,25 @@ import type { ChangeOutcome, Output } from "../io.ts";
 import { MEMBERS_MAX, MESSAGE_ENTRIES_MAX } from "../limits.ts";
 import { entriesBetween, lastIndex, totalBytes } from "../replication/entry-log.ts";
 import { newProgress } from "../replication/progress.ts";
-import { answerReads } from "../replication/reads.ts";
-import { appendOwn, broadcastAppends } from "../replication/sending.ts";
+import { completeReads } from "../replication/reads.ts";
+import { appendAsLeader, broadcastAppends } from "../replication/sending.ts";
 import type { Leader, RaftState } from "../state.ts";
-import type { Contact, Membership, MembershipChange, MembershipRefusal } from "../types.ts";
-import { current, isUnsettled } from "./configurations.ts";
-import { everyMember, isJoint, isVoter } from "./membership.ts";
+import type { Contact, Membership, MembershipChange, MembershipRejection } from "../types.ts";
+import { currentConfiguration, hasUncommittedConfiguration } from "./configurations.ts";
+import { allMembers, isJoint, isVoter } from "./membership.ts";
 import { encodeMembershipEntry } from "./membership-entry.ts";
 
 /** Starts a change. A later output reports the result in `changed`. */
 export function onChangeMembership(state: RaftState, change: MembershipChange, out: Output): ChangeOutcome {
   const leader = state.role;
   if (leader.kind !== "leader") return { ok: false, reason: "not-leader" };
-  const settled = state.commit >= leader.termStart && !isUnsettled(state) && !isJoint(state.membership);
+  const settled =
+    state.commit >= leader.termStart && !hasUncommittedConfiguration(state) && !isJoint(state.membership);
   if (!settled || leader.transfer !== null) return { ok: false, reason: "busy" };
   const next = membershipAfter(state, leader, change);
   if (typeof next === "string") return { ok: false, reason: next };
   appendMembership(state, leader, next, out);
-  return { ok: true, index: current(state).index };
+  return { ok: true, index: currentConfiguration(state).index };
 }
 
 /**
@@ -36,8 +37,8 @@ export function onChangeMembership(state: RaftState, change: MembershipChange, o
  * between inputs.
  */
 export function tickMembership(state: RaftState, leader: Leader, out: Output): void {
-  releaseLeavers(state, leader);
-  if (state.commit < leader.termStart || isUnsettled(state)) return;
+  dropRemovedMembers(state, leader);
+  if (state.commit < leader.termStart || hasUncommittedConfiguration(state)) return;
   const { membership } = state;
   if (isJoint(membership)) appendMembership(state, leader, leaveJoint(membership), out);
   else if (!isVoter(membership, state.self) && leader.transfer === null) retire(state, leader, out);
@@ -48,15 +49,15 @@ function membershipAfter(
   state: RaftState,
   leader: Leader,
   change: MembershipChange,
-): Membership | MembershipRefusal {
+): Membership | MembershipRejection {
   const { membership } = state;
   const { voters, learners, contacts } = membership;
   const { id } = change;
-  const known = everyMember(membership).includes(id);
+  const known = allMembers(membership).includes(id);
   switch (change.kind) {
     case "add-learner":
       if (known) return "already-member";
-      if (everyMember(membership).length >= MEMBERS_MAX) return "too-many";
+      if (allMembers(membership).length >= MEMBERS_MAX) return "too-many";
       return { ...membership, learners: [...learners, id], contacts: { ...contacts, [id]: change.contact } };
     case "promote":
       if (!known) return "unknown-member";
@@ -68,15 +69,15 @@ function membershipAfter(
       if (learners.includes(id)) return leaveJoint({ ...membership, learners: without(learners, id) });
       if (voters.length === 1) return "last-voter";
       // The removal could make the quorum depend on voters that are still repairing their logs.
-      if (without(voters, id).some((voter) => isHealing(leader, voter))) return "busy";
+      if (without(voters, id).some((voter) => isRepairing(leader, voter))) return "busy";
       return { ...membership, voters: without(voters, id), outgoing: voters };
     default:
       return assertNever(change);
   }
 }
 
-function isHealing(leader: Leader, member: MemberId): boolean {
-  return (leader.progress.get(member)?.healsAt ?? null) !== null;
+function isRepairing(leader: Leader, member: MemberId): boolean {
+  return (leader.progress.get(member)?.repairTarget ?? null) !== null;
 }
 
 /**
@@ -86,20 +87,21 @@ function isHealing(leader: Leader, member: MemberId): boolean {
 function isCaughtUp(state: RaftState, leader: Leader, id: MemberId): boolean {
   const progress = leader.progress.get(id);
   if (progress === undefined || progress.mode.kind !== "replicate") return false;
-  const silence = state.now - progress.heardAt;
-  if (progress.healsAt !== null || silence >= state.tuning.electionMinTicks + state.patience) return false;
-  if (progress.match < current(state).index) return false;
+  const silence = state.now - progress.lastContact;
+  if (progress.repairTarget !== null || silence >= state.tuning.electionMinTicks + state.timeoutExtension)
+    return false;
+  if (progress.match < currentConfiguration(state).index) return false;
   const end = lastIndex(state.log);
   if (progress.match < state.log.baseIndex || end - progress.match > MESSAGE_ENTRIES_MAX) return false;
-  const lacking = progress.match === end ? [] : entriesBetween(state.log, progress.match + 1, end);
-  return totalBytes(lacking) <= state.tuning.messageBytesMax;
+  const missing = progress.match === end ? [] : entriesBetween(state.log, progress.match + 1, end);
+  return totalBytes(missing) <= state.tuning.messageBytesMax;
 }
 
 /** Returns the final configuration, without the contacts of removed members. */
 function leaveJoint(membership: Membership): Membership {
   const next: Membership = { ...membership, outgoing: [], contacts: {} };
   const contacts: Record<string, Contact> = {};
-  for (const member of everyMember(next)) {
+  for (const member of allMembers(next)) {
     const contact = membership.contacts[member];
     if (contact !== undefined) contacts[member] = contact;
   }
@@ -108,31 +110,31 @@ function leaveJoint(membership: Membership): Membership {
 
 /** Adds the configured addresses, because a joining member learns them only from the log. */
 function withContacts(state: RaftState, next: Membership): Membership {
-  const told = everyMember(next).flatMap((member) => {
+  const known = allMembers(next).flatMap((member) => {
     const contact = next.contacts[member] ?? state.contacts[member];
     return contact === undefined ? [] : [[member, contact] as const];
   });
-  return { ...next, contacts: { ...next.contacts, ...Object.fromEntries(told) } };
+  return { ...next, contacts: { ...next.contacts, ...Object.fromEntries(known) } };
 }
 
 function appendMembership(state: RaftState, leader: Leader, next: Membership, out: Output): void {
-  appendOwn(state, leader, [encodeMembershipEntry(withContacts(state, next))]);
+  appendAsLeader(state, leader, [encodeMembershipEntry(withContacts(state, next))]);
   const { membership } = state;
-  const facts = { voters: membership.voters, outgoing: membership.outgoing, learners: membership.learners };
-  out.trace.push({
+  const fields = { voters: membership.voters, outgoing: membership.outgoing, learners: membership.learners };
+  out.logEvents.push({
     level: "info",
     event: "raft.membership",
-    facts: { index: current(state).index, ...facts },
+    fields: { index: currentConfiguration(state).index, ...fields },
   });
-  followMembership(state, leader);
+  syncProgress(state, leader);
   broadcastAppends(state, leader, out);
   // Recheck pending reads: they may have been waiting for a removed member, and no further response may arrive.
-  answerReads(state, leader, out);
+  completeReads(state, leader, out);
 }
 
 /** Starts replicating to new members. Removed members are tracked until they have learned of their removal. */
-function followMembership(state: RaftState, leader: Leader): void {
-  const members = everyMember(state.membership);
+function syncProgress(state: RaftState, leader: Leader): void {
+  const members = allMembers(state.membership);
   const next = asIndex(lastIndex(state.log) + 1);
   for (const member of members) {
     if (member === state.self) continue;
@@ -149,10 +151,10 @@ function followMembership(state: RaftState, leader: Leader): void {
  * Stops replicating to removed members some time after the removal commits. Once they know of it, they stop
  * campaigning.
  */
-function releaseLeavers(state: RaftState, leader: Leader): void {
+function dropRemovedMembers(state: RaftState, leader: Leader): void {
   for (const [member, progress] of leader.progress) {
     if (progress.leavingSince === null) continue;
-    if (isUnsettled(state)) progress.leavingSince = state.now;
+    if (hasUncommittedConfiguration(state)) progress.leavingSince = state.now;
     if (state.now - progress.leavingSince > 2 * state.tuning.electionMaxTicks) leader.progress.delete(member);
   }
 }
@@ -164,7 +166,7 @@ function retire(state: RaftState, leader: Leader, out: Output): void {
     onTransfer(state, null, out);
     return;
   }
-  out.trace.push({ level: "info", event: "raft.retired", facts: { term: state.term } });
+  out.logEvents.push({ level: "info", event: "raft.retired", fields: { term: state.term } });
   becomeFollower(state, state.term, null, out);
 }
 

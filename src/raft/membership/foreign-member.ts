@@ -10,7 +10,7 @@ export interface ForeignMember {
 }
 
 /** @param isMember true if the peer's name is in the local membership */
-export function foreignReason(
+export function groupMismatchMessage(
   self: MemberId,
   { member, address, theirs, ours }: ForeignMember,
   isMember: boolean,

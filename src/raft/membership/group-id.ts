@@ -5,8 +5,8 @@ import type { Random } from "../../kernel/ports.ts";
 import type { Message } from "../messages.ts";
 import { lastIndex } from "../replication/entry-log.ts";
 import type { RaftState } from "../state.ts";
-import { current, isUnsettled } from "./configurations.ts";
-import { isAlone } from "./membership.ts";
+import { currentConfiguration, hasUncommittedConfiguration } from "./configurations.ts";
+import { isSoleVoter } from "./membership.ts";
 import { type Configuration, encodeMembershipEntry } from "./membership-entry.ts";
 
 const WORDS = 4;
@@ -14,7 +14,7 @@ const WORD_DIGITS = 8;
 const NO_PAYLOAD = new Uint8Array(0);
 
 /** 128 random bits. */
-export function drawGroupId(random: Random): GroupId {
+export function generateGroupId(random: Random): GroupId {
   const words = Array.from({ length: WORDS }, () => random.uint32().toString(16).padStart(WORD_DIGITS, "0"));
   return asId<GroupId>(words.join(""));
 }
@@ -25,10 +25,10 @@ export function drawGroupId(random: Random): GroupId {
  */
 export function termStartPayload(state: RaftState): Uint8Array {
   const { membership, random } = state;
-  if (membership.groupId !== undefined || isUnsettled(state)) return NO_PAYLOAD;
+  if (membership.groupId !== undefined || hasUncommittedConfiguration(state)) return NO_PAYLOAD;
   // Addresses come from each process's flags until the first membership change, and from the log afterwards.
-  const contacts = current(state).index === 0 ? {} : membership.contacts;
-  return encodeMembershipEntry({ ...membership, contacts, groupId: drawGroupId(random) });
+  const contacts = currentConfiguration(state).index === 0 ? {} : membership.contacts;
+  return encodeMembershipEntry({ ...membership, contacts, groupId: generateGroupId(random) });
 }
 
 /**
@@ -36,7 +36,7 @@ export function termStartPayload(state: RaftState): Uint8Array {
  * group file is used, because the log of a recovered group starts with the previous group's id.
  */
 export function groupIdOf(state: RaftState): GroupId | null {
-  return (state.healing === null ? groupInLog(state) : null) ?? state.knownGroup;
+  return (state.healing === null ? groupIdInLog(state) : null) ?? state.persistedGroupId;
 }
 
 /**
@@ -44,18 +44,18 @@ export function groupIdOf(state: RaftState): GroupId | null {
  * member. An id that a later entry replaces, as after a disaster recovery, is not stored, even if it is the newest one
  * known to be committed.
  */
-export function groupToRemember(state: RaftState): GroupId | null {
+export function groupIdToPersist(state: RaftState): GroupId | null {
   if (state.healing !== null) return null;
   const committed = state.configurations.findLast(({ index }) => index <= state.commit)?.membership.groupId;
-  return committed === groupInLog(state) ? (committed ?? null) : null;
+  return committed === groupIdInLog(state) ? (committed ?? null) : null;
 }
 
-function groupInLog(state: RaftState): GroupId | null {
+function groupIdInLog(state: RaftState): GroupId | null {
   const { configurations } = state;
-  for (let at = configurations.length - 1; at >= 0; at--) {
-    const { groupId } = configurations[at]?.membership ?? {};
+  for (let position = configurations.length - 1; position >= 0; position--) {
+    const { groupId } = configurations[position]?.membership ?? {};
     if (groupId === undefined) return null;
-    if (isForGood(state, at)) return groupId;
+    if (isFinal(state, position)) return groupId;
   }
   return null;
 }
@@ -64,33 +64,36 @@ function groupInLog(state: RaftState): GroupId | null {
  * An upgraded group may have generated several ids that never committed. Any other id is final once durable, because
  * bootstrap needs all initial members (log-repair.ts) and disaster recovery starts from a single one.
  */
-function isForGood(state: RaftState, at: number): boolean {
+function isFinal(state: RaftState, position: number): boolean {
   const { configurations, durability, commit, self } = state;
-  const [before, { index, membership }] = [configurations[at - 1], configurations[at] as Configuration];
+  const [before, { index, membership }] = [
+    configurations[position - 1],
+    configurations[position] as Configuration,
+  ];
   if (index <= commit) return true;
   if (index > durability.durableIndex) return false;
-  return index === 1 || isAlone(membership, self) || before?.membership.groupId !== undefined;
+  return index === 1 || isSoleVoter(membership, self) || before?.membership.groupId !== undefined;
 }
 
 /** True for a sole voter with an empty log: a first start, or a start after losing all data. */
-export function foundsAlone(state: RaftState): boolean {
-  return lastIndex(state.log) === 0 && isAlone(state.membership, state.self);
+export function wouldBootstrapAlone(state: RaftState): boolean {
+  return lastIndex(state.log) === 0 && isSoleVoter(state.membership, state.self);
 }
 
 /**
  * True if this member has an empty log but knows that a group exists, from a peer or from its group file. It must then
  * neither bootstrap a group nor vote for one.
  */
-export function mayNotFound(state: RaftState): boolean {
-  return lastIndex(state.log) === 0 && (state.foundedElsewhere !== null || state.knownGroup !== null);
+export function isBootstrapBlocked(state: RaftState): boolean {
+  return lastIndex(state.log) === 0 && (state.existingGroupPeer !== null || state.persistedGroupId !== null);
 }
 
 /**
  * For a sole initial member, a message from a leader or candidate with a log also proves that a group exists, even a
  * group that predates ids. This holds for messages from stale terms too.
  */
-export function noteSpeaker(state: RaftState, message: Message): void {
-  if (foundsAlone(state) && hasEntries(message)) noteFounded(state, message.from);
+export function detectExistingGroup(state: RaftState, message: Message): void {
+  if (wouldBootstrapAlone(state) && hasEntries(message)) setExistingGroupPeer(state, message.from);
 }
 
 function hasEntries(message: Message): boolean {
@@ -112,6 +115,6 @@ function hasEntries(message: Message): boolean {
  * @param by a connected member of an existing group, or null if none is connected any longer. Null lifts the block only
  * if there are several initial members, because that peer may have lost its log right after bootstrap.
  */
-export function noteFounded(state: RaftState, by: MemberId | null): void {
-  if (by !== null || !isAlone(state.membership, state.self)) state.foundedElsewhere = by;
+export function setExistingGroupPeer(state: RaftState, by: MemberId | null): void {
+  if (by !== null || !isSoleVoter(state.membership, state.self)) state.existingGroupPeer = by;
 }

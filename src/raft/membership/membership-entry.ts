@@ -1,6 +1,6 @@
 // Encodes a membership for log entries, snapshot headers and the wire. Decoding validates every field.
 import { pack, unpack } from "msgpackr";
-import { assert, present } from "../../kernel/assert.ts";
+import { assert, assertDefined } from "../../kernel/assert.ts";
 import { asId, compareText, type GroupId, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import { ADDRESS_UNITS_MAX, MEMBERS_MAX, NAME_UNITS_MAX } from "../limits.ts";
 import {
@@ -12,29 +12,29 @@ import {
 } from "../types.ts";
 
 const VERSION = 1;
-const HEAD_BYTES = 2;
+const HEADER_BYTES = 2;
 const CONTACTS_MAX = 2 * MEMBERS_MAX;
 
 /** The payload of a membership entry: the tag, a version byte, msgpack of the membership. */
 export function encodeMembershipEntry(membership: Membership): Uint8Array {
   const body = packMembership(membership);
-  const payload = new Uint8Array(HEAD_BYTES + body.length);
+  const payload = new Uint8Array(HEADER_BYTES + body.length);
   payload[0] = MEMBERSHIP_ENTRY_TAG;
   payload[1] = VERSION;
-  payload.set(body, HEAD_BYTES);
+  payload.set(body, HEADER_BYTES);
   return payload;
 }
 
 /** @returns null if the payload is malformed or has an unknown version */
 export function decodeMembershipEntry(payload: Uint8Array): Membership | null {
   if (payload[0] !== MEMBERSHIP_ENTRY_TAG || payload[1] !== VERSION) return null;
-  return unpackMembership(payload.subarray(HEAD_BYTES));
+  return unpackMembership(payload.subarray(HEADER_BYTES));
 }
 
 /** Returns null for other kinds of entry. The payload was validated on arrival. */
 function membershipOf(entry: Entry): Membership | null {
   if (!isMembershipEntry(entry)) return null;
-  return present(decodeMembershipEntry(entry.payload) ?? undefined, "malformed membership entry", {
+  return assertDefined(decodeMembershipEntry(entry.payload) ?? undefined, "malformed membership entry", {
     index: entry.index,
   });
 }
@@ -66,7 +66,7 @@ export function isGroupId(value: unknown): value is GroupId {
 export function packMembership(membership: Membership): Uint8Array {
   const { voters, outgoing, learners, groupId } = membership;
   const ids = Object.keys(membership.contacts).sort(compareText);
-  const contacts = ids.map((id) => [id, present(membership.contacts[id], "missing contact")] as const);
+  const contacts = ids.map((id) => [id, assertDefined(membership.contacts[id], "missing contact")] as const);
   const pairs = contacts.map(([id, { raftAddress, apiAddress }]) => [id, { raftAddress, apiAddress }]);
   assert(ids.length <= CONTACTS_MAX, "too many contacts", { contacts: ids.length });
   const id = groupId === undefined ? {} : { groupId };
@@ -100,10 +100,10 @@ function asMembership(value: unknown): Membership | null {
 function asMembers(value: unknown): readonly MemberId[] | null {
   if (!Array.isArray(value) || value.length > MEMBERS_MAX) return null;
   const members: MemberId[] = [];
-  for (const one of value as readonly unknown[]) {
-    if (typeof one !== "string" || one.length === 0 || one.length > NAME_UNITS_MAX) return null;
-    if (members.includes(asId<MemberId>(one))) return null;
-    members.push(asId<MemberId>(one));
+  for (const name of value as readonly unknown[]) {
+    if (typeof name !== "string" || name.length === 0 || name.length > NAME_UNITS_MAX) return null;
+    if (members.includes(asId<MemberId>(name))) return null;
+    members.push(asId<MemberId>(name));
   }
   return members;
 }

@@ -1,10 +1,10 @@
 // The error with which `RaftNode.changeMembership` rejects.
-import type { MembershipRefusal } from "../types.ts";
+import type { MembershipRejection } from "../types.ts";
 
 export class MembershipError extends Error {
-  readonly reason: MembershipRefusal;
+  readonly reason: MembershipRejection;
 
-  constructor(reason: MembershipRefusal) {
+  constructor(reason: MembershipRejection) {
     super(`the membership was not changed: ${reason}`);
     this.name = "MembershipError";
     this.reason = reason;

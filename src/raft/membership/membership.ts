@@ -22,22 +22,22 @@ export function isJoint(membership: Membership): boolean {
 }
 
 /** True if the member is the only voter. */
-export function isAlone(membership: Membership, member: MemberId): boolean {
+export function isSoleVoter(membership: Membership, member: MemberId): boolean {
   return !isJoint(membership) && membership.voters.length === 1 && membership.voters[0] === member;
 }
 
 /** True if the member is a voter in a simple configuration. Such a leader appends no entries on its own. */
-export function isPlainFor(membership: Membership, member: MemberId): boolean {
+export function isStableVoter(membership: Membership, member: MemberId): boolean {
   return !isJoint(membership) && membership.voters.includes(member);
 }
 
 /** All voters, without duplicates. */
-export function everyVoter(membership: Membership): readonly MemberId[] {
+export function allVoters(membership: Membership): readonly MemberId[] {
   return [...new Set([...membership.voters, ...membership.outgoing])];
 }
 
 /** All members, without duplicates: voters, outgoing voters, then learners. */
-export function everyMember(membership: Membership): readonly MemberId[] {
+export function allMembers(membership: Membership): readonly MemberId[] {
   if (membership.outgoing.length === 0 && membership.learners.length === 0) return membership.voters;
   return [...new Set([...membership.voters, ...membership.outgoing, ...membership.learners])];
 }
@@ -69,9 +69,9 @@ export function electionResult(
 ): VoteResult {
   const result = voteResult(membership, votes);
   if (result !== "won" || amnesiacs.size === 0) return result;
-  if (everyVoter(membership).every((voter) => votes.get(voter) === true)) return "won";
-  const sound = new Map([...votes].filter(([member]) => !amnesiacs.has(member)));
-  return voteResult(membership, sound) === "won" ? "won" : "open";
+  if (allVoters(membership).every((voter) => votes.get(voter) === true)) return "won";
+  const reliable = new Map([...votes].filter(([member]) => !amnesiacs.has(member)));
+  return voteResult(membership, reliable) === "won" ? "won" : "open";
 }
 
 function majorityValue(voters: readonly MemberId[], reached: (member: MemberId) => number): number {
@@ -85,21 +85,21 @@ function majorityValue(voters: readonly MemberId[], reached: (member: MemberId) 
 function sortDescending(values: number[]): void {
   for (let i = 1; i < values.length; i++) {
     const value = values[i] as number;
-    let at = i;
-    for (; at > 0 && (values[at - 1] as number) < value; at--) values[at] = values[at - 1] as number;
-    values[at] = value;
+    let j = i;
+    for (; j > 0 && (values[j - 1] as number) < value; j--) values[j] = values[j - 1] as number;
+    values[j] = value;
   }
 }
 
 function majorityVote(voters: readonly MemberId[], votes: ReadonlyMap<MemberId, boolean>): VoteResult {
   const majority = (voters.length >> 1) + 1;
   let granted = 0;
-  let refused = 0;
+  let rejected = 0;
   for (const voter of voters) {
     const vote = votes.get(voter);
     if (vote === true) granted++;
-    if (vote === false) refused++;
+    if (vote === false) rejected++;
   }
   if (granted >= majority) return "won";
-  return voters.length - refused < majority ? "lost" : "open";
+  return voters.length - rejected < majority ? "lost" : "open";
 }

@@ -3,7 +3,7 @@
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { Clock, Timer } from "../../kernel/ports.ts";
-import { APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, APPLY_TURN_MS } from "../limits.ts";
+import { APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, APPLY_SLICE_MS } from "../limits.ts";
 import { entryBytes } from "../replication/entry-log.ts";
 import type { Entry, SnapshotMeta } from "../types.ts";
 
@@ -18,8 +18,8 @@ export interface ApplierOptions {
 export class Applier {
   private readonly options: ApplierOptions;
   /** Batches that are not applied yet. `offset` is the position in the first batch. */
-  private waiting: (readonly Entry[])[] = [];
-  private at = 0;
+  private queue: (readonly Entry[])[] = [];
+  private offset = 0;
   private restoring = 0;
   private appliedIndex: LogIndex;
   private nextSlice: Timer | null = null;
@@ -36,14 +36,14 @@ export class Applier {
   }
 
   push(entries: readonly Entry[]): void {
-    this.waiting.push(entries);
+    this.queue.push(entries);
     if (this.restoring === 0 && this.nextSlice === null && !this.isDelivering) this.deliver();
   }
 
   /** Pauses applying and drops the queued entries, which the snapshot covers. */
   beginRestore(): void {
     this.restoring++;
-    this.forget();
+    this.clear();
   }
 
   /** @param meta the restored snapshot, which may be newer than requested and cover queued entries */
@@ -51,22 +51,22 @@ export class Applier {
     this.restoring--;
     this.appliedIndex = meta.index;
     if (this.restoring > 0) return;
-    const rest = this.waiting.map((entries) => entries.filter(({ index }) => index > meta.index));
-    this.waiting = rest.filter((entries) => entries.length > 0);
+    const rest = this.queue.map((entries) => entries.filter(({ index }) => index > meta.index));
+    this.queue = rest.filter((entries) => entries.length > 0);
     this.options.onApplied();
     this.deliver();
   }
 
   /** Drops the queued entries. */
   stop(): void {
-    this.forget();
+    this.clear();
   }
 
-  private forget(): void {
+  private clear(): void {
     this.nextSlice?.cancel();
     this.nextSlice = null;
-    this.waiting = [];
-    this.at = 0;
+    this.queue = [];
+    this.offset = 0;
   }
 
   private deliver(): void {
@@ -82,19 +82,19 @@ export class Applier {
   private deliverSlice(): void {
     const { clock, apply, onApplied } = this.options;
     const startedMs = clock.monotonicMs();
-    for (let count = 0; this.waiting.length > 0; ) {
-      if (count >= APPLY_ENTRIES_MAX || (count > 0 && clock.monotonicMs() - startedMs >= APPLY_TURN_MS)) {
+    for (let count = 0; this.queue.length > 0; ) {
+      if (count >= APPLY_ENTRIES_MAX || (count > 0 && clock.monotonicMs() - startedMs >= APPLY_SLICE_MS)) {
         this.deliverLater();
         return;
       }
-      const some = this.take(APPLY_ENTRIES_MAX - count);
-      assert(some[0]?.index === this.appliedIndex + 1, "entries must be applied in order, exactly once", {
-        first: some[0]?.index,
+      const batch = this.nextBatch(APPLY_ENTRIES_MAX - count);
+      assert(batch[0]?.index === this.appliedIndex + 1, "entries must be applied in order, exactly once", {
+        first: batch[0]?.index,
         applied: this.appliedIndex,
       });
-      apply(some);
-      count += some.length;
-      this.appliedIndex = asIndex(this.appliedIndex + some.length);
+      apply(batch);
+      count += batch.length;
+      this.appliedIndex = asIndex(this.appliedIndex + batch.length);
       onApplied();
     }
   }
@@ -111,20 +111,20 @@ export class Applier {
   }
 
   /** Removes and returns the next batch, which has at least one entry. */
-  private take(countMax: number): readonly Entry[] {
-    const [first = []] = this.waiting;
-    let end = this.at;
+  private nextBatch(countMax: number): readonly Entry[] {
+    const [first = []] = this.queue;
+    let end = this.offset;
     let bytes = 0;
-    for (let entry = first[end]; entry !== undefined && end - this.at < countMax; entry = first[end]) {
+    for (let entry = first[end]; entry !== undefined && end - this.offset < countMax; entry = first[end]) {
       bytes += entryBytes(entry);
-      if (bytes > APPLY_BYTES_MAX && end > this.at) break;
+      if (bytes > APPLY_BYTES_MAX && end > this.offset) break;
       end++;
     }
-    const some = this.at === 0 && end === first.length ? first : first.slice(this.at, end);
-    this.at = end;
-    if (end < first.length) return some;
-    this.waiting.shift();
-    this.at = 0;
-    return some;
+    const batch = this.offset === 0 && end === first.length ? first : first.slice(this.offset, end);
+    this.offset = end;
+    if (end < first.length) return batch;
+    this.queue.shift();
+    this.offset = 0;
+    return batch;
   }
 }

@@ -1,23 +1,23 @@
 // Batches the proposals and reads of one event-loop tick, so that they share one append per follower, one write and one
 // heartbeat round.
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
-import { ENTRY_MEMORY_BYTES, GATHERED_READS_MAX, PROPOSAL_ROUNDS_MAX } from "../limits.ts";
+import { ENTRY_MEMORY_BYTES, PENDING_WRITES_MAX, QUEUED_READS_MAX } from "../limits.ts";
 
 /** Holds accepted payloads that have an index but have not been passed to the core yet. */
-export class ProposalGatherer {
+export class ProposalBatcher {
   private payloads: Uint8Array[] = [];
   private bytes = 0;
   private scheduled = false;
-  private readonly hand: (payloads: readonly Uint8Array[]) => void;
-  private readonly roundsUnderWay: () => number;
+  private readonly submit: (payloads: readonly Uint8Array[]) => void;
+  private readonly pendingWrites: () => number;
 
   /**
    * @param submit passes payloads to the core
    * @param pendingWrites returns the number of writes that are not durable yet
    */
-  constructor(hand: (payloads: readonly Uint8Array[]) => void, roundsUnderWay: () => number) {
-    this.hand = hand;
-    this.roundsUnderWay = roundsUnderWay;
+  constructor(submit: (payloads: readonly Uint8Array[]) => void, pendingWrites: () => number) {
+    this.submit = submit;
+    this.pendingWrites = pendingWrites;
   }
 
   pendingBytes(): number {
@@ -44,10 +44,10 @@ export class ProposalGatherer {
   /** Submits the batch. With too many pending writes it keeps growing instead, unless `force` is set. */
   flush(force = false): void {
     if (this.payloads.length === 0) return;
-    if (!force && this.roundsUnderWay() >= PROPOSAL_ROUNDS_MAX) return;
+    if (!force && this.pendingWrites() >= PENDING_WRITES_MAX) return;
     const payloads = this.payloads;
     this.clear();
-    this.hand(payloads);
+    this.submit(payloads);
   }
 
   /** Drops the batch after leadership is lost. */
@@ -73,28 +73,28 @@ interface PendingRead {
 }
 
 /** A read waits to be submitted, then for its heartbeat round, then for its index to be applied. */
-export class ReadGatherer {
-  private readonly hand: (ids: readonly number[]) => void;
+export class ReadBatcher {
+  private readonly submit: (ids: readonly number[]) => void;
   private readonly appliedIndex: () => LogIndex;
   private nextId = 1;
   private scheduled = false;
-  private gathered: number[] = [];
-  private asked = 0;
+  private queued: number[] = [];
+  private inflight = 0;
   private readonly reads: Map<number, PendingRead> = new Map();
   private confirmed: { readonly index: LogIndex; readonly read: PendingRead }[] = [];
 
-  constructor(hand: (ids: readonly number[]) => void, appliedIndex: () => LogIndex) {
-    this.hand = hand;
+  constructor(submit: (ids: readonly number[]) => void, appliedIndex: () => LogIndex) {
+    this.submit = submit;
     this.appliedIndex = appliedIndex;
   }
 
   add(): Promise<LogIndex> {
-    if (this.reads.size + this.confirmed.length >= GATHERED_READS_MAX)
+    if (this.reads.size + this.confirmed.length >= QUEUED_READS_MAX)
       return Promise.reject(new ReadIndexError("overloaded"));
     return new Promise((resolve, reject) => {
       const id = this.nextId++;
       this.reads.set(id, { resolve, reject });
-      this.gathered.push(id);
+      this.queued.push(id);
       this.schedule();
     });
   }
@@ -107,10 +107,10 @@ export class ReadGatherer {
     const read = this.reads.get(id);
     if (read === undefined) return;
     this.reads.delete(id);
-    this.asked--;
+    this.inflight--;
     if (outcome.ok) this.confirmed.push({ index: outcome.index, read });
     else read.reject(new ReadIndexError(outcome.reason));
-    if (this.asked === 0) this.schedule();
+    if (this.inflight === 0) this.schedule();
     this.release();
   }
 
@@ -125,21 +125,21 @@ export class ReadGatherer {
 
   /** Rejects all pending reads. */
   stop(): void {
-    const left = [...this.reads.values(), ...this.confirmed.map(({ read }) => read)];
+    const pending = [...this.reads.values(), ...this.confirmed.map(({ read }) => read)];
     this.reads.clear();
     this.confirmed = [];
-    for (const read of left) read.reject(new ReadIndexError("stopped"));
+    for (const read of pending) read.reject(new ReadIndexError("stopped"));
   }
 
   private schedule(): void {
-    if (this.scheduled || this.gathered.length === 0 || this.asked > 0) return;
+    if (this.scheduled || this.queued.length === 0 || this.inflight > 0) return;
     this.scheduled = true;
     void Promise.resolve().then(() => {
       this.scheduled = false;
-      const ids = this.gathered;
-      this.gathered = [];
-      this.asked += ids.length;
-      if (ids.length > 0) this.hand(ids);
+      const ids = this.queued;
+      this.queued = [];
+      this.inflight += ids.length;
+      if (ids.length > 0) this.submit(ids);
     });
   }
 }

@@ -1,6 +1,6 @@
 // The public types of a Raft node.
 import type { LogIndex, MemberId, Term } from "../../kernel/ids.ts";
-import type { Clock, Network, Random, Tracer } from "../../kernel/ports.ts";
+import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
 import type { RaftTuning } from "../limits.ts";
 import type { PeerAddress } from "../peers/peers.ts";
 import type { Recovered } from "../state.ts";
@@ -61,7 +61,7 @@ export interface RaftNodeOptions {
   readonly network: Network;
   readonly storage: RaftStorage;
   readonly stateMachine: StateMachine;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly tuning?: Partial<RaftTuning>;
   /** Storage failed or an invariant was violated. The node has stopped and the process should exit. */
   onFatal(reason: string, cause: unknown): void;

@@ -1,12 +1,12 @@
 // The driver: feeds the core with inputs from the clock, network, storage and API, and executes its effects in the
 // order that io.ts specifies. Inputs are processed one at a time, and inputs caused by effects are queued.
-import { assert, present } from "../../kernel/assert.ts";
+import { assert, assertDefined } from "../../kernel/assert.ts";
 import { asIndex, type GroupId, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import { step } from "../core.ts";
 import type { Input, Output } from "../io.ts";
 import {
-  CONFLICT_TOLD_MS,
+  CONFLICT_EXIT_DELAY_MS,
   coreTuning,
   DEFAULT_TUNING,
   ENTRY_BYTES_MAX,
@@ -15,24 +15,24 @@ import {
   SILENT_ELECTIONS_MAX,
 } from "../limits.ts";
 import { membershipAt } from "../membership/configurations.ts";
-import { foundsAlone, groupIdOf, groupToRemember } from "../membership/group-id.ts";
-import { everyMember, isPlainFor, votersOnly } from "../membership/membership.ts";
+import { groupIdOf, groupIdToPersist, wouldBootstrapAlone } from "../membership/group-id.ts";
+import { allMembers, isStableVoter, votersOnly } from "../membership/membership.ts";
 import { MembershipError } from "../membership/membership-error.ts";
 import { PendingMembershipChange } from "../membership/pending-membership-change.ts";
 import { OLDEST_FORMAT } from "../peers/formats.ts";
 import { type PeerAddress, Peers } from "../peers/peers.ts";
-import { faultOf } from "../peers/plausible.ts";
+import { validateMessage } from "../peers/plausible.ts";
 import { entriesBetween, lastIndex, termAt, trailingBase } from "../replication/entry-log.ts";
-import { HistoryConflict } from "../replication/promises.ts";
-import { type SnapshotData, SnapshotLane } from "../snapshots/snapshot-lane.ts";
-import { neededFrom, snapshotsBeingSent } from "../snapshots/snapshots.ts";
+import { HistoryConflictError } from "../replication/promises.ts";
+import { type SnapshotData, SnapshotQueue } from "../snapshots/snapshot-lane.ts";
+import { lowestNeededIndex, snapshotsBeingSent } from "../snapshots/snapshots.ts";
 import { continuesSnapshot, createState, knownLeader, type RaftState } from "../state.ts";
 import type { Entry, Membership, MembershipChange, SnapshotMeta } from "../types.ts";
 import { Applier } from "./applier.ts";
-import { ProposalGatherer, ReadGatherer, ReadIndexError } from "./gatherers.ts";
+import { ProposalBatcher, ReadBatcher, ReadIndexError } from "./gatherers.ts";
 import type { ProposeResult, RaftNode, RaftNodeOptions, RoleStatus } from "./node-api.ts";
-import { passQuietTicks, quietTicks } from "./quiet.ts";
-import { type RaftStatus, statusOf } from "./status.ts";
+import { idleTicks, skipIdleTicks } from "./quiet.ts";
+import { buildStatus, type RaftStatus } from "./status.ts";
 import { Ticker } from "./ticker.ts";
 import { WriteQueue } from "./write-queue.ts";
 
@@ -52,25 +52,25 @@ class Node implements RaftNode {
   private readonly core: RaftState;
   private readonly peers: Peers;
   private readonly writes: WriteQueue;
-  private readonly lane: SnapshotLane;
+  private readonly snapshotQueue: SnapshotQueue;
   private readonly applier: Applier;
-  private readonly proposals: ProposalGatherer;
-  private readonly reads: ReadGatherer;
-  private readonly changing: PendingMembershipChange;
+  private readonly proposals: ProposalBatcher;
+  private readonly reads: ReadBatcher;
+  private readonly membershipChange: PendingMembershipChange;
   private readonly ticker: Ticker;
   private phase: "new" | "running" | "stopped" = "new";
   private inputs: Input[] = [];
   private busy = false;
   private ready = false;
   /** The group id that is written or being written to the group file. */
-  private remembered: GroupId | null;
-  private onHandedOver: () => void = () => undefined;
+  private persistedGroupId: GroupId | null;
+  private onNewLeader: () => void = () => undefined;
   /** Set while this member delays its exit after a history conflict. */
-  private ending: Timer | null = null;
+  private exitTimer: Timer | null = null;
 
   constructor(options: RaftNodeOptions) {
     this.options = options;
-    this.remembered = options.recovered.groupId ?? null;
+    this.persistedGroupId = options.recovered.groupId ?? null;
     this.tuning = { ...DEFAULT_TUNING, ...options.tuning };
     this.core = createState({
       self: options.self,
@@ -90,11 +90,11 @@ class Node implements RaftNode {
       },
       onFailure,
     });
-    this.lane = new SnapshotLane({
+    this.snapshotQueue = new SnapshotQueue({
       storage,
       chunkBytes: this.tuning.snapshotChunkBytes,
       sending: () => snapshotsBeingSent(this.core),
-      logReplaced: () => this.writes.replaced(),
+      waitForLogReset: () => this.writes.waitForReset(),
       feed,
       onFailure,
     });
@@ -104,19 +104,19 @@ class Node implements RaftNode {
       onApplied: () => this.onApplied(),
       onFailure,
     });
-    this.proposals = new ProposalGatherer(
+    this.proposals = new ProposalBatcher(
       (payloads) => feed({ kind: "propose", payloads }),
       () => this.core.durability.pending.length,
     );
-    this.reads = new ReadGatherer(
+    this.reads = new ReadBatcher(
       (ids) => {
         // Process overdue ticks first: one of them may make this leader step down.
-        this.ticker.count();
+        this.ticker.advance();
         feed({ kind: "read-index", ids });
       },
       () => this.applier.applied(),
     );
-    this.changing = new PendingMembershipChange((change) => {
+    this.membershipChange = new PendingMembershipChange((change) => {
       this.proposals.flush(true);
       feed({ kind: "change-membership", change });
     });
@@ -129,14 +129,14 @@ class Node implements RaftNode {
     this.phase = "running";
     const { snapshot } = this.core;
     if (snapshot !== null) {
-      await this.mendLog(snapshot);
+      await this.resetLogIfStale(snapshot);
       if (this.isStopped()) return;
       await this.restore(snapshot);
     }
     if (this.isStopped()) return;
     await this.peers.start();
     if (this.isStopped()) return;
-    this.ticker.start(foundsAlone(this.core) ? this.tuning.foundingMs : 0);
+    this.ticker.start(wouldBootstrapAlone(this.core) ? this.tuning.bootstrapDelayMs : 0);
   }
 
   propose(payload: Uint8Array): ProposeResult {
@@ -170,14 +170,14 @@ class Node implements RaftNode {
   saveSnapshot(index: LogIndex, data: SnapshotData): Promise<void> {
     assert(index > 0 && index <= this.core.commit, "a snapshot must be at a committed index", { index });
     if (this.phase !== "running" || index <= (this.core.snapshot?.index ?? 0)) return Promise.resolve();
-    const term = present(termAt(this.core.log, index), "the snapshot's entry is no longer in the log", {
+    const term = assertDefined(termAt(this.core.log, index), "the snapshot's entry is no longer in the log", {
       index,
     });
     const membership = membershipAt(this.core, index);
     // A joining member may not know the membership at that index yet, and could not restart from such a snapshot.
     if (membership.voters.length === 0) return Promise.resolve();
     const meta: SnapshotMeta = { index, term, membership };
-    return this.lane.save(meta, data, () => this.compact(index));
+    return this.snapshotQueue.save(meta, data, () => this.compact(index));
   }
 
   readCommitted(from: LogIndex): readonly Entry[] {
@@ -187,9 +187,9 @@ class Node implements RaftNode {
   }
 
   readSnapshot(use: (meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>) => Promise<void>): Promise<void> {
-    return this.lane.run(async () => {
+    return this.snapshotQueue.run(async () => {
       const meta = this.options.storage.snapshot();
-      if (meta !== undefined) await use(meta, this.lane.read());
+      if (meta !== undefined) await use(meta, this.snapshotQueue.read());
     });
   }
 
@@ -199,31 +199,31 @@ class Node implements RaftNode {
 
   changeMembership(change: MembershipChange): Promise<Membership> {
     if (this.phase !== "running") return Promise.reject(new MembershipError("stopped"));
-    return this.changing.add(change);
+    return this.membershipChange.add(change);
   }
 
   status(): RaftStatus {
-    const commonFormat = this.peers.commonFormat(everyMember(this.core.membership));
-    return statusOf(this.core, this.applier.applied(), this.ready, commonFormat);
+    const commonFormat = this.peers.commonFormat(allMembers(this.core.membership));
+    return buildStatus(this.core, this.applier.applied(), this.ready, commonFormat);
   }
 
   async stop(): Promise<void> {
-    if (this.phase === "running" && this.core.role.kind === "leader") await this.handOver();
+    if (this.phase === "running" && this.core.role.kind === "leader") await this.transferAndWait();
     this.halt();
     await this.peers.stop();
     await this.writes.idle();
-    await this.lane.stop();
+    await this.snapshotQueue.stop();
   }
 
   private createTicker(): Ticker {
     return new Ticker({
       clock: this.options.clock,
       tickMs: this.tuning.tickMs,
-      quiet: () => quietTicks(this.core),
-      onQuiet: (count) => passQuietTicks(this.core, count),
+      idleTicks: () => idleTicks(this.core),
+      onIdle: (count) => skipIdleTicks(this.core, count),
       onTick: () => {
         // The leader may append a membership entry, which must not take an index already assigned to a proposal.
-        if (!isPlainFor(this.core.membership, this.options.self)) this.proposals.flush(true);
+        if (!isStableVoter(this.core.membership, this.options.self)) this.proposals.flush(true);
         this.feed({ kind: "tick" });
       },
       onSkipped: (ticks) => this.feed({ kind: "clock-skipped", ticks }),
@@ -231,7 +231,7 @@ class Node implements RaftNode {
   }
 
   private createPeers(): Peers {
-    const { self, clusterName, clock, random, network, tracer } = this.options;
+    const { self, clusterName, clock, random, network, logger } = this.options;
     const address = this.addressOf(self) ?? "";
     const peers = new Peers({
       self,
@@ -243,21 +243,21 @@ class Node implements RaftNode {
       clock,
       random,
       network,
-      tracer,
-      faultOf: (message) => faultOf(message, this.core.term),
+      logger,
+      validateMessage: (message) => validateMessage(message, this.core.term),
       onMessage: (message) => this.feed({ kind: "message", message }),
       onUnreachable: (member) => this.feed({ kind: "unreachable", member }),
       onConnected: (member) => this.feed({ kind: "connected", member }),
       onGone: (member) => this.feed({ kind: "leader-gone", member }),
-      onFounded: (by) => this.feed({ kind: "founded-elsewhere", by }),
+      onExistingGroup: (by) => this.feed({ kind: "founded-elsewhere", by }),
     });
-    peers.joinGroup(groupIdOf(this.core));
+    peers.setGroupId(groupIdOf(this.core));
     peers.update(this.addresses(this.core.membership));
     return peers;
   }
 
   private addresses(membership: Membership): readonly PeerAddress[] {
-    return everyMember(membership).flatMap((id) => {
+    return allMembers(membership).flatMap((id) => {
       const address = membership.contacts[id]?.raftAddress || this.addressOf(id);
       return address === undefined ? [] : [{ id, address }];
     });
@@ -276,7 +276,7 @@ class Node implements RaftNode {
     if (this.busy) return;
     this.busy = true;
     try {
-      this.ticker.countQuiet();
+      this.ticker.advanceIdle();
       for (let next = this.inputs.shift(); next !== undefined; next = this.inputs.shift()) {
         this.perform(step(this.core, next));
       }
@@ -285,25 +285,25 @@ class Node implements RaftNode {
     } finally {
       this.busy = false;
     }
-    this.ticker.plan();
+    this.ticker.schedule();
   }
 
   private perform(out: Output): void {
-    for (const { level, event, facts } of out.trace) this.options.tracer[level](event, facts);
+    for (const { level, event, fields } of out.logEvents) this.options.logger[level](event, fields);
     // Batched proposals already have their indexes, so the core must accept them.
     assert(out.proposal?.ok !== false, "the core rejected a batched proposal");
     if (out.write !== null) this.writes.issue(out.write);
     if (out.membership !== null) this.peers.update(this.addresses(out.membership));
-    this.peers.joinGroup(groupIdOf(this.core));
+    this.peers.setGroupId(groupIdOf(this.core));
     this.rememberGroup();
     this.peers.sendAll(out.messages);
-    if (out.conflict !== null) this.endOver(new HistoryConflict(out.conflict));
-    for (const received of out.receive) this.lane.receive(received);
+    if (out.conflict !== null) this.exitOnConflict(new HistoryConflictError(out.conflict));
+    for (const received of out.receive) this.snapshotQueue.receive(received);
     for (const request of out.chunkRequests) {
-      this.lane.serve(request, this.options.self, (message) => this.peers.send(message));
+      this.snapshotQueue.serve(request, this.options.self, (message) => this.peers.send(message));
     }
-    if (out.change !== null) this.changing.answer(out.change);
-    if (out.changed !== null) this.changing.settle(out.changed);
+    if (out.change !== null) this.membershipChange.onOutcome(out.change);
+    if (out.changed !== null) this.membershipChange.settle(out.changed);
     if (out.roleChange !== null) this.onRoleChange();
     if (out.restore !== null) void this.restore(out.restore);
     if (out.committed.length > 0) this.applier.push(out.committed);
@@ -313,27 +313,27 @@ class Node implements RaftNode {
   /**
    * A leader stops immediately. A follower keeps objecting for a short time, so that the leader learns of the conflict.
    */
-  private endOver(conflict: HistoryConflict): void {
+  private exitOnConflict(conflict: HistoryConflictError): void {
     if (this.core.role.kind === "leader") throw conflict;
-    if (this.ending !== null) return;
-    this.options.tracer.error("raft.conflict", { reason: conflict.message });
-    this.ending = this.options.clock.after(CONFLICT_TOLD_MS, () => this.fatal(conflict));
+    if (this.exitTimer !== null) return;
+    this.options.logger.error("raft.conflict", { reason: conflict.message });
+    this.exitTimer = this.options.clock.after(CONFLICT_EXIT_DELAY_MS, () => this.fatal(conflict));
   }
 
   private rememberGroup(): void {
-    const groupId = groupToRemember(this.core);
-    if (groupId === null || groupId === this.remembered) return;
-    this.remembered = groupId;
-    void this.lane.run(() => this.options.storage.rememberGroup(groupId));
+    const groupId = groupIdToPersist(this.core);
+    if (groupId === null || groupId === this.persistedGroupId) return;
+    this.persistedGroupId = groupId;
+    void this.snapshotQueue.run(() => this.options.storage.saveGroupId(groupId));
   }
 
   private onRoleChange(): void {
     const { role } = this.core;
     this.ready = false;
     this.proposals.clear();
-    if (role.kind !== "leader") this.changing.fail("lost-leadership");
-    this.options.tracer.info("raft.role", this.roleFacts());
-    if (role.kind === "follower" && role.leader !== null) this.onHandedOver();
+    if (role.kind !== "leader") this.membershipChange.fail("lost-leadership");
+    this.options.logger.info("raft.role", this.roleLogFields());
+    if (role.kind === "follower" && role.leader !== null) this.onNewLeader();
     this.options.stateMachine.onRoleChange(this.roleStatus());
   }
 
@@ -350,12 +350,12 @@ class Node implements RaftNode {
     return { role: role.kind, term, leader: knownLeader(this.core), ready: this.ready };
   }
 
-  private roleFacts(): Readonly<Record<string, unknown>> {
+  private roleLogFields(): Readonly<Record<string, unknown>> {
     return { ...this.roleStatus(), lastIndex: lastIndex(this.core.log), commit: this.core.commit };
   }
 
   /** A crash between receiving a snapshot and resetting the log leaves a log that does not continue the snapshot. */
-  private async mendLog(snapshot: SnapshotMeta): Promise<void> {
+  private async resetLogIfStale(snapshot: SnapshotMeta): Promise<void> {
     const { entries } = this.options.recovered;
     if (entries.length > 0 && continuesSnapshot(snapshot, entries)) return;
     try {
@@ -367,10 +367,10 @@ class Node implements RaftNode {
 
   private restore(meta: SnapshotMeta): Promise<void> {
     this.applier.beginRestore();
-    return this.lane.run(async () => {
+    return this.snapshotQueue.run(async () => {
       // A newer snapshot may have arrived while this task was queued, and only that one is readable.
       const newest = this.options.storage.snapshot() ?? meta;
-      await this.options.stateMachine.restore(newest, this.lane.read());
+      await this.options.stateMachine.restore(newest, this.snapshotQueue.read());
       if (!this.isStopped()) this.applier.endRestore(newest);
     });
   }
@@ -380,7 +380,7 @@ class Node implements RaftNode {
     const { trailingEntriesMax, trailingBytesMax, laggardBytesMax } = this.tuning;
     const { log } = this.core;
     const usual = trailingBase(log, index, trailingEntriesMax, trailingBytesMax);
-    const needed = neededFrom(this.core) ?? usual;
+    const needed = lowestNeededIndex(this.core) ?? usual;
     const bound = needed < usual ? trailingBase(log, index, Number.POSITIVE_INFINITY, laggardBytesMax) : 0;
     const upTo = asIndex(Math.min(usual, Math.max(needed, bound)));
     this.feed({ kind: "compact", upTo });
@@ -397,14 +397,14 @@ class Node implements RaftNode {
    * Transfers leadership and waits for the new leader, which may need this member's vote. Gives up after the minimum
    * election timeout.
    */
-  private async handOver(): Promise<void> {
+  private async transferAndWait(): Promise<void> {
     await Promise.resolve();
     this.beginTransfer(null);
     const { role } = this.core;
     if (role.kind !== "leader" || role.transfer === null) return;
     await new Promise<void>((resolve) => {
       const deadline = this.options.clock.after(this.tuning.electionMinMs, resolve);
-      this.onHandedOver = () => {
+      this.onNewLeader = () => {
         deadline.cancel();
         resolve();
       };
@@ -414,12 +414,12 @@ class Node implements RaftNode {
   private halt(): void {
     this.phase = "stopped";
     this.inputs = [];
-    this.ending?.cancel();
+    this.exitTimer?.cancel();
     this.ticker.stop();
     this.applier.stop();
     this.proposals.clear();
     this.reads.stop();
-    this.changing.fail("stopped");
+    this.membershipChange.fail("stopped");
   }
 
   private isStopped(): boolean {
@@ -431,7 +431,7 @@ class Node implements RaftNode {
     this.halt();
     void this.peers.stop();
     const reason = error instanceof Error ? error.message : String(error);
-    this.options.tracer.error("raft.fatal", { reason });
+    this.options.logger.error("raft.fatal", { reason });
     this.options.onFatal(reason, error);
   }
 }

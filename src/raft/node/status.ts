@@ -6,7 +6,7 @@ import { lacksCommitted } from "../replication/promises.ts";
 import { knownLeader, type RaftState } from "../state.ts";
 import type { Membership } from "../types.ts";
 
-const RECOVERY =
+const RECOVERY_ADVICE =
   "If there is no leader although all masters are up, stop them and compare their data directories with tepui recover --compare";
 
 export interface FollowerStatus {
@@ -49,7 +49,7 @@ export interface RaftStatus {
   readonly followers: readonly FollowerStatus[];
 }
 
-export function statusOf(
+export function buildStatus(
   core: RaftState,
   applied: LogIndex,
   ready: boolean,
@@ -76,27 +76,27 @@ export function statusOf(
 }
 
 function impedimentOf(core: RaftState): string | null {
-  const { healing, damage, lostEnd, lacking } = core;
+  const { healing, damage, lostEnd, missingEntry } = core;
   if (healing?.kind === "damage") {
-    const place = damage ?? "found at an earlier start";
+    const location = damage ?? "found at an earlier start";
     const vote =
       lostEnd === null
         ? "its last entry is unknown, so this member does not vote"
         : `this member votes only for a candidate that has entry ${lostEnd.index}`;
-    return `the log is corrupt (${place}); ${vote}, and a leader will repair it. ${RECOVERY}`;
+    return `the log is corrupt (${location}); ${vote}, and a leader will repair it. ${RECOVERY_ADVICE}`;
   }
-  if (lacking === null || !lacksCommitted(core)) return null;
-  return `committed entry ${lacking.index} is missing from this log: a member that has it must become the leader. ${RECOVERY}`;
+  if (missingEntry === null || !lacksCommitted(core)) return null;
+  return `committed entry ${missingEntry.index} is missing from this log: a member that has it must become the leader. ${RECOVERY_ADVICE}`;
 }
 
 function followersOf(core: RaftState): readonly FollowerStatus[] {
   if (core.role.kind !== "leader") return [];
-  return [...core.role.progress].map(([id, { match, next, mode, heardAt, healsAt }]) => ({
+  return [...core.role.progress].map(([id, { match, next, mode, lastContact, repairTarget }]) => ({
     id,
     match,
     next,
     state: mode.kind,
-    silentTicks: core.now - heardAt,
-    healing: healsAt !== null,
+    silentTicks: core.now - lastContact,
+    healing: repairTarget !== null,
   }));
 }

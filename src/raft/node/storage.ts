@@ -25,13 +25,13 @@ export interface RaftStorage {
    */
   snapshotDigest(meta: SnapshotMeta): Promise<string | undefined>;
   /** Keeps these snapshots readable when newer ones arrive, and releases all other old ones. */
-  keepSnapshots(indexes: readonly LogIndex[]): Promise<void>;
+  pinSnapshots(indexes: readonly LogIndex[]): Promise<void>;
   /** The newest durable snapshot. */
   snapshot(): SnapshotMeta | undefined;
   /** Entries before this index may be deleted. */
-  compact(firstKept: LogIndex): Promise<void>;
+  compact(firstRetained: LogIndex): Promise<void>;
   /** Durably records the group id, separately from the log. Calls do not overlap. */
-  rememberGroup(groupId: GroupId): Promise<void>;
+  saveGroupId(groupId: GroupId): Promise<void>;
   /** Discards the whole log in favor of a durable snapshot. The next entry is `meta.index + 1`. */
   resetTo(meta: SnapshotMeta): Promise<void>;
 }

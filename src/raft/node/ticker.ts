@@ -6,9 +6,9 @@ export interface TickerOptions {
   readonly clock: Clock;
   readonly tickMs: number;
   /** Returns the number of upcoming idle ticks. */
-  quiet(): number;
+  idleTicks(): number;
   /** This many idle ticks have passed. */
-  onQuiet(count: number): void;
+  onIdle(count: number): void;
   /** A tick that is not idle has passed. */
   onTick(): void;
   /** The process was paused and woke up this many ticks late. Some of them are dropped. */
@@ -29,7 +29,7 @@ export class Ticker {
   /** @param delayMs an extra delay before the first tick */
   start(delayMs = 0): void {
     this.tickedAt = this.options.clock.monotonicMs() + delayMs;
-    this.plan();
+    this.schedule();
   }
 
   stop(): void {
@@ -41,10 +41,10 @@ export class Ticker {
    * Delivers all elapsed ticks. After an unexpected pause it delivers only a few, so that buffered messages are read
    * first.
    */
-  count(): void {
+  advance(): void {
     if (this.tickedAt === null) return;
     const now = this.options.clock.monotonicMs();
-    const due = this.dueAt(now, this.tickedAt);
+    const due = this.ticksDue(now, this.tickedAt);
     if (due <= 0) return;
     const overslept = this.hasOverslept(now);
     this.tickedAt = overslept ? now : this.tickedAt + due * this.options.tickMs;
@@ -53,21 +53,21 @@ export class Ticker {
   }
 
   /** Delivers only the elapsed idle ticks. Call before any other input. */
-  countQuiet(): void {
+  advanceIdle(): void {
     if (this.tickedAt === null) return;
     const now = this.options.clock.monotonicMs();
-    const due = this.dueAt(now, this.tickedAt);
+    const due = this.ticksDue(now, this.tickedAt);
     if (due <= 0 || this.hasOverslept(now)) return;
-    const passed = Math.min(due, this.options.quiet());
+    const passed = Math.min(due, this.options.idleTicks());
     this.tickedAt += passed * this.options.tickMs;
-    if (passed > 0) this.options.onQuiet(passed);
+    if (passed > 0) this.options.onIdle(passed);
   }
 
   /** Schedules a wakeup for the next tick that is not idle. Call after the core's state changes. */
-  plan(): void {
+  schedule(): void {
     if (this.tickedAt === null) return;
     const { clock, tickMs } = this.options;
-    const wakeAt = this.tickedAt + (this.options.quiet() + 1) * tickMs;
+    const wakeAt = this.tickedAt + (this.options.idleTicks() + 1) * tickMs;
     if (this.wakeAt <= wakeAt) return;
     this.timer?.cancel();
     this.wakeAt = wakeAt;
@@ -75,24 +75,24 @@ export class Ticker {
   }
 
   private wake(): void {
-    this.count();
+    this.advance();
     this.wakeAt = Number.POSITIVE_INFINITY;
-    this.plan();
+    this.schedule();
   }
 
   private feed(ticks: number): void {
-    for (let left = ticks; left > 0 && this.tickedAt !== null; ) {
-      const quiet = Math.min(left, this.options.quiet());
-      if (quiet > 0) this.options.onQuiet(quiet);
-      left -= quiet;
-      if (left === 0) return;
+    for (let remaining = ticks; remaining > 0 && this.tickedAt !== null; ) {
+      const idle = Math.min(remaining, this.options.idleTicks());
+      if (idle > 0) this.options.onIdle(idle);
+      remaining -= idle;
+      if (remaining === 0) return;
       this.options.onTick();
-      left -= 1;
+      remaining -= 1;
     }
   }
 
   /** Corrects for floating-point rounding, so that a wakeup computed by `schedule` always counts as a tick. */
-  private dueAt(now: number, tickedAt: number): number {
+  private ticksDue(now: number, tickedAt: number): number {
     const { tickMs } = this.options;
     const whole = Math.floor((now - tickedAt) / tickMs);
     return tickedAt + (whole + 1) * tickMs <= now ? whole + 1 : whole;

@@ -41,7 +41,7 @@ export class WriteQueue {
   }
 
   /** Resolves when no log reset is in progress. Never rejects. */
-  async replaced(): Promise<void> {
+  async waitForReset(): Promise<void> {
     while (this.gate !== null && !this.failed) await this.gate.catch(() => undefined);
   }
 

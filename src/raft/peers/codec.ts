@@ -30,30 +30,30 @@ const CODES: { readonly [Kind in Message["kind"]]: number } = {
 const KINDS: ReadonlyMap<number, Message["kind"]> = new Map(
   Object.entries(CODES).map(([kind, code]) => [code, kind as Message["kind"]]),
 );
-const HEAD_BYTES = 9;
-const ENTRY_HEAD_BYTES = 12;
+const HEADER_BYTES = 9;
+const ENTRY_HEADER_BYTES = 12;
 
 /** Encodes everything except `from` and `to`. */
 export function encodeMessage(message: Message): Uint8Array {
-  const writer = new FrameWriter(HEAD_BYTES + bodySize(message));
+  const writer = new FrameWriter(HEADER_BYTES + bodySize(message));
   writer.byte(CODES[message.kind]);
-  writer.whole(message.term);
+  writer.integer(message.term);
   writeBody(writer, message);
   assert(writer.isFull(), "the frame's size differs from the computed size", { kind: message.kind });
   return writer.frame;
 }
 
 /** True if two append messages encode to the same bytes. Other kinds are too small to be worth comparing. */
-export function haveSameFrame(one: Message, other: Message): boolean {
+export function haveSameFrame(a: Message, b: Message): boolean {
   return (
-    one.kind === "append" &&
-    other.kind === "append" &&
-    one.term === other.term &&
-    one.prevIndex === other.prevIndex &&
-    one.prevTerm === other.prevTerm &&
-    one.commit === other.commit &&
-    one.entries.length === other.entries.length &&
-    one.entries.every((entry, at) => entry === other.entries[at])
+    a.kind === "append" &&
+    b.kind === "append" &&
+    a.term === b.term &&
+    a.prevIndex === b.prevIndex &&
+    a.prevTerm === b.prevTerm &&
+    a.commit === b.commit &&
+    a.entries.length === b.entries.length &&
+    a.entries.every((entry, i) => entry === b.entries[i])
   );
 }
 
@@ -62,7 +62,7 @@ export function decodeMessage(frame: Uint8Array, from: MemberId, to: MemberId): 
   const reader = new FrameReader(frame);
   const kind = KINDS.get(reader.byte());
   if (kind === undefined) return err("unknown kind of message");
-  const message = readBody(reader, kind, { from, to, term: asTerm(reader.whole()) });
+  const message = readBody(reader, kind, { from, to, term: asTerm(reader.integer()) });
   return message !== null && reader.isDone() ? ok(message) : err(`malformed ${kind}`);
 }
 
@@ -108,14 +108,14 @@ function bodySize(message: Message): number {
 function writeBody(writer: FrameWriter, message: Message): void {
   switch (message.kind) {
     case "pre-vote":
-      writeWholes(writer, message.forTerm, message.lastIndex, message.lastTerm);
+      writeIntegers(writer, message.forTerm, message.lastIndex, message.lastTerm);
       break;
     case "pre-vote-reply":
-      writer.whole(message.forTerm);
+      writer.integer(message.forTerm);
       writeFlags(writer, message.granted, message.amnesia);
       break;
     case "vote":
-      writeWholes(writer, message.lastIndex, message.lastTerm);
+      writeIntegers(writer, message.lastIndex, message.lastTerm);
       writer.byte(message.transfer ? 1 : 0);
       break;
     case "vote-reply":
@@ -125,35 +125,35 @@ function writeBody(writer: FrameWriter, message: Message): void {
       writeAppend(writer, message);
       break;
     case "append-accepted":
-      writer.whole(message.match);
+      writer.integer(message.match);
       break;
     case "append-rejected":
-      writeWholes(writer, message.prevIndex, message.hintIndex, message.hintTerm);
+      writeIntegers(writer, message.prevIndex, message.hintIndex, message.hintTerm);
       break;
     case "heartbeat":
-      writeWholes(writer, message.commit, message.round);
+      writeIntegers(writer, message.commit, message.round);
       break;
     case "heartbeat-reply":
       // The second field is reserved and always 0.
-      writeWholes(writer, message.round, 0);
+      writeIntegers(writer, message.round, 0);
       break;
     case "snapshot-chunk":
       writeChunk(writer, message);
       break;
     case "snapshot-progress":
-      writeWholes(writer, message.index, message.offset);
+      writeIntegers(writer, message.index, message.offset);
       break;
     case "timeout-now":
       break;
     case "heal-request":
       writeFlags(writer, message.amnesia);
-      writeWholes(writer, message.round, message.nonce);
+      writeIntegers(writer, message.round, message.nonce);
       break;
     case "heal-target":
-      writeWholes(writer, message.index, message.nonce);
+      writeIntegers(writer, message.index, message.nonce);
       break;
     case "objection":
-      writeWholes(writer, message.index, message.entryTerm);
+      writeIntegers(writer, message.index, message.entryTerm);
       break;
     default:
       assertNever(message);
@@ -163,8 +163,8 @@ function writeBody(writer: FrameWriter, message: Message): void {
 type Envelope = Pick<Message, "from" | "to" | "term">;
 
 function readBody(reader: FrameReader, kind: Message["kind"], envelope: Envelope): Message | null {
-  const index = () => asIndex(reader.whole());
-  const term = () => asTerm(reader.whole());
+  const index = () => asIndex(reader.integer());
+  const term = () => asTerm(reader.integer());
   switch (kind) {
     case "pre-vote":
       return { kind, ...envelope, forTerm: term(), lastIndex: index(), lastTerm: term() };
@@ -181,22 +181,22 @@ function readBody(reader: FrameReader, kind: Message["kind"], envelope: Envelope
     case "append-rejected":
       return { kind, ...envelope, prevIndex: index(), hintIndex: index(), hintTerm: term() };
     case "heartbeat":
-      return { kind, ...envelope, commit: index(), round: reader.whole() };
+      return { kind, ...envelope, commit: index(), round: reader.integer() };
     case "heartbeat-reply": {
-      const round = reader.whole();
-      reader.whole(); // Reserved.
+      const round = reader.integer();
+      reader.integer(); // Reserved.
       return { kind, ...envelope, round };
     }
     case "snapshot-chunk":
       return readChunk(reader, envelope);
     case "snapshot-progress":
-      return { kind, ...envelope, index: index(), offset: reader.whole() };
+      return { kind, ...envelope, index: index(), offset: reader.integer() };
     case "timeout-now":
       return { kind, ...envelope };
     case "heal-request":
-      return { kind, ...envelope, amnesia: reader.flag(), round: reader.whole(), nonce: reader.whole() };
+      return { kind, ...envelope, amnesia: reader.flag(), round: reader.integer(), nonce: reader.integer() };
     case "heal-target":
-      return { kind, ...envelope, index: index(), nonce: reader.whole() };
+      return { kind, ...envelope, index: index(), nonce: reader.integer() };
     case "objection":
       return { kind, ...envelope, index: index(), entryTerm: term() };
     default:
@@ -204,8 +204,8 @@ function readBody(reader: FrameReader, kind: Message["kind"], envelope: Envelope
   }
 }
 
-function writeWholes(writer: FrameWriter, ...values: readonly number[]): void {
-  for (const value of values) writer.whole(value);
+function writeIntegers(writer: FrameWriter, ...values: readonly number[]): void {
+  for (const value of values) writer.integer(value);
 }
 
 function writeFlags(writer: FrameWriter, ...flags: readonly boolean[]): void {
@@ -214,29 +214,29 @@ function writeFlags(writer: FrameWriter, ...flags: readonly boolean[]): void {
 
 function entriesSize(entries: readonly Entry[]): number {
   let size = 0;
-  for (const entry of entries) size += ENTRY_HEAD_BYTES + entry.payload.length;
+  for (const entry of entries) size += ENTRY_HEADER_BYTES + entry.payload.length;
   return size;
 }
 
 function writeAppend(writer: FrameWriter, message: Append): void {
-  writeWholes(writer, message.prevIndex, message.prevTerm, message.commit);
+  writeIntegers(writer, message.prevIndex, message.prevTerm, message.commit);
   writer.uint32(message.entries.length);
   for (const entry of message.entries) {
-    writer.whole(entry.term);
+    writer.integer(entry.term);
     writer.bytes(entry.payload);
   }
 }
 
 function readAppend(reader: FrameReader, envelope: Envelope): Append | null {
-  const prevIndex = asIndex(reader.whole());
-  const prevTerm = asTerm(reader.whole());
-  const commit = asIndex(reader.whole());
+  const prevIndex = asIndex(reader.integer());
+  const prevTerm = asTerm(reader.integer());
+  const commit = asIndex(reader.integer());
   const count = reader.uint32();
   if (count > MESSAGE_ENTRIES_MAX) return null;
   const entries: Entry[] = [];
   let lowest: number = prevTerm;
   for (let i = 1; i <= count && reader.ok; i++) {
-    const term = asTerm(reader.whole());
+    const term = asTerm(reader.integer());
     const payload = reader.bytes();
     if (term < lowest || term > envelope.term || !isWellFormed(payload)) return null;
     lowest = term;
@@ -251,10 +251,10 @@ function isWellFormed(payload: Uint8Array): boolean {
 }
 
 function writeChunk(writer: FrameWriter, message: SnapshotChunk): void {
-  writeWholes(writer, message.meta.index, message.meta.term);
+  writeIntegers(writer, message.meta.index, message.meta.term);
   writer.bytes(packMembership(message.meta.membership));
   writer.text(message.digest);
-  writer.whole(message.offset);
+  writer.integer(message.offset);
   writer.bytes(message.bytes);
   writer.byte(message.done ? 1 : 0);
 }
@@ -262,15 +262,15 @@ function writeChunk(writer: FrameWriter, message: SnapshotChunk): void {
 function readChunk(reader: FrameReader, envelope: Envelope): SnapshotChunk | null {
   const meta = readMeta(reader);
   const digest = reader.text();
-  const offset = reader.whole();
+  const offset = reader.integer();
   const bytes = reader.bytes();
   const done = reader.flag();
   return meta === null ? null : { kind: "snapshot-chunk", ...envelope, meta, digest, offset, bytes, done };
 }
 
 function readMeta(reader: FrameReader): SnapshotMeta | null {
-  const index = asIndex(reader.whole());
-  const term = asTerm(reader.whole());
+  const index = asIndex(reader.integer());
+  const term = asTerm(reader.integer());
   const membership = unpackMembership(reader.bytes());
   return membership === null ? null : { index, term, membership };
 }

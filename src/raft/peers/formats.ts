@@ -29,7 +29,7 @@ export function decodeAnnouncement(frame: Uint8Array): number | null {
   return reader.ok && code === ANNOUNCEMENT_CODE ? format : null;
 }
 
-export class Formats {
+export class PeerFormats {
   private readonly own: number;
   private readonly announced: Map<MemberId, number> = new Map();
 
@@ -37,12 +37,12 @@ export class Formats {
     this.own = own;
   }
 
-  note(member: MemberId, format: number): void {
+  set(member: MemberId, format: number): void {
     this.announced.set(member, format);
   }
 
   /** Call when the member was removed or now runs an older version. */
-  forget(member: MemberId): void {
+  delete(member: MemberId): void {
     this.announced.delete(member);
   }
 

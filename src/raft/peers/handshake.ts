@@ -4,7 +4,7 @@ import { assert } from "../../kernel/assert.ts";
 import { asId, type GroupId, type MemberId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { isGroupId } from "../membership/membership-entry.ts";
-import { FrameReader, FrameWriter, fitsAsName, textSize } from "./wire-buffer.ts";
+import { FrameReader, FrameWriter, isValidName, textSize } from "./wire-buffer.ts";
 
 /** Incremented on incompatible protocol changes. */
 export const PROTOCOL_VERSION = 3;
@@ -25,7 +25,7 @@ export interface Handshake {
 export function encodeHandshake(handshake: Handshake): Uint8Array {
   const { clusterName, from, to, address, groupId } = handshake;
   const texts = [clusterName, from, to, address];
-  for (const text of texts) assert(fitsAsName(text), "a name is empty or too long", { text });
+  for (const text of texts) assert(isValidName(text), "a name is empty or too long", { text });
   const id = groupId ?? "";
   const writer = new FrameWriter(texts.reduce((size, text) => size + textSize(text), 9 + textSize(id)));
   writer.byte(HANDSHAKE_CODE);
@@ -46,7 +46,7 @@ export function isHandshake(frame: Uint8Array): boolean {
  * Membership is not checked here: a joining member does not know its peers yet, and the core decides who may vote or
  * lead.
  */
-export function acceptHandshake(
+export function parseHandshake(
   frame: Uint8Array,
   expected: { readonly clusterName: string; readonly self: MemberId },
 ): Result<Handshake, string> {

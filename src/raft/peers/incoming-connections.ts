@@ -2,7 +2,7 @@
 // there is no outgoing one. A connection gets minimal resources until its handshake is accepted, and is closed
 // otherwise.
 import type { MemberId } from "../../kernel/ids.ts";
-import type { Clock, Connection, ConnectionHandler, Timer, Tracer } from "../../kernel/ports.ts";
+import type { Clock, Connection, ConnectionHandler, Logger, Timer } from "../../kernel/ports.ts";
 import {
   FRAME_BYTES_MAX,
   HANDSHAKE_BYTES_MAX,
@@ -12,50 +12,50 @@ import {
 } from "../limits.ts";
 import type { Message } from "../messages.ts";
 import { decodeMessage } from "./codec.ts";
-import { acceptHandshake, type Handshake, isHandshake } from "./handshake.ts";
+import { type Handshake, isHandshake, parseHandshake } from "./handshake.ts";
 
 export interface IncomingConnectionsOptions {
   readonly self: MemberId;
   readonly clusterName: string;
   readonly clock: Clock;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   /** Returns the reason to reject the peer, or null. */
-  refusalOf(caller: Handshake): string | null;
+  validatePeer(peer: Handshake): string | null;
   /** Returns the frame to send to a rejected peer, or null to close the connection silently. */
-  farewellTo(caller: Handshake): Uint8Array | null;
-  onCalled(caller: Handshake): void;
+  rejectionFrameFor(peer: Handshake): Uint8Array | null;
+  onAccepted(peer: Handshake): void;
   /** Called when the connected peers or their group ids change. */
-  onGroupsHeard(): void;
+  onGroupsChanged(): void;
   /** Returns the reason to close the connection if the message is implausible, or null. */
-  faultOf(message: Message): string | null;
+  validateMessage(message: Message): string | null;
   onMessage(message: Message): void;
   /** Returns the format announcement (formats.ts). */
   announcement(): Uint8Array;
   /** The peer runs a version that does not announce its format. */
-  onOldVersion(caller: Handshake): void;
+  onOldVersion(peer: Handshake): void;
   /** The member's incoming connection has closed. */
   onGone(member: MemberId): void;
 }
 
 /** An accepted connection. `handshake` is null until the handshake succeeds. */
-interface Caller {
+interface IncomingPeer {
   readonly connection: Connection;
   readonly deadline: Timer;
-  greeting: Handshake | null;
+  handshake: Handshake | null;
   /**
    * True if the peer reads responses on this connection and supports the newer messages (formats.ts). Null until its
    * second frame.
    */
-  listens: boolean | null;
+  isDuplex: boolean | null;
   /** Set if the peer is rejected. The frame is sent if its second handshake shows that it reads responses. */
-  farewell: { readonly greeting: Handshake; readonly words: Uint8Array } | null;
+  rejection: { readonly handshake: Handshake; readonly frame: Uint8Array } | null;
 }
 
 export class IncomingConnections {
   private readonly options: IncomingConnectionsOptions;
-  private readonly strangers: Set<Caller> = new Set();
+  private readonly unidentified: Set<IncomingPeer> = new Set();
   /** One connection per member. A new one closes the previous one. */
-  private readonly members: Map<MemberId, Caller> = new Map();
+  private readonly members: Map<MemberId, IncomingPeer> = new Map();
   private stopped = false;
 
   constructor(options: IncomingConnectionsOptions) {
@@ -67,8 +67,8 @@ export class IncomingConnections {
   }
 
   /** True if the member is connected and supports the current protocol. */
-  listens(member: MemberId): boolean {
-    return this.members.get(member)?.listens === true;
+  isDuplex(member: MemberId): boolean {
+    return this.members.get(member)?.isDuplex === true;
   }
 
   /** The ids of all connected peers. */
@@ -77,155 +77,162 @@ export class IncomingConnections {
   }
 
   /** Sends a small frame on the member's incoming connection, if it reads responses there. */
-  answer(member: MemberId, frame: Uint8Array): void {
-    const caller = this.members.get(member);
-    if (caller?.listens !== true || frame.length > HANDSHAKE_BYTES_MAX) return;
-    if (caller.connection.bufferedBytes() <= PEER_BUFFER_BYTES_MAX) caller.connection.send(frame);
+  respond(member: MemberId, frame: Uint8Array): void {
+    const peer = this.members.get(member);
+    if (peer?.isDuplex !== true || frame.length > HANDSHAKE_BYTES_MAX) return;
+    if (peer.connection.bufferedBytes() <= PEER_BUFFER_BYTES_MAX) peer.connection.send(frame);
   }
 
   /** Returns a connected peer that has a group id, if any. */
-  ofSomeGroup(): MemberId | null {
-    for (const [member, { greeting }] of this.members) if (greeting?.groupId != null) return member;
+  findPeerWithGroup(): MemberId | null {
+    for (const [member, { handshake }] of this.members) if (handshake?.groupId != null) return member;
     return null;
   }
 
   /** Validates all peers again and disconnects those that are now rejected. */
   recheck(): void {
-    for (const caller of [...this.members.values()]) {
-      const reason = caller.greeting === null ? null : this.options.refusalOf(caller.greeting);
-      if (reason !== null) this.hangUp(caller, reason);
+    for (const peer of [...this.members.values()]) {
+      const reason = peer.handshake === null ? null : this.options.validatePeer(peer.handshake);
+      if (reason !== null) this.disconnect(peer, reason);
     }
   }
 
   accept(connection: Connection): ConnectionHandler {
-    if (this.stopped || this.strangers.size >= UNIDENTIFIED_CONNECTIONS_MAX) {
+    if (this.stopped || this.unidentified.size >= UNIDENTIFIED_CONNECTIONS_MAX) {
       connection.close();
       return { frameBytesMax: () => 0, onFrame: () => undefined, onClose: () => undefined };
     }
     const deadline = this.options.clock.after(HANDSHAKE_TIMEOUT_MS, () =>
-      this.hangUp(caller, "no handshake"),
+      this.disconnect(peer, "no handshake"),
     );
-    const caller: Caller = { connection, deadline, greeting: null, listens: null, farewell: null };
-    this.strangers.add(caller);
+    const peer: IncomingPeer = { connection, deadline, handshake: null, isDuplex: null, rejection: null };
+    this.unidentified.add(peer);
     return {
-      frameBytesMax: () => (caller.greeting === null ? HANDSHAKE_BYTES_MAX : FRAME_BYTES_MAX),
-      onFrame: (frame) => this.receive(caller, frame),
-      onClose: () => this.closed(caller),
+      frameBytesMax: () => (peer.handshake === null ? HANDSHAKE_BYTES_MAX : FRAME_BYTES_MAX),
+      onFrame: (frame) => this.receive(peer, frame),
+      onClose: () => this.onClosed(peer),
     };
   }
 
   stop(): void {
     this.stopped = true;
-    for (const { connection, deadline } of [...this.strangers, ...this.members.values()]) {
+    for (const { connection, deadline } of [...this.unidentified, ...this.members.values()]) {
       deadline.cancel();
       connection.close();
     }
-    this.strangers.clear();
+    this.unidentified.clear();
     this.members.clear();
   }
 
-  private receive(caller: Caller, frame: Uint8Array): void {
-    const { greeting } = caller;
-    if (greeting === null) {
-      if (caller.farewell !== null) this.sendOff(caller, caller.farewell, frame);
-      else if (this.strangers.has(caller)) this.greet(caller, frame);
+  private receive(peer: IncomingPeer, frame: Uint8Array): void {
+    const { handshake } = peer;
+    if (handshake === null) {
+      if (peer.rejection !== null) this.sendRejection(peer, peer.rejection, frame);
+      else if (this.unidentified.has(peer)) this.onHandshake(peer, frame);
       return;
     }
-    const { from } = greeting;
-    if (this.members.get(from) !== caller) return;
-    if (caller.listens === null) this.place(caller, greeting, frame);
-    const reason = isHandshake(frame) ? this.greetAgain(caller, from, frame) : this.take(from, frame);
-    if (reason !== null) this.hangUp(caller, reason);
+    const { from } = handshake;
+    if (this.members.get(from) !== peer) return;
+    if (peer.isDuplex === null) this.detectVersion(peer, handshake, frame);
+    const reason = isHandshake(frame)
+      ? this.onHandshakeUpdate(peer, from, frame)
+      : this.onMessageFrame(from, frame);
+    if (reason !== null) this.disconnect(peer, reason);
   }
 
-  private greet(caller: Caller, frame: Uint8Array): void {
-    const greeting = acceptHandshake(frame, this.options);
-    const reason = greeting.ok ? this.refusal(caller, greeting.value) : greeting.error;
-    if (reason !== null || !greeting.ok) {
-      const words = greeting.ok ? this.options.farewellTo(greeting.value) : null;
-      if (greeting.ok && words !== null) caller.farewell = { greeting: greeting.value, words };
-      else this.hangUp(caller, reason ?? "not a Raft handshake");
+  private onHandshake(peer: IncomingPeer, frame: Uint8Array): void {
+    const handshake = parseHandshake(frame, this.options);
+    const reason = handshake.ok ? this.validateHandshake(peer, handshake.value) : handshake.error;
+    if (reason !== null || !handshake.ok) {
+      const rejectionFrame = handshake.ok ? this.options.rejectionFrameFor(handshake.value) : null;
+      if (handshake.ok && rejectionFrame !== null)
+        peer.rejection = { handshake: handshake.value, frame: rejectionFrame };
+      else this.disconnect(peer, reason ?? "not a Raft handshake");
       return;
     }
-    const { from } = greeting.value;
+    const { from } = handshake.value;
     const before = this.members.get(from);
-    this.strangers.delete(caller);
-    caller.deadline.cancel();
-    caller.greeting = greeting.value;
-    this.members.set(from, caller);
+    this.unidentified.delete(peer);
+    peer.deadline.cancel();
+    peer.handshake = handshake.value;
+    this.members.set(from, peer);
     before?.connection.close();
-    this.options.onCalled(greeting.value);
-    this.options.onGroupsHeard();
+    this.options.onAccepted(handshake.value);
+    this.options.onGroupsChanged();
   }
 
   /** A peer that sends the same handshake twice reads responses on this connection (formats.ts). */
-  private place(caller: Caller, greeting: Handshake, frame: Uint8Array): void {
-    caller.listens = this.isSaidAgain(greeting, frame);
-    if (caller.listens) caller.connection.send(this.options.announcement());
-    else this.options.onOldVersion(greeting);
+  private detectVersion(peer: IncomingPeer, handshake: Handshake, frame: Uint8Array): void {
+    peer.isDuplex = this.isRepeatedHandshake(handshake, frame);
+    if (peer.isDuplex) peer.connection.send(this.options.announcement());
+    else this.options.onOldVersion(handshake);
   }
 
-  private isSaidAgain(greeting: Handshake, frame: Uint8Array): boolean {
-    const again = isHandshake(frame) ? acceptHandshake(frame, this.options) : null;
-    return again?.ok === true && again.value.groupId === greeting.groupId;
+  private isRepeatedHandshake(handshake: Handshake, frame: Uint8Array): boolean {
+    const again = isHandshake(frame) ? parseHandshake(frame, this.options) : null;
+    return again?.ok === true && again.value.groupId === handshake.groupId;
   }
 
   /** The peer closes the connection after reading the rejection. Otherwise the handshake timeout does. */
-  private sendOff(caller: Caller, farewell: NonNullable<Caller["farewell"]>, frame: Uint8Array): void {
-    if (caller.listens !== null) return;
-    caller.listens = this.isSaidAgain(farewell.greeting, frame);
-    if (caller.listens) caller.connection.send(farewell.words);
-    else this.hangUp(caller, "the peer belongs to another cluster");
+  private sendRejection(
+    peer: IncomingPeer,
+    rejection: NonNullable<IncomingPeer["rejection"]>,
+    frame: Uint8Array,
+  ): void {
+    if (peer.isDuplex !== null) return;
+    peer.isDuplex = this.isRepeatedHandshake(rejection.handshake, frame);
+    if (peer.isDuplex) peer.connection.send(rejection.frame);
+    else this.disconnect(peer, "the peer belongs to another cluster");
   }
 
   /**
    * Handles a repeated handshake, which may carry a new group id.
    * @returns the reason to close the connection, or null
    */
-  private greetAgain(caller: Caller, from: MemberId, frame: Uint8Array): string | null {
-    const greeting = acceptHandshake(frame, this.options);
-    if (!greeting.ok) return greeting.error;
-    if (greeting.value.from !== from) return `the peer's name is no longer "${from}"`;
-    const reason = this.options.refusalOf(greeting.value);
+  private onHandshakeUpdate(peer: IncomingPeer, from: MemberId, frame: Uint8Array): string | null {
+    const handshake = parseHandshake(frame, this.options);
+    if (!handshake.ok) return handshake.error;
+    if (handshake.value.from !== from) return `the peer's name is no longer "${from}"`;
+    const reason = this.options.validatePeer(handshake.value);
     if (reason !== null) return reason;
-    caller.greeting = greeting.value;
-    this.options.onGroupsHeard();
+    peer.handshake = handshake.value;
+    this.options.onGroupsChanged();
     return null;
   }
 
-  private refusal(caller: Caller, greeting: Handshake): string | null {
-    const names = caller.connection.peerNames?.();
-    if (names !== undefined && !names.includes(greeting.from)) {
-      return `the peer claims to be "${greeting.from}", but its certificate is for ${names.join(", ") || "no name"}`;
+  private validateHandshake(peer: IncomingPeer, handshake: Handshake): string | null {
+    const names = peer.connection.peerNames?.();
+    if (names !== undefined && !names.includes(handshake.from)) {
+      return `the peer claims to be "${handshake.from}", but its certificate is for ${names.join(", ") || "no name"}`;
     }
-    return this.options.refusalOf(greeting);
+    return this.options.validatePeer(handshake);
   }
 
   /** Handles a message frame. Returns the reason to close the connection, or null. */
-  private take(from: MemberId, frame: Uint8Array): string | null {
+  private onMessageFrame(from: MemberId, frame: Uint8Array): string | null {
     if (frame.length > FRAME_BYTES_MAX) return `a frame of ${frame.length} bytes`;
     const decoded = decodeMessage(frame, from, this.options.self);
     if (!decoded.ok) return decoded.error;
-    const fault = this.options.faultOf(decoded.value);
-    if (fault === null) this.options.onMessage(decoded.value);
-    return fault;
+    const error = this.options.validateMessage(decoded.value);
+    if (error === null) this.options.onMessage(decoded.value);
+    return error;
   }
 
-  private hangUp(caller: Caller, reason: string): void {
-    const from = caller.greeting?.from ?? null;
-    this.options.tracer.warn("raft.connection-refused", { from, reason });
-    caller.connection.close();
-    this.closed(caller);
+  private disconnect(peer: IncomingPeer, reason: string): void {
+    const from = peer.handshake?.from ?? null;
+    this.options.logger.warn("raft.connection-refused", { from, reason });
+    peer.connection.close();
+    this.onClosed(peer);
   }
 
-  private closed(caller: Caller): void {
-    caller.deadline.cancel();
-    const { greeting } = caller;
-    if (greeting === null) this.strangers.delete(caller);
-    else if (this.members.get(greeting.from) === caller) {
-      this.members.delete(greeting.from);
-      this.options.onGone(greeting.from);
-      this.options.onGroupsHeard();
+  private onClosed(peer: IncomingPeer): void {
+    peer.deadline.cancel();
+    const { handshake } = peer;
+    if (handshake === null) this.unidentified.delete(peer);
+    else if (this.members.get(handshake.from) === peer) {
+      this.members.delete(handshake.from);
+      this.options.onGone(handshake.from);
+      this.options.onGroupsChanged();
     }
   }
 }

@@ -1,7 +1,7 @@
 // The outgoing connection to one member. It reconnects with backoff when the connection breaks or goes silent, and
 // drops frames if the member reads too slowly.
 import type { MemberId } from "../../kernel/ids.ts";
-import type { Clock, Connection, Network, Random, Timer, Tracer } from "../../kernel/ports.ts";
+import type { Clock, Connection, Logger, Network, Random, Timer } from "../../kernel/ports.ts";
 import { between } from "../../kernel/random.ts";
 import {
   CONNECTION_STABLE_MS,
@@ -17,15 +17,15 @@ export interface PeerLinkOptions {
   readonly member: MemberId;
   readonly address: string;
   /** Returns the handshake, which is sent twice on each connection (formats.ts). */
-  greeting(): Uint8Array;
+  handshake(): Uint8Array;
   /** Receives frames that the member sends on this connection. */
-  onAnswer(frame: Uint8Array): void;
+  onResponse(frame: Uint8Array): void;
   /** The connection is replaced if frames go without any response for this long. */
   readonly silenceMs: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly network: Network;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   onOpened(): void;
   /** Frames that were sent may have been lost. */
   onUnreachable(): void;
@@ -90,17 +90,17 @@ export class PeerLink {
   }
 
   /** Sends the handshake again after it has changed. */
-  greetAgain(): void {
-    if (this.connection !== null && this.openedMs !== null) this.connection.send(this.options.greeting());
+  resendHandshake(): void {
+    if (this.connection !== null && this.openedMs !== null) this.connection.send(this.options.handshake());
   }
 
   /** Closes the connection after an unacceptable response. */
-  hangUp(reason: string): void {
+  disconnect(reason: string): void {
     if (this.connection !== null && this.openedMs !== null) this.abandon(this.connection, reason);
   }
 
   /** Call on every message from the member, on any connection. */
-  heard(): void {
+  onContact(): void {
     this.unanswered = null;
   }
 
@@ -109,13 +109,13 @@ export class PeerLink {
    * replaced, because it may be half-open after a power loss and TCP can take minutes to notice. New or recently
    * replaced connections are left alone, or two members would keep triggering each other.
    */
-  called(): void {
+  onIncomingConnection(): void {
     const { connection, openedMs } = this;
     if (this.retry !== null) {
       this.retry.cancel();
       this.retry = null;
       this.dial();
-    } else if (connection !== null && openedMs !== null && this.hasLasted(openedMs) && !this.hasRedialled()) {
+    } else if (connection !== null && openedMs !== null && this.isStable(openedMs) && !this.hasRedialled()) {
       this.redialledMs = this.options.clock.monotonicMs();
       this.abandon(connection, "the peer has reconnected");
     }
@@ -125,41 +125,41 @@ export class PeerLink {
     if (this.stopped) return;
     const { network, address } = this.options;
     const connection = network.dial(address, {
-      onOpen: () => this.opened(connection),
+      onOpen: () => this.onOpen(connection),
       // Only small frames arrive here: the peer sends everything else on its own outgoing connection.
       frameBytesMax: () => HANDSHAKE_BYTES_MAX,
       onFrame: (frame) => {
-        if (!this.stopped && this.connection === connection) this.options.onAnswer(frame);
+        if (!this.stopped && this.connection === connection) this.options.onResponse(frame);
       },
-      onClose: (reason, isRefused) => this.closed(connection, reason, isRefused === true),
+      onClose: (reason, isRefused) => this.onClose(connection, reason, isRefused === true),
     });
     this.connection = connection;
   }
 
-  private opened(connection: Connection): void {
+  private onOpen(connection: Connection): void {
     if (this.stopped || this.connection !== connection) return;
-    const { member, address, tracer, clock } = this.options;
+    const { member, address, logger, clock } = this.options;
     this.refused = false;
     const names = connection.peerNames?.();
     if (names !== undefined && !names.includes(member)) {
-      tracer.warn("raft.wrong-member", { member, address, names });
+      logger.warn("raft.wrong-member", { member, address, names });
       connection.close();
       this.connection = null;
       this.scheduleDial();
       return;
     }
-    const greeting = this.options.greeting();
-    connection.send(greeting);
-    connection.send(greeting);
+    const handshake = this.options.handshake();
+    connection.send(handshake);
+    connection.send(handshake);
     this.openedMs = clock.monotonicMs();
     this.unanswered = null;
-    tracer.debug("raft.connected", { member });
+    logger.debug("raft.connected", { member });
     this.options.onOpened();
   }
 
-  private closed(connection: Connection, reason: string, isRefused: boolean): void {
+  private onClose(connection: Connection, reason: string, isRefused: boolean): void {
     if (this.stopped || this.connection !== connection) return;
-    if (this.openedMs !== null) this.lost(reason);
+    if (this.openedMs !== null) this.onDisconnected(reason);
     else {
       this.connection = null;
       this.scheduleDial();
@@ -170,18 +170,18 @@ export class PeerLink {
 
   private abandon(connection: Connection, reason: string): void {
     connection.close();
-    this.lost(reason);
+    this.onDisconnected(reason);
   }
 
   /** A stable connection is redialed immediately, which also reveals whether the member's process has died. */
-  private lost(reason: string): void {
-    const { member, tracer } = this.options;
-    const hasLasted = this.hasLasted(this.openedMs ?? 0);
+  private onDisconnected(reason: string): void {
+    const { member, logger } = this.options;
+    const wasStable = this.isStable(this.openedMs ?? 0);
     this.connection = null;
     this.openedMs = null;
     this.unanswered = null;
-    tracer.info("raft.disconnected", { member, reason });
-    if (hasLasted) {
+    logger.info("raft.disconnected", { member, reason });
+    if (wasStable) {
       this.failures = 0;
       this.dial();
     } else this.scheduleDial();
@@ -192,8 +192,8 @@ export class PeerLink {
   private scheduleDial(): void {
     const ceiling = Math.min(RECONNECT_MS_MAX, RECONNECT_MS_MIN * 2 ** this.failures);
     if (ceiling < RECONNECT_MS_MAX) this.failures++;
-    const pause = between(this.options.random, ceiling >> 1, ceiling);
-    this.retry = this.options.clock.after(pause, () => {
+    const delayMs = between(this.options.random, ceiling >> 1, ceiling);
+    this.retry = this.options.clock.after(delayMs, () => {
       this.retry = null;
       this.dial();
     });
@@ -212,7 +212,7 @@ export class PeerLink {
     return this.options.clock.monotonicMs() - this.redialledMs < HANDSHAKE_TIMEOUT_MS;
   }
 
-  private hasLasted(openedMs: number): boolean {
+  private isStable(openedMs: number): boolean {
     return this.options.clock.monotonicMs() - openedMs >= CONNECTION_STABLE_MS;
   }
 

@@ -2,13 +2,13 @@
 // Non-members get responses on their own connection, and the address they claim is not dialed. A message that cannot be
 // sent immediately is dropped, and Raft retransmits it.
 import type { GroupId, MemberId } from "../../kernel/ids.ts";
-import type { Clock, Listener, Network, Random, Timer, Tracer } from "../../kernel/ports.ts";
+import type { Clock, Listener, Logger, Network, Random, Timer } from "../../kernel/ports.ts";
 import { FOREIGN_MEMBERS_MAX, NON_MEMBER_CONNECTIONS_MAX, NON_MEMBER_IDLE_MS } from "../limits.ts";
-import { foreignReason } from "../membership/foreign-member.ts";
+import { groupMismatchMessage } from "../membership/foreign-member.ts";
 import type { Message } from "../messages.ts";
 import { decodeMessage, encodeMessage, haveSameFrame } from "./codec.ts";
-import { decodeAnnouncement, encodeAnnouncement, Formats } from "./formats.ts";
-import { acceptHandshake, encodeHandshake, type Handshake, isHandshake } from "./handshake.ts";
+import { decodeAnnouncement, encodeAnnouncement, PeerFormats } from "./formats.ts";
+import { encodeHandshake, type Handshake, isHandshake, parseHandshake } from "./handshake.ts";
 import { IncomingConnections } from "./incoming-connections.ts";
 import { PeerLink } from "./peer-link.ts";
 
@@ -32,22 +32,22 @@ export interface PeersOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly network: Network;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   /** Returns the reason to close the connection if the message is implausible, or null. */
-  faultOf(message: Message): string | null;
+  validateMessage(message: Message): string | null;
   onMessage(message: Message): void;
   /** Messages to the member may have been lost. */
   onUnreachable(member: MemberId): void;
   /** A new connection to or from the member is open; no message has been sent on it yet. */
   onConnected(member: MemberId): void;
   /** A member of an existing group has connected. Null means that none is connected any longer. */
-  onFounded(by: MemberId | null): void;
+  onExistingGroup(by: MemberId | null): void;
   /** A previously connected member has disconnected, and its address refuses connections. */
   onGone(member: MemberId): void;
 }
 
 /** A removed member, or an older-version leader (see `onOldVersionPeer`). Its link is closed when idle. */
-interface Guest {
+interface NonMember {
   readonly address: string;
   usedMs: number;
   timer: Timer | null;
@@ -55,16 +55,16 @@ interface Guest {
 
 export class Peers {
   private readonly options: PeersOptions;
-  private readonly callers: IncomingConnections;
+  private readonly incoming: IncomingConnections;
   private readonly links: Map<MemberId, PeerLink> = new Map();
   private members: ReadonlyMap<MemberId, string> = new Map();
-  private readonly guests: Map<MemberId, Guest> = new Map();
+  private readonly nonMembers: Map<MemberId, NonMember> = new Map();
   /** Peers that have connected since they were last reported gone. */
   private readonly alive: Set<MemberId> = new Set();
-  private readonly formats: Formats;
+  private readonly formats: PeerFormats;
   /** This member's group id, once known. */
   private groupId: GroupId | null = null;
-  private founded: MemberId | null = null;
+  private existingGroupPeer: MemberId | null = null;
   /** Peers from other groups that have already been logged, with their group ids. */
   private readonly foreign: Map<MemberId, GroupId> = new Map();
   private listener: Listener | null = null;
@@ -72,26 +72,26 @@ export class Peers {
 
   constructor(options: PeersOptions) {
     this.options = options;
-    this.formats = new Formats(options.format);
-    this.callers = new IncomingConnections({
+    this.formats = new PeerFormats(options.format);
+    this.incoming = new IncomingConnections({
       self: options.self,
       clusterName: options.clusterName,
       clock: options.clock,
-      tracer: options.tracer,
-      refusalOf: (caller) => this.refusalOf(caller),
-      onCalled: (caller) => this.called(caller),
-      onGroupsHeard: () => this.hearGroups(),
-      faultOf: (message) => options.faultOf(message),
+      logger: options.logger,
+      validatePeer: (peer) => this.validatePeer(peer),
+      onAccepted: (peer) => this.onAccepted(peer),
+      onGroupsChanged: () => this.checkExistingGroup(),
+      validateMessage: (message) => options.validateMessage(message),
       onMessage: (message) => {
-        this.links.get(message.from)?.heard();
+        this.links.get(message.from)?.onContact();
         options.onMessage(message);
       },
-      farewellTo: (caller) => (this.isForeign(caller) ? this.greetingTo(caller.from) : null),
+      rejectionFrameFor: (peer) => (this.isForeign(peer) ? this.handshakeFor(peer.from) : null),
       announcement: () => encodeAnnouncement(options.format),
-      onOldVersion: (caller) => this.calledByOld(caller),
+      onOldVersion: (peer) => this.onOldVersionPeer(peer),
       onGone: (member) => {
-        this.tellIfGone(member);
-        if (!this.members.has(member) && !this.guests.has(member)) this.forget(member);
+        this.reportIfGone(member);
+        if (!this.members.has(member) && !this.nonMembers.has(member)) this.forget(member);
       },
     });
   }
@@ -99,7 +99,7 @@ export class Peers {
   /** Starts listening and dialing. Rejects if the address cannot be bound. */
   async start(): Promise<void> {
     const { network, listenAddress } = this.options;
-    const listener = await network.listen(listenAddress, (connection) => this.callers.accept(connection));
+    const listener = await network.listen(listenAddress, (connection) => this.incoming.accept(connection));
     if (this.phase === "stopped") {
       await listener.close();
       return;
@@ -118,20 +118,20 @@ export class Peers {
     const before = this.members;
     this.members = new Map(members.map(({ id, address }) => [id, address]));
     for (const [id, address] of this.members) {
-      this.forgetGuest(id);
+      this.removeNonMember(id);
       if (id !== this.options.self && this.links.get(id)?.address !== address) this.link(id, address);
     }
     for (const [id, address] of before) {
-      if (!this.members.has(id) && id !== this.options.self) this.beGuest(id, address);
+      if (!this.members.has(id) && id !== this.options.self) this.addNonMember(id, address);
     }
   }
 
   /** Sets the group id and disconnects peers from other groups. */
-  joinGroup(groupId: GroupId | null): void {
+  setGroupId(groupId: GroupId | null): void {
     if (groupId === this.groupId) return;
     this.groupId = groupId;
-    for (const link of this.links.values()) link.greetAgain();
-    this.callers.recheck();
+    for (const link of this.links.values()) link.resendHandshake();
+    this.incoming.recheck();
   }
 
   /** Returns the newest payload format that all these members have announced. */
@@ -147,36 +147,36 @@ export class Peers {
   sendAll(messages: readonly Message[]): void {
     let last: { readonly message: Message; readonly frame: Uint8Array } | null = null;
     for (const message of messages) {
-      const guest = this.guests.get(message.to);
-      if (guest !== undefined) this.use(message.to, guest);
+      const nonMember = this.nonMembers.get(message.to);
+      if (nonMember !== undefined) this.touch(message.to, nonMember);
       const link = this.links.get(message.to);
-      if (link === undefined && !this.callers.has(message.to)) continue;
-      if (message.kind === "objection" && !this.callers.listens(message.to)) continue;
+      if (link === undefined && !this.incoming.has(message.to)) continue;
+      if (message.kind === "objection" && !this.incoming.isDuplex(message.to)) continue;
       if (last === null || !haveSameFrame(last.message, message)) {
         last = { message, frame: encodeMessage(message) };
       }
       if (link?.isOpen === true) link.send(last.frame);
-      else this.callers.answer(message.to, last.frame);
+      else this.incoming.respond(message.to, last.frame);
     }
   }
 
   async stop(): Promise<void> {
     this.phase = "stopped";
     for (const link of this.links.values()) link.stop();
-    for (const { timer } of this.guests.values()) timer?.cancel();
-    this.callers.stop();
+    for (const { timer } of this.nonMembers.values()) timer?.cancel();
+    this.incoming.stop();
     await this.listener?.close();
     this.listener = null;
   }
 
-  private refusalOf(caller: Handshake): string | null {
-    const { from, groupId } = caller;
+  private validatePeer(peer: Handshake): string | null {
+    const { from, groupId } = peer;
     if (groupId !== null && this.groupId !== null && groupId !== this.groupId) {
-      this.complain(caller, groupId, this.groupId);
+      this.logGroupMismatch(peer, groupId, this.groupId);
       return `the peer belongs to another cluster: its id is ${groupId}, ours is ${this.groupId}`;
     }
     if (this.members.has(from)) return null;
-    const others = this.callers.names().filter((name) => name !== from && !this.members.has(name));
+    const others = this.incoming.names().filter((name) => name !== from && !this.members.has(name));
     return others.length < NON_MEMBER_CONNECTIONS_MAX
       ? null
       : `unknown member "${from}": too many connections from non-members`;
@@ -187,140 +187,144 @@ export class Peers {
   }
 
   /** Logs a group mismatch once per peer. The peer logs it too, because only an operator knows which side is wrong. */
-  private complain({ from, address }: Handshake, theirs: GroupId, ours: GroupId): void {
+  private logGroupMismatch({ from, address }: Handshake, theirs: GroupId, ours: GroupId): void {
     const isMember = this.members.has(from);
     if (this.foreign.get(from) === theirs) return;
     if (this.foreign.size >= FOREIGN_MEMBERS_MAX) this.foreign.clear();
     this.foreign.set(from, theirs);
-    const facts = { member: from, address, theirs, ours };
-    const reason = foreignReason(this.options.self, facts, isMember);
-    this.options.tracer.error("raft.other-cluster", { ...facts, reason });
+    const fields = { member: from, address, theirs, ours };
+    const reason = groupMismatchMessage(this.options.self, fields, isMember);
+    this.options.logger.error("raft.other-cluster", { ...fields, reason });
   }
 
-  private hearGroups(): void {
-    const by = this.callers.ofSomeGroup();
-    if (by === this.founded) return;
-    this.founded = by;
-    this.options.onFounded(by);
+  private checkExistingGroup(): void {
+    const by = this.incoming.findPeerWithGroup();
+    if (by === this.existingGroupPeer) return;
+    this.existingGroupPeer = by;
+    this.options.onExistingGroup(by);
   }
 
-  private called({ from }: Handshake): void {
+  private onAccepted({ from }: Handshake): void {
     this.alive.add(from);
     this.options.onConnected(from);
-    this.links.get(from)?.called();
+    this.links.get(from)?.onIncomingConnection();
   }
 
   /**
    * Older versions do not read responses on their own connection. A joining member knows no addresses yet, so it dials
    * such a leader at its claimed address until the log provides the membership.
    */
-  private calledByOld({ from, address }: Handshake): void {
-    this.formats.forget(from);
-    if (this.members.size === 0) this.beGuest(from, address);
+  private onOldVersionPeer({ from, address }: Handshake): void {
+    this.formats.delete(from);
+    if (this.members.size === 0) this.addNonMember(from, address);
   }
 
   /** Handles a frame that arrives on an outgoing connection. */
-  private answered(from: MemberId, link: PeerLink, frame: Uint8Array): void {
+  private onResponse(from: MemberId, link: PeerLink, frame: Uint8Array): void {
     const format = decodeAnnouncement(frame);
     if (format !== null) {
-      this.formats.note(from, format);
+      this.formats.set(from, format);
       return;
     }
-    const reason = isHandshake(frame) ? this.refusedBy(from, frame) : this.take(from, link, frame);
-    if (reason !== null) link.hangUp(reason);
+    const reason = isHandshake(frame)
+      ? this.checkRejection(from, frame)
+      : this.onMessageFrame(from, link, frame);
+    if (reason !== null) link.disconnect(reason);
   }
 
-  private refusedBy(from: MemberId, frame: Uint8Array): string | null {
-    const greeting = acceptHandshake(frame, this.options);
-    if (!greeting.ok) return greeting.error;
-    return greeting.value.from === from ? this.refusalOf(greeting.value) : `the peer's name is not "${from}"`;
+  private checkRejection(from: MemberId, frame: Uint8Array): string | null {
+    const handshake = parseHandshake(frame, this.options);
+    if (!handshake.ok) return handshake.error;
+    return handshake.value.from === from
+      ? this.validatePeer(handshake.value)
+      : `the peer's name is not "${from}"`;
   }
 
-  private take(from: MemberId, link: PeerLink, frame: Uint8Array): string | null {
+  private onMessageFrame(from: MemberId, link: PeerLink, frame: Uint8Array): string | null {
     const decoded = decodeMessage(frame, from, this.options.self);
     if (!decoded.ok) return decoded.error;
-    const fault = this.options.faultOf(decoded.value);
-    if (fault !== null) return fault;
-    link.heard();
+    const error = this.options.validateMessage(decoded.value);
+    if (error !== null) return error;
+    link.onContact();
     this.options.onMessage(decoded.value);
     return null;
   }
 
-  private greetingTo(to: MemberId): Uint8Array {
+  private handshakeFor(to: MemberId): Uint8Array {
     const { self: from, clusterName, address } = this.options;
     return encodeHandshake({ clusterName, from, to, address, groupId: this.groupId });
   }
 
-  private beGuest(id: MemberId, address: string): void {
-    const known = this.guests.get(id);
+  private addNonMember(id: MemberId, address: string): void {
+    const known = this.nonMembers.get(id);
     if (known?.address === address) return;
-    this.forgetGuest(id);
-    const guest: Guest = { address, usedMs: 0, timer: null };
-    this.guests.set(id, guest);
-    this.use(id, guest);
+    this.removeNonMember(id);
+    const nonMember: NonMember = { address, usedMs: 0, timer: null };
+    this.nonMembers.set(id, nonMember);
+    this.touch(id, nonMember);
   }
 
   /** Connects to the non-member if necessary, and restarts its idle timeout. */
-  private use(id: MemberId, guest: Guest): void {
-    guest.usedMs = this.options.clock.monotonicMs();
-    if (this.links.get(id)?.address !== guest.address) this.link(id, guest.address);
-    if (guest.timer === null) this.watch(id, guest, NON_MEMBER_IDLE_MS);
+  private touch(id: MemberId, nonMember: NonMember): void {
+    nonMember.usedMs = this.options.clock.monotonicMs();
+    if (this.links.get(id)?.address !== nonMember.address) this.link(id, nonMember.address);
+    if (nonMember.timer === null) this.scheduleIdleCheck(id, nonMember, NON_MEMBER_IDLE_MS);
   }
 
-  private watch(id: MemberId, guest: Guest, delayMs: number): void {
+  private scheduleIdleCheck(id: MemberId, nonMember: NonMember, delayMs: number): void {
     if (this.phase === "stopped") return;
-    guest.timer = this.options.clock.after(delayMs, () => {
-      guest.timer = null;
-      const left = guest.usedMs + NON_MEMBER_IDLE_MS - this.options.clock.monotonicMs();
-      if (left > 0) this.watch(id, guest, left);
-      else this.sendOff(id, guest);
+    nonMember.timer = this.options.clock.after(delayMs, () => {
+      nonMember.timer = null;
+      const remainingMs = nonMember.usedMs + NON_MEMBER_IDLE_MS - this.options.clock.monotonicMs();
+      if (remainingMs > 0) this.scheduleIdleCheck(id, nonMember, remainingMs);
+      else this.closeIdleLink(id, nonMember);
     });
   }
 
   /** Closes an idle link. The address is retained while the peer is still connected to us. */
-  private sendOff(id: MemberId, guest: Guest): void {
+  private closeIdleLink(id: MemberId, nonMember: NonMember): void {
     this.links.get(id)?.stop();
     this.links.delete(id);
-    if (this.callers.has(id)) this.watch(id, guest, NON_MEMBER_IDLE_MS);
+    if (this.incoming.has(id)) this.scheduleIdleCheck(id, nonMember, NON_MEMBER_IDLE_MS);
     else {
-      this.forgetGuest(id);
+      this.removeNonMember(id);
       this.forget(id);
     }
   }
 
   private forget(id: MemberId): void {
     this.alive.delete(id);
-    this.formats.forget(id);
+    this.formats.delete(id);
   }
 
-  private forgetGuest(id: MemberId): void {
-    this.guests.get(id)?.timer?.cancel();
-    this.guests.delete(id);
+  private removeNonMember(id: MemberId): void {
+    this.nonMembers.get(id)?.timer?.cancel();
+    this.nonMembers.delete(id);
   }
 
   private link(id: MemberId, address: string): void {
     this.links.get(id)?.stop();
-    const { silenceMs, clock, random, network, tracer } = this.options;
+    const { silenceMs, clock, random, network, logger } = this.options;
     const link: PeerLink = new PeerLink({
       member: id,
       address,
-      greeting: () => this.greetingTo(id),
-      onAnswer: (frame) => this.answered(id, link, frame),
+      handshake: () => this.handshakeFor(id),
+      onResponse: (frame) => this.onResponse(id, link, frame),
       silenceMs,
       clock,
       random,
       network,
-      tracer,
+      logger,
       onUnreachable: () => this.options.onUnreachable(id),
       onOpened: () => this.options.onConnected(id),
-      onRefused: () => this.tellIfGone(id),
+      onRefused: () => this.reportIfGone(id),
     });
     this.links.set(id, link);
     if (this.phase === "running") link.start();
   }
 
-  private tellIfGone(member: MemberId): void {
-    if (this.phase !== "running" || this.callers.has(member)) return;
+  private reportIfGone(member: MemberId): void {
+    if (this.phase !== "running" || this.incoming.has(member)) return;
     if (this.links.get(member)?.isRefused === true && this.alive.delete(member)) this.options.onGone(member);
   }
 }

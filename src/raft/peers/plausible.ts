@@ -8,15 +8,17 @@ import type { Message } from "../messages.ts";
  * Returns an error text, or null.
  * @param ownTerm this member's term
  */
-export function faultOf(message: Message, own: Term): string | null {
-  if (message.term > TERM_MAX || message.term - own > TERM_JUMP_MAX)
-    return `its term ${message.term} is implausible, ours is ${own}: that member is faulty and must be replaced`;
-  const within = termWithin(message);
-  return within > message.term ? `a ${message.kind} of term ${message.term} refers to term ${within}` : null;
+export function validateMessage(message: Message, ownTerm: Term): string | null {
+  if (message.term > TERM_MAX || message.term - ownTerm > TERM_JUMP_MAX)
+    return `its term ${message.term} is implausible, ours is ${ownTerm}: that member is faulty and must be replaced`;
+  const referenced = referencedTerm(message);
+  return referenced > message.term
+    ? `a ${message.kind} of term ${message.term} refers to term ${referenced}`
+    : null;
 }
 
 /** Returns the highest term that the message refers to, which cannot exceed the sender's term. */
-function termWithin(message: Message): number {
+function referencedTerm(message: Message): number {
   switch (message.kind) {
     case "pre-vote":
       // `forTerm` is the sender's term plus one.

@@ -13,7 +13,7 @@ const POWERS_OF_TWO: readonly number[] = Array.from({ length: FRACTION_BITS + 1 
 
 export class FrameWriter {
   readonly frame: Uint8Array;
-  private at = 0;
+  private offset = 0;
 
   /** @param size the exact length of the frame in bytes */
   constructor(size: number) {
@@ -21,22 +21,22 @@ export class FrameWriter {
   }
 
   byte(value: number): void {
-    this.frame[this.at++] = value;
+    this.frame[this.offset++] = value;
   }
 
   uint32(value: number): void {
-    const { frame, at } = this;
-    frame[at] = value >>> 24;
-    frame[at + 1] = value >>> 16;
-    frame[at + 2] = value >>> 8;
-    frame[at + 3] = value;
-    this.at = at + 4;
+    const { frame, offset } = this;
+    frame[offset] = value >>> 24;
+    frame[offset + 1] = value >>> 16;
+    frame[offset + 2] = value >>> 8;
+    frame[offset + 3] = value;
+    this.offset = offset + 4;
   }
 
   /** Encodes the float64 manually, because creating a DataView costs more than encoding a typical small frame. */
-  whole(value: number): void {
+  integer(value: number): void {
     if (value === 0) {
-      this.at += 8;
+      this.offset += 8;
       return;
     }
     const exponent = exponentOf(value);
@@ -47,8 +47,8 @@ export class FrameWriter {
 
   bytes(value: Uint8Array): void {
     this.uint32(value.length);
-    this.frame.set(value, this.at);
-    this.at += value.length;
+    this.frame.set(value, this.offset);
+    this.offset += value.length;
   }
 
   text(value: string): void {
@@ -62,7 +62,7 @@ export class FrameWriter {
 
   /** True when the frame is exactly full. */
   isFull(): boolean {
-    return this.at === this.frame.length;
+    return this.offset === this.frame.length;
   }
 }
 
@@ -82,14 +82,14 @@ export function textSize(value: string): number {
   return 1 + 2 * value.length;
 }
 
-export function fitsAsName(value: string): boolean {
+export function isValidName(value: string): boolean {
   return value.length > 0 && value.length <= NAME_UNITS_MAX;
 }
 
 export class FrameReader {
   ok = true;
   private readonly frame: Uint8Array;
-  private at = 0;
+  private offset = 0;
 
   constructor(frame: Uint8Array) {
     this.frame = frame;
@@ -104,7 +104,7 @@ export class FrameReader {
     return this.uint16() * 0x1_0000 + this.uint16();
   }
 
-  whole(): number {
+  integer(): number {
     if (!this.has(8)) return 0;
     const upper = this.uint32();
     const lower = this.uint32();
@@ -122,8 +122,8 @@ export class FrameReader {
   bytes(): Uint8Array {
     const length = this.uint32();
     if (!this.has(length)) return EMPTY;
-    this.at += length;
-    return this.frame.subarray(this.at - length, this.at);
+    this.offset += length;
+    return this.frame.subarray(this.offset - length, this.offset);
   }
 
   text(): string {
@@ -144,7 +144,7 @@ export class FrameReader {
 
   /** True when the whole frame was read and nothing was missing. */
   isDone(): boolean {
-    return this.ok && this.at === this.frame.length;
+    return this.ok && this.offset === this.frame.length;
   }
 
   private uint16(): number {
@@ -152,11 +152,11 @@ export class FrameReader {
   }
 
   private next(): number {
-    return this.frame[this.at++] as number;
+    return this.frame[this.offset++] as number;
   }
 
   private has(count: number): boolean {
-    if (this.ok && this.at + count <= this.frame.length) return true;
+    if (this.ok && this.offset + count <= this.frame.length) return true;
     this.ok = false;
     return false;
   }

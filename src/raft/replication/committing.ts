@@ -16,17 +16,17 @@ export function advanceCommit(state: RaftState, index: LogIndex): void {
 }
 
 /** Returns the highest index known to be committed, now or before the restart. These entries are never replaced. */
-export function promisedTo({ commit, committedBefore }: RaftState): LogIndex {
+export function knownCommitIndex({ commit, recoveredCommit: committedBefore }: RaftState): LogIndex {
   return asIndex(Math.max(commit, committedBefore));
 }
 
 /** True if the commit index should be persisted on its own. */
-export function isNoteDue(state: RaftState): boolean {
-  return ticksUntilNote(state) <= 0;
+export function isCommitFlushDue(state: RaftState): boolean {
+  return ticksUntilCommitFlush(state) <= 0;
 }
 
 /** Returns the ticks until the commit index should be persisted on its own. */
-export function ticksUntilNote({ commit, durability, now, tuning }: RaftState): number {
-  if (commit <= durability.notedCommit || durability.pending.length > 0) return Number.POSITIVE_INFINITY;
-  return tuning.commitNoteTicks - (now - durability.issuedAt);
+export function ticksUntilCommitFlush({ commit, durability, now, tuning }: RaftState): number {
+  if (commit <= durability.persistedCommit || durability.pending.length > 0) return Number.POSITIVE_INFINITY;
+  return tuning.commitFlushTicks - (now - durability.issuedAt);
 }

@@ -1,6 +1,6 @@
 // The retained tail of the log, held in memory so that the core never waits for the disk. durability.ts tracks which
 // part is durable.
-import { assert, present } from "../../kernel/assert.ts";
+import { assert, assertDefined } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex, type Term } from "../../kernel/ids.ts";
 import { ENTRY_MEMORY_BYTES, ENTRY_OVERHEAD_BYTES } from "../limits.ts";
 import type { Entry } from "../types.ts";
@@ -49,7 +49,7 @@ export function entriesWithin(
   let end = start;
   let bytes = 0;
   while (end < log.entries.length && end - start < countMax) {
-    bytes += entryBytes(present(log.entries[end], "hole in the log"));
+    bytes += entryBytes(assertDefined(log.entries[end], "hole in the log"));
     if (bytes > bytesMax && end > start) break;
     end++;
   }
@@ -96,7 +96,7 @@ export function truncateFrom(log: EntryLog, first: LogIndex): void {
 /** Discards the entries up to and including `index`. */
 export function compactTo(log: EntryLog, index: LogIndex): void {
   if (index <= log.baseIndex) return;
-  const term = present(termAt(log, index), "compaction past the end of the log", { index });
+  const term = assertDefined(termAt(log, index), "compaction past the end of the log", { index });
   log.entries = log.entries.slice(index - log.baseIndex);
   log.baseIndex = index;
   log.baseTerm = term;
@@ -104,8 +104,8 @@ export function compactTo(log: EntryLog, index: LogIndex): void {
 
 /** True if the candidate's last entry is at least as up to date as ours (Raft paper, section 5.4.1). */
 export function isUpToDate(log: EntryLog, candidate: { lastIndex: LogIndex; lastTerm: Term }): boolean {
-  const ours = lastTerm(log);
-  if (candidate.lastTerm !== ours) return candidate.lastTerm > ours;
+  const ownTerm = lastTerm(log);
+  if (candidate.lastTerm !== ownTerm) return candidate.lastTerm > ownTerm;
   return candidate.lastIndex >= lastIndex(log);
 }
 
@@ -135,7 +135,7 @@ export function trailingBase(log: EntryLog, index: LogIndex, entriesMax: number,
   let base: number = index;
   let bytes = 0;
   while (base > log.baseIndex && index - base < entriesMax) {
-    bytes += memoryBytes(present(log.entries[base - log.baseIndex - 1], "hole in the log"));
+    bytes += memoryBytes(assertDefined(log.entries[base - log.baseIndex - 1], "hole in the log"));
     if (bytes > bytesMax) break;
     base--;
   }

@@ -1,27 +1,27 @@
 // The follower's side of replication (Raft paper, 5.3 and figure 2, "AppendEntries RPC, receiver implementation").
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex, type Term } from "../../kernel/ids.ts";
-import { becomeCandidate, mayStand } from "../election/election.ts";
-import { abortReceive, hearLeader } from "../election/roles.ts";
+import { becomeCandidate, canCampaign } from "../election/election.ts";
+import { abortReceive, onLeaderContact } from "../election/roles.ts";
 import type { Output } from "../io.ts";
-import { noteAppended } from "../membership/configurations.ts";
+import { trackAppended } from "../membership/configurations.ts";
 import type { Append, Heartbeat, TimeoutNow } from "../messages.ts";
 import type { RaftState } from "../state.ts";
 import type { Entry } from "../types.ts";
 import { advanceCommit } from "./committing.ts";
 import { acknowledge, truncateLog } from "./durability.ts";
 import { appendEntries, firstDifference, lastIndex, lastWithTermAtMost, termAt } from "./entry-log.ts";
-import { askAgain, askAtFirst, mayNotPromise } from "./healing.ts";
-import { contradicted, refuse } from "./promises.ts";
+import { mustNotAcknowledge, requestRepair, requestRepairOnce } from "./healing.ts";
+import { findCommittedConflict, reportConflict } from "./promises.ts";
 import { detectRollback, verifiedIndex } from "./rollback.ts";
 
 export function onAppend(state: RaftState, message: Append, out: Output): void {
-  hearLeader(state, message.from, out);
-  askAtFirst(state, message.from, out);
-  if (mayNotPromise(state)) return;
-  const conflict = contradicted(state, message);
+  onLeaderContact(state, message.from, out);
+  requestRepairOnce(state, message.from, out);
+  if (mustNotAcknowledge(state)) return;
+  const conflict = findCommittedConflict(state, message);
   if (conflict !== null) {
-    refuse(state, message.from, conflict, out);
+    reportConflict(state, message.from, conflict, out);
     return;
   }
   const { prevIndex, prevTerm, entries } = skipCommitted(state, message);
@@ -30,12 +30,12 @@ export function onAppend(state: RaftState, message: Append, out: Output): void {
     return;
   }
   const position = firstDifference(state.log, entries);
-  const news = entries.slice(position);
-  const first = news[0];
+  const newEntries = entries.slice(position);
+  const first = newEntries[0];
   if (first !== undefined) {
     if (first.index <= lastIndex(state.log)) truncateLog(state, first.index);
-    appendEntries(state.log, news);
-    noteAppended(state, news);
+    appendEntries(state.log, newEntries);
+    trackAppended(state, newEntries);
   }
   const match = asIndex(prevIndex + entries.length);
   // Commit only the entries that this message has verified. Later ones may be from another leader.
@@ -45,9 +45,9 @@ export function onAppend(state: RaftState, message: Append, out: Output): void {
 }
 
 export function onHeartbeat(state: RaftState, message: Heartbeat, out: Output): void {
-  hearLeader(state, message.from, out);
-  askAgain(state, message.from, message.round, out);
-  if (mayNotPromise(state)) return;
+  onLeaderContact(state, message.from, out);
+  requestRepair(state, message.from, message.round, out);
+  if (mustNotAcknowledge(state)) return;
   if (message.commit <= verifiedIndex(state)) advanceCommit(state, message.commit);
   else detectRollback(state, message.from, message.commit, message.round, out);
   out.messages.push({
@@ -62,7 +62,7 @@ export function onHeartbeat(state: RaftState, message: Heartbeat, out: Output): 
 /** Campaigns without a pre-vote, because the leader is transferring leadership. */
 export function onTimeoutNow(state: RaftState, message: TimeoutNow, out: Output): void {
   const follows = state.role.kind === "follower" && state.role.leader === message.from;
-  if (!follows || !mayStand(state) || state.healing !== null) return;
+  if (!follows || !canCampaign(state) || state.healing !== null) return;
   becomeCandidate(state, true, out);
 }
 

@@ -2,38 +2,43 @@
 import { assert } from "../../kernel/assert.ts";
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
-import { everyVoter, isVoter, quorumValue } from "../membership/membership.ts";
-import type { HealRequest } from "../messages.ts";
+import { allVoters, isVoter, quorumValue } from "../membership/membership.ts";
+import type { RepairRequest } from "../messages.ts";
 import type { Leader, RaftState } from "../state.ts";
 import { lastIndex } from "./entry-log.ts";
-import { forget } from "./progress.ts";
-import { sendSomething } from "./sending.ts";
+import { resetProgress } from "./progress.ts";
+import { sendAppendOrProbe } from "./sending.ts";
 
 /** Responds to a corrupt log immediately, and to amnesia after a round has proved that there is no newer leader. */
-export function onHealRequest(state: RaftState, leader: Leader, message: HealRequest, out: Output): void {
+export function handleRepairRequest(
+  state: RaftState,
+  leader: Leader,
+  message: RepairRequest,
+  out: Output,
+): void {
   const progress = leader.progress.get(message.from);
   assert(progress !== undefined, "a repair request must come from a known member", { from: message.from });
-  progress.healsAt = lastIndex(state.log);
+  progress.repairTarget = lastIndex(state.log);
   // An amnesiac member cannot confirm reads, but it does confirm that it is not a newer leader.
-  if (message.amnesia && message.round <= leader.round && message.round > progress.answered) {
-    progress.answered = message.round;
+  if (message.amnesia && message.round <= leader.round && message.round > progress.respondedRound) {
+    progress.respondedRound = message.round;
   }
-  const answered = message.round > 0 && message.round <= progress.healedAt;
-  if (!answered && !message.amnesia) answer(state, leader, message.from, message.nonce, out);
-  else if (!answered && leader.heals.get(message.from)?.nonce !== message.nonce) {
-    if (!leader.roundWanted) leader.round++;
-    leader.roundWanted = true;
-    leader.heals.set(message.from, { round: leader.round, nonce: message.nonce });
+  const alreadyServed = message.round > 0 && message.round <= progress.repairRound;
+  if (!alreadyServed && !message.amnesia) sendRepairTarget(state, leader, message.from, message.nonce, out);
+  else if (!alreadyServed && leader.repairRequests.get(message.from)?.nonce !== message.nonce) {
+    if (!leader.roundPending) leader.round++;
+    leader.roundPending = true;
+    leader.repairRequests.set(message.from, { round: leader.round, nonce: message.nonce });
   }
-  answerHeals(state, leader, out);
+  sendConfirmedRepairTargets(state, leader, out);
 }
 
 /** Sends targets to the members whose round is confirmed. */
-export function answerHeals(state: RaftState, leader: Leader, out: Output): void {
-  for (const [member, { round, nonce }] of leader.heals) {
+export function sendConfirmedRepairTargets(state: RaftState, leader: Leader, out: Output): void {
+  for (const [member, { round, nonce }] of leader.repairRequests) {
     if (!isConfirmed(state, leader, member, round)) continue;
-    leader.heals.delete(member);
-    answer(state, leader, member, nonce, out);
+    leader.repairRequests.delete(member);
+    sendRepairTarget(state, leader, member, nonce, out);
   }
 }
 
@@ -44,24 +49,31 @@ export function answerHeals(state: RaftState, leader: Leader, out: Output): void
 function isConfirmed(state: RaftState, leader: Leader, member: MemberId, round: number): boolean {
   const { membership, self } = state;
   if (!isVoter(membership, member)) {
-    const heard = (other: MemberId): number => leader.progress.get(other)?.round ?? 0;
-    return quorumValue(membership, (other) => (other === self ? leader.round : heard(other))) >= round;
+    const ackedRound = (other: MemberId): number => leader.progress.get(other)?.round ?? 0;
+    return quorumValue(membership, (other) => (other === self ? leader.round : ackedRound(other))) >= round;
   }
-  return everyVoter(membership).every(
-    (voter) => voter === member || voter === self || (leader.progress.get(voter)?.answered ?? 0) >= round,
+  return allVoters(membership).every(
+    (voter) =>
+      voter === member || voter === self || (leader.progress.get(voter)?.respondedRound ?? 0) >= round,
   );
 }
 
-function answer(state: RaftState, leader: Leader, member: MemberId, nonce: number, out: Output): void {
+function sendRepairTarget(
+  state: RaftState,
+  leader: Leader,
+  member: MemberId,
+  nonce: number,
+  out: Output,
+): void {
   const progress = leader.progress.get(member);
   if (progress === undefined) return;
   const index = lastIndex(state.log);
-  forget(progress, asIndex(index + 1));
+  resetProgress(progress, asIndex(index + 1));
   const { self: from, term } = state;
-  out.trace.push({ level: "info", event: "raft.repair-started", facts: { member, target: index } });
+  out.logEvents.push({ level: "info", event: "raft.repair-started", fields: { member, target: index } });
   out.messages.push({ kind: "heal-target", from, to: member, term, index, nonce });
-  sendSomething(state, member, progress, out);
+  sendAppendOrProbe(state, member, progress, out);
   // If the target is lost, the member asks again in a later round.
-  progress.healedAt = leader.round;
+  progress.repairRound = leader.round;
   leader.round++;
 }

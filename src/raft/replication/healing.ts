@@ -42,19 +42,19 @@
 // removed member must not be reused.
 import type { LogIndex, MemberId } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
-import type { HealTarget } from "../messages.ts";
-import { type RaftState, startHealing } from "../state.ts";
+import type { RepairTarget } from "../messages.ts";
+import { newRepairState, type RaftState } from "../state.ts";
 import { lastIndex } from "./entry-log.ts";
 
 /** Returns the repair flag for the hard state. An empty log implies it, so a first start writes nothing. */
-export function isHealingOnDisk(state: RaftState): boolean {
+export function repairFlagToPersist(state: RaftState): boolean {
   if (state.healing === null) return false;
   if (state.healing.kind === "damage") return true;
-  return state.healing.marked || (lastIndex(state.log) > 0 && !state.healing.atOnce);
+  return state.healing.flagRequired || (lastIndex(state.log) > 0 && !state.healing.inFirstWrite);
 }
 
 /** True while this member must not acknowledge entries or heartbeat rounds. */
-export function mayNotPromise(state: RaftState): boolean {
+export function mustNotAcknowledge(state: RaftState): boolean {
   return state.healing?.kind === "amnesia" && state.healing.target === null;
 }
 
@@ -67,29 +67,29 @@ export function isAmnesiac(state: RaftState): boolean {
  * Restarts the repair with the leader of a new term. The flag on disk stays set, because a snapshot from the previous
  * term may still be written and would make the log look complete.
  */
-export function restartHealing(state: RaftState): void {
+export function restartRepair(state: RaftState): void {
   if (state.healing === null) return;
-  const { kind, nonce, marked } = state.healing;
-  state.healing = { ...startHealing(kind, nonce), marked };
+  const { kind, nonce, flagRequired: marked } = state.healing;
+  state.healing = { ...newRepairState(kind, nonce), flagRequired: marked };
 }
 
 /** Sends a repair request on the first message from the leader. Each heartbeat repeats it until the leader responds. */
-export function askAtFirst(state: RaftState, leader: MemberId, out: Output): void {
-  if (state.healing !== null && !state.healing.asked) askAgain(state, leader, 0, out);
+export function requestRepairOnce(state: RaftState, leader: MemberId, out: Output): void {
+  if (state.healing !== null && !state.healing.requested) requestRepair(state, leader, 0, out);
 }
 
 /** @param round the round of the heartbeat that this responds to, or 0 */
-export function askAgain(state: RaftState, leader: MemberId, round: number, out: Output): void {
+export function requestRepair(state: RaftState, leader: MemberId, round: number, out: Output): void {
   const { healing, self: from, term } = state;
   if (healing === null || healing.target !== null) return;
-  healing.asked = true;
+  healing.requested = true;
   const amnesia = healing.kind === "amnesia";
   const { nonce } = healing;
   out.messages.push({ kind: "heal-request", from, to: leader, term, amnesia, round, nonce });
 }
 
 /** Records the leader's target. From now on this member may acknowledge entries. */
-export function onHealTarget(state: RaftState, message: HealTarget): void {
+export function onRepairTarget(state: RaftState, message: RepairTarget): void {
   const follows = state.role.kind === "follower" && state.role.leader === message.from;
   if (!follows || state.healing?.nonce !== message.nonce || state.healing.target !== null) return;
   state.healing.target = message.index;
@@ -98,31 +98,31 @@ export function onHealTarget(state: RaftState, message: HealTarget): void {
 }
 
 /** Call before acknowledging entries up to `match`, to check whether the target is reached. */
-export function noteMatch(state: RaftState, match: LogIndex): void {
+export function checkRepairTarget(state: RaftState, match: LogIndex): void {
   const { healing } = state;
   if (healing?.target == null || match < healing.target) return;
   healing.reached = true;
   const { unwrittenFrom, written } = state.durability;
-  healing.atOnce ||= unwrittenFrom === 1 && state.log.baseIndex === 0 && !written.healing;
+  healing.inFirstWrite ||= unwrittenFrom === 1 && state.log.baseIndex === 0 && !written.healing;
 }
 
 /** Records which write makes the log durable up to the target. */
-export function tieHealing(state: RaftState): void {
+export function bindRepairToWrite(state: RaftState): void {
   const { healing } = state;
-  if (healing?.reached === true) healing.wholeAfter ??= state.durability.lastWrite;
+  if (healing?.reached === true) healing.completeAfterWrite ??= state.durability.lastWrite;
 }
 
 /**
  * Finishes the repair once that write is durable. The same step clears the flag on disk.
  * @param durable the number of the last durable write
  */
-export function endHealing(state: RaftState, durable: number, out: Output): void {
+export function finishRepair(state: RaftState, durable: number, out: Output): void {
   const { healing } = state;
-  if (healing === null || healing.wholeAfter === null || healing.wholeAfter > durable) return;
-  out.trace.push({
+  if (healing === null || healing.completeAfterWrite === null || healing.completeAfterWrite > durable) return;
+  out.logEvents.push({
     level: "info",
     event: "raft.log-repaired",
-    facts: { kind: healing.kind, target: healing.target },
+    fields: { kind: healing.kind, target: healing.target },
   });
   state.healing = null;
   state.lostEnd = null;
@@ -132,8 +132,8 @@ export function endHealing(state: RaftState, durable: number, out: Output): void
  * A stored snapshot would make an amnesiac member look intact after a restart, so the repair flag must be durable
  * first. Requests the flag, and returns true once a snapshot may be stored.
  */
-export function mayStoreSnapshot(state: RaftState): boolean {
+export function prepareToStoreSnapshot(state: RaftState): boolean {
   if (state.healing?.kind !== "amnesia") return true;
-  state.healing.marked = true;
+  state.healing.flagRequired = true;
   return state.durability.written.healing && state.durability.pending.length === 0;
 }

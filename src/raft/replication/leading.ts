@@ -1,27 +1,27 @@
 // The leader's side of replication: proposals, responses, commits and check-quorum (Raft paper, 5.3 and 5.4.2).
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
-import { adaptPatience, noteSilence } from "../election/failure-detection.ts";
+import { recordSilence, updateTimeoutExtension } from "../election/failure-detection.ts";
 import { becomeFollower } from "../election/roles.ts";
-import { completeTransfer, tickTransfer } from "../election/transfer.ts";
+import { sendTimeoutNowIfReady, tickTransfer } from "../election/transfer.ts";
 import type { Output, ProposalOutcome } from "../io.ts";
 import { tickMembership } from "../membership/changes.ts";
 import { quorumValue } from "../membership/membership.ts";
-import type { AppendAccepted, AppendRejected, HealRequest, HeartbeatReply } from "../messages.ts";
+import type { AppendAccepted, AppendRejected, HeartbeatReply, RepairRequest } from "../messages.ts";
 import type { Leader, RaftState } from "../state.ts";
 import { advanceCommit } from "./committing.ts";
 import { isStalled } from "./durability.ts";
 import { entriesBetween, lastIndex, lastWithTermAtMost, termAt, totalMemoryBytes } from "./entry-log.ts";
-import { answerHeals, onHealRequest } from "./healers.ts";
-import { forget, noteAccepted, type Progress, probe } from "./progress.ts";
-import { answerReads, promoteEarlyReads } from "./reads.ts";
-import { sendLossNotice, showsLoss } from "./rollback.ts";
+import { handleRepairRequest, sendConfirmedRepairTargets } from "./healers.ts";
+import { becomeProbe, type Progress, recordAccepted, resetProgress } from "./progress.ts";
+import { completeReads, promoteEarlyReads } from "./reads.ts";
+import { indicatesLoss, sendLossNotice } from "./rollback.ts";
 import {
-  appendOwn,
+  appendAsLeader,
   broadcastAppends,
   retrySnapshot,
+  sendAppendOrProbe,
   sendAppends,
   sendHeartbeat,
-  sendSomething,
 } from "./sending.ts";
 
 /** Appends all payloads or none. */
@@ -31,7 +31,7 @@ export function propose(state: RaftState, payloads: readonly Uint8Array[], out: 
   if (leader.transfer !== null) return { ok: false, reason: "transferring" };
   if (leader.uncommittedBytes >= state.tuning.uncommittedBytesMax) return { ok: false, reason: "overloaded" };
   const first = asIndex(lastIndex(state.log) + 1);
-  appendOwn(state, leader, payloads);
+  appendAsLeader(state, leader, payloads);
   broadcastAppends(state, leader, out);
   return { ok: true, first, term: state.term };
 }
@@ -41,7 +41,7 @@ export function tickLeader(state: RaftState, leader: Leader, out: Output): void 
   const stalled = isStalled(state, state.tuning.storageStallTicks);
   if (stalled || lacksQuorum(state, leader)) {
     const reason = stalled ? "local storage is stalled" : "lost contact with the quorum";
-    out.trace.push({ level: "warn", event: "raft.step-down", facts: { term: state.term, reason } });
+    out.logEvents.push({ level: "warn", event: "raft.step-down", fields: { term: state.term, reason } });
     becomeFollower(state, state.term, null, out);
     return;
   }
@@ -49,9 +49,9 @@ export function tickLeader(state: RaftState, leader: Leader, out: Output): void 
   leader.heartbeatElapsed++;
   const due = leader.heartbeatElapsed >= state.tuning.heartbeatTicks;
   if (due) leader.heartbeatElapsed = 0;
-  if (due && state.lateness.late > 0) adaptPatience(state);
+  if (due && state.peakDelay.ticks > 0) updateTimeoutExtension(state);
   for (const [member, progress] of leader.progress) {
-    if (due || progress.toldCommit < Math.min(state.commit, progress.confirmed)) {
+    if (due || progress.sentCommit < Math.min(state.commit, progress.confirmed)) {
       sendHeartbeat(state, leader, member, progress, out);
     }
     if (due) retrySnapshot(state, member, progress, out);
@@ -60,23 +60,23 @@ export function tickLeader(state: RaftState, leader: Leader, out: Output): void 
 }
 
 export function onAppendAccepted(state: RaftState, message: AppendAccepted, out: Output): void {
-  const heard = hearFollower(state, message.from);
-  if (heard === null) return;
-  const { leader, progress } = heard;
+  const contact = recordFollowerContact(state, message.from);
+  if (contact === null) return;
+  const { leader, progress } = contact;
   // Ignore an acknowledgment of entries that were never sent.
   if (message.match > lastIndex(state.log)) return;
-  noteAccepted(progress, message.match);
-  leaderMayCommit(state);
+  recordAccepted(progress, message.match);
+  maybeCommit(state);
   sendAppends(state, message.from, progress, out);
-  completeTransfer(state, leader, message.from, out);
+  sendTimeoutNowIfReady(state, leader, message.from, out);
 }
 
 export function onAppendRejected(state: RaftState, message: AppendRejected, out: Output): void {
-  const heard = hearFollower(state, message.from);
-  if (heard === null) return;
-  const { progress } = heard;
+  const contact = recordFollowerContact(state, message.from);
+  if (contact === null) return;
+  const { progress } = contact;
   if (progress.mode.kind === "snapshot") return;
-  const lost = showsLoss(progress, message);
+  const lost = indicatesLoss(progress, message);
   const stale =
     message.prevIndex <= progress.match ||
     (progress.mode.kind === "probe" && message.prevIndex !== progress.next - 1);
@@ -86,73 +86,76 @@ export function onAppendRejected(state: RaftState, message: AppendRejected, out:
   if (lost) {
     sendLossNotice(state, message.from, progress, out);
     // The hint is not a match index: the follower's entry there may have another term.
-    forget(progress, asIndex(Math.max(below, 0) + 1));
-  } else probe(progress, asIndex(Math.max(below, progress.match) + 1), false);
+    resetProgress(progress, asIndex(Math.max(below, 0) + 1));
+  } else becomeProbe(progress, asIndex(Math.max(below, progress.match) + 1), false);
   sendAppends(state, message.from, progress, out);
 }
 
 export function onHeartbeatReply(state: RaftState, message: HeartbeatReply, out: Output): void {
-  const heard = hearFollower(state, message.from);
-  if (heard === null) return;
-  const { leader, progress } = heard;
+  const contact = recordFollowerContact(state, message.from);
+  if (contact === null) return;
+  const { leader, progress } = contact;
   if (message.round > progress.round && message.round <= leader.round) progress.round = message.round;
-  progress.answered = Math.max(progress.answered, progress.round);
-  answerReads(state, leader, out);
-  answerHeals(state, leader, out);
+  progress.respondedRound = Math.max(progress.respondedRound, progress.round);
+  completeReads(state, leader, out);
+  sendConfirmedRepairTargets(state, leader, out);
   if (progress.mode.kind === "probe") progress.mode.paused = false;
   // The follower is behind, so an append or its response was lost; or it has reconnected, and its log must be checked.
-  if (progress.confirmed < lastIndex(state.log)) sendSomething(state, message.from, progress, out);
-  completeTransfer(state, leader, message.from, out);
+  if (progress.confirmed < lastIndex(state.log)) sendAppendOrProbe(state, message.from, progress, out);
+  sendTimeoutNowIfReady(state, leader, message.from, out);
 }
 
-export function onHealRequestHeard(state: RaftState, message: HealRequest, out: Output): void {
-  const heard = hearFollower(state, message.from);
-  if (heard !== null) onHealRequest(state, heard.leader, message, out);
+export function onRepairRequest(state: RaftState, message: RepairRequest, out: Output): void {
+  const contact = recordFollowerContact(state, message.from);
+  if (contact !== null) handleRepairRequest(state, contact.leader, message, out);
 }
 
 /** Falls back to probing, because inflight appends may be lost. Sending pauses until the member responds. */
 export function onUnreachable(state: RaftState, member: MemberId): void {
   if (state.role.kind !== "leader") return;
   const progress = state.role.progress.get(member);
-  if (progress?.mode.kind === "replicate") probe(progress, asIndex(progress.match + 1), true);
+  if (progress?.mode.kind === "replicate") becomeProbe(progress, asIndex(progress.match + 1), true);
   if (progress?.mode.kind === "snapshot") progress.mode.sentTo = progress.mode.offset;
 }
 
 /** The commit rule: the entry is durable on a quorum and belongs to the current term (section 5.4.2, figure 8). */
-export function leaderMayCommit(state: RaftState): void {
+export function maybeCommit(state: RaftState): void {
   const leader = state.role;
   if (leader.kind !== "leader") return;
-  const held = quorumValue(state.membership, (member) =>
+  const quorumIndex = quorumValue(state.membership, (member) =>
     member === state.self ? state.durability.durableIndex : (leader.progress.get(member)?.match ?? 0),
   );
-  if (held <= state.commit || termAt(state.log, held) !== state.term) return;
-  leader.uncommittedBytes -= totalMemoryBytes(entriesBetween(state.log, state.commit + 1, held));
-  advanceCommit(state, asIndex(held));
+  if (quorumIndex <= state.commit || termAt(state.log, quorumIndex) !== state.term) return;
+  leader.uncommittedBytes -= totalMemoryBytes(entriesBetween(state.log, state.commit + 1, quorumIndex));
+  advanceCommit(state, asIndex(quorumIndex));
   promoteEarlyReads(state, leader);
 }
 
 /** Broadcasts a heartbeat if this step started a new round. */
 export function flushRound(state: RaftState, out: Output): void {
   const leader = state.role;
-  if (leader.kind !== "leader" || !leader.roundWanted) return;
-  leader.roundWanted = false;
+  if (leader.kind !== "leader" || !leader.roundPending) return;
+  leader.roundPending = false;
   for (const [member, progress] of leader.progress) sendHeartbeat(state, leader, member, progress, out);
-  answerReads(state, leader, out);
+  completeReads(state, leader, out);
 }
 
-function hearFollower(state: RaftState, member: MemberId): { leader: Leader; progress: Progress } | null {
+function recordFollowerContact(
+  state: RaftState,
+  member: MemberId,
+): { leader: Leader; progress: Progress } | null {
   if (state.role.kind !== "leader") return null;
   const progress = state.role.progress.get(member);
   if (progress === undefined) return null;
-  if (progress.heardAt < state.now) noteSilence(state, state.now - progress.heardAt);
-  progress.heardAt = state.now;
+  if (progress.lastContact < state.now) recordSilence(state, state.now - progress.lastContact);
+  progress.lastContact = state.now;
   return { leader: state.role, progress };
 }
 
 /** Check-quorum: true if no quorum has responded within an election timeout (dissertation, section 6.2). */
 function lacksQuorum(state: RaftState, leader: Leader): boolean {
-  const since = quorumValue(state.membership, (member) =>
-    member === state.self ? state.now : (leader.progress.get(member)?.heardAt ?? 0),
+  const lastQuorumContact = quorumValue(state.membership, (member) =>
+    member === state.self ? state.now : (leader.progress.get(member)?.lastContact ?? 0),
   );
-  return state.now - since > state.tuning.electionMaxTicks + state.patience;
+  return state.now - lastQuorumContact > state.tuning.electionMaxTicks + state.timeoutExtension;
 }

@@ -21,7 +21,7 @@ export type ProgressMode =
       readonly meta: SnapshotMeta;
       offset: number;
       sentTo: number;
-      heardAt: number;
+      lastContact: number;
     };
 
 export interface Progress {
@@ -36,17 +36,17 @@ export interface Progress {
   inflight: { readonly last: LogIndex; readonly bytes: number }[];
   inflightBytes: number;
   /** The tick of the follower's last message. */
-  heardAt: number;
+  lastContact: number;
   /** The latest heartbeat round that the follower has acknowledged. */
   round: number;
   /** The latest round that it responded to at all, including with a repair request (log-repair.ts). */
-  answered: number;
+  respondedRound: number;
   /** The round in which its repair target was sent. Requests up to that round are duplicates. */
-  healedAt: number;
+  repairRound: number;
   /** The index that the follower must reach to complete its log repair, or null if it needs none. */
-  healsAt: LogIndex | null;
+  repairTarget: LogIndex | null;
   /** The highest commit index sent to the follower. */
-  toldCommit: LogIndex;
+  sentCommit: LogIndex;
   /** The tick at which it was removed from the membership, or null. */
   leavingSince: number | null;
 }
@@ -59,17 +59,17 @@ export function newProgress(next: LogIndex, now: number): Progress {
     mode: { kind: "probe", paused: false },
     inflight: [],
     inflightBytes: 0,
-    heardAt: now,
+    lastContact: now,
     round: 0,
-    answered: 0,
-    healedAt: 0,
-    healsAt: null,
-    toldCommit: asIndex(0),
+    respondedRound: 0,
+    repairRound: 0,
+    repairTarget: null,
+    sentCommit: asIndex(0),
     leavingSince: null,
   };
 }
 
-export function probe(progress: Progress, next: LogIndex, paused: boolean): void {
+export function becomeProbe(progress: Progress, next: LogIndex, paused: boolean): void {
   assert(next > progress.match, "a probe must start after the match index", { next, match: progress.match });
   progress.mode = { kind: "probe", paused };
   progress.next = next;
@@ -77,20 +77,20 @@ export function probe(progress: Progress, next: LogIndex, paused: boolean): void
 }
 
 /** Discards the match index of a follower that lost data, and starts probing. */
-export function forget(progress: Progress, next: LogIndex): void {
+export function resetProgress(progress: Progress, next: LogIndex): void {
   progress.match = asIndex(0);
   progress.confirmed = asIndex(0);
-  progress.toldCommit = asIndex(0);
-  probe(progress, next, false);
+  progress.sentCommit = asIndex(0);
+  becomeProbe(progress, next, false);
 }
 
-export function startSnapshotMode(progress: Progress, meta: SnapshotMeta, now: number): void {
-  progress.mode = { kind: "snapshot", meta, offset: 0, sentTo: 0, heardAt: now };
+export function becomeSnapshot(progress: Progress, meta: SnapshotMeta, now: number): void {
+  progress.mode = { kind: "snapshot", meta, offset: 0, sentTo: 0, lastContact: now };
   clearInflight(progress);
 }
 
 /** True if flow control allows another append with entries. */
-export function maySend(progress: Progress, tuning: CoreTuning): boolean {
+export function canSend(progress: Progress, tuning: CoreTuning): boolean {
   switch (progress.mode.kind) {
     case "probe":
       return !progress.mode.paused;
@@ -105,7 +105,7 @@ export function maySend(progress: Progress, tuning: CoreTuning): boolean {
 }
 
 /** Records a sent append. Probing pauses until the response, while replication advances `next`. */
-export function noteSent(progress: Progress, count: number, bytes: number): void {
+export function recordSent(progress: Progress, count: number, bytes: number): void {
   if (progress.mode.kind === "probe") progress.mode.paused = true;
   if (progress.mode.kind !== "replicate" || count === 0) return;
   progress.next = asIndex(progress.next + count);
@@ -117,29 +117,29 @@ export function noteSent(progress: Progress, count: number, bytes: number): void
  * Records an acknowledgment.
  * @returns true if the match index advanced
  */
-export function noteAccepted(progress: Progress, match: LogIndex): boolean {
+export function recordAccepted(progress: Progress, match: LogIndex): boolean {
   releaseInflight(progress, match);
-  const news = match > progress.match;
-  if (news) progress.match = match;
+  const advanced = match > progress.match;
+  if (advanced) progress.match = match;
   if (match > progress.confirmed) progress.confirmed = match;
-  if (progress.healsAt !== null && match >= progress.healsAt) progress.healsAt = null;
+  if (progress.repairTarget !== null && match >= progress.repairTarget) progress.repairTarget = null;
   if (progress.next <= progress.match) progress.next = asIndex(progress.match + 1);
   const { mode } = progress;
   if (mode.kind === "probe" || (mode.kind === "snapshot" && match >= mode.meta.index)) {
     progress.mode = { kind: "replicate" };
     progress.next = asIndex(progress.match + 1);
   }
-  return news;
+  return advanced;
 }
 
 function releaseInflight(progress: Progress, match: LogIndex): void {
-  let answered = 0;
+  let acknowledged = 0;
   for (const sent of progress.inflight) {
     if (sent.last > match) break;
     progress.inflightBytes -= sent.bytes;
-    answered++;
+    acknowledged++;
   }
-  if (answered > 0) progress.inflight.splice(0, answered);
+  if (acknowledged > 0) progress.inflight.splice(0, acknowledged);
 }
 
 function clearInflight(progress: Progress): void {

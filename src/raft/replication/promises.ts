@@ -15,7 +15,7 @@ import { becomeFollower, hasLiveLeader } from "../election/roles.ts";
 import type { Output } from "../io.ts";
 import type { Append, Objection, PreVote, Vote } from "../messages.ts";
 import type { RaftState } from "../state.ts";
-import { promisedTo } from "./committing.ts";
+import { knownCommitIndex } from "./committing.ts";
 import { termAt } from "./entry-log.ts";
 
 /** Recommends neither side, because the leader may have acknowledged writes that the other member lacks. */
@@ -24,7 +24,7 @@ const CONFLICT_ADVICE =
   "and compare them with tepui recover --compare (docs/guides/operations.md)";
 
 /** Two members have conflicting committed entries. An operator must choose between them. */
-export class HistoryConflict extends Error {
+export class HistoryConflictError extends Error {
   constructor(message: string) {
     super(message);
     this.name = "HistoryConflictError";
@@ -32,26 +32,29 @@ export class HistoryConflict extends Error {
 }
 
 /** Returns the first committed entry that the append would replace. Always null unless data was lost. */
-export function contradicted(state: RaftState, { prevIndex, prevTerm, entries }: Append): LogIndex | null {
-  const promised = promisedTo(state);
-  if (prevIndex > promised) return null;
-  if (differs(state, prevIndex, prevTerm)) return prevIndex;
+export function findCommittedConflict(
+  state: RaftState,
+  { prevIndex, prevTerm, entries }: Append,
+): LogIndex | null {
+  const committed = knownCommitIndex(state);
+  if (prevIndex > committed) return null;
+  if (conflictsAt(state, prevIndex, prevTerm)) return prevIndex;
   for (const { index, term } of entries) {
-    if (index > promised) return null;
-    if (differs(state, index, term)) return index;
+    if (index > committed) return null;
+    if (conflictsAt(state, index, term)) return index;
   }
   return null;
 }
 
 /** True if the log has an entry with another term at this index. Compacted entries cannot be checked. */
-export function differs({ log }: RaftState, index: LogIndex, term: Term): boolean {
-  const ours = termAt(log, index);
-  return ours !== undefined && ours !== term;
+export function conflictsAt({ log }: RaftState, index: LogIndex, term: Term): boolean {
+  const ownTerm = termAt(log, index);
+  return ownTerm !== undefined && ownTerm !== term;
 }
 
 /** Objects to the leader and makes this member exit. */
-export function refuse(state: RaftState, leader: MemberId, index: LogIndex, out: Output): void {
-  const last = promisedTo(state);
+export function reportConflict(state: RaftState, leader: MemberId, index: LogIndex, out: Output): void {
+  const last = knownCommitIndex(state);
   const lost = index === last ? `entry ${last}` : `entries ${index} to ${last}`;
   out.messages.push(objection(state, leader, last));
   out.conflict =
@@ -60,8 +63,12 @@ export function refuse(state: RaftState, leader: MemberId, index: LogIndex, out:
 }
 
 /** Sends an objection if the candidate lacks a committed entry and there is no live leader. */
-export function objectTo(state: RaftState, { from, lastIndex, lastTerm }: PreVote | Vote, out: Output): void {
-  const index = promisedTo(state);
+export function objectIfBehind(
+  state: RaftState,
+  { from, lastIndex, lastTerm }: PreVote | Vote,
+  out: Output,
+): void {
+  const index = knownCommitIndex(state);
   const term = termAt(state.log, index);
   assert(term !== undefined, "the entry at the commit index must be retained", { index });
   if (lastTerm > term || (lastTerm === term && lastIndex >= index) || hasLiveLeader(state)) return;
@@ -76,19 +83,19 @@ export function onObjection(state: RaftState, { from, index, entryTerm }: Object
       `a majority has lost the tails of its logs. ${CONFLICT_ADVICE}`;
     return;
   }
-  state.lacking = { index, term: entryTerm };
-  const facts = {
+  state.missingEntry = { index, term: entryTerm };
+  const fields = {
     member: from,
     index,
     reason: "a committed entry is missing from this log: another member must become the leader",
   };
-  out.trace.push({ level: "warn", event: "raft.lacks-committed", facts });
+  out.logEvents.push({ level: "warn", event: "raft.lacks-committed", fields });
   if (state.role.kind !== "follower") becomeFollower(state, state.term, null, out);
 }
 
 /** True while this member lacks an entry that it knows to be committed. */
 export function lacksCommitted(state: RaftState): boolean {
-  return state.lacking !== null && lacks(state, state.lacking.index, state.lacking.term);
+  return state.missingEntry !== null && lacks(state, state.missingEntry.index, state.missingEntry.term);
 }
 
 function lacks({ log }: RaftState, index: LogIndex, term: Term): boolean {

@@ -29,7 +29,7 @@ export function promoteEarlyReads(state: RaftState, leader: Leader): void {
 }
 
 /** Completes the reads whose round a quorum has acknowledged. */
-export function answerReads(state: RaftState, leader: Leader, out: Output): void {
+export function completeReads(state: RaftState, leader: Leader, out: Output): void {
   if (leader.reads.length === 0) return;
   const confirmed = quorumValue(state.membership, (member) =>
     member === state.self ? leader.round : (leader.progress.get(member)?.round ?? 0),
@@ -45,9 +45,9 @@ export function answerReads(state: RaftState, leader: Leader, out: Output): void
 
 /** All reads of one step share one round, which is sent when the step ends. */
 function enqueue(state: RaftState, leader: Leader, id: number): void {
-  if (!leader.roundWanted) {
+  if (!leader.roundPending) {
     leader.round++;
-    leader.roundWanted = true;
+    leader.roundPending = true;
   }
   leader.reads.push({ id, index: state.commit, round: leader.round });
 }

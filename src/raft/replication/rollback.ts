@@ -13,18 +13,18 @@
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import { below } from "../../kernel/random.ts";
 import type { Output } from "../io.ts";
-import { HEALING_NONCES } from "../limits.ts";
-import type { AppendRejected, HealTarget } from "../messages.ts";
-import { knownLeader, type RaftState, startHealing } from "../state.ts";
+import { REPAIR_NONCES } from "../limits.ts";
+import type { AppendRejected, RepairTarget } from "../messages.ts";
+import { knownLeader, newRepairState, type RaftState } from "../state.ts";
 import { lastIndex, lastTerm } from "./entry-log.ts";
-import { askAgain } from "./healing.ts";
+import { requestRepair } from "./healing.ts";
 import type { Progress } from "./progress.ts";
 
 /**
  * Marks an unsolicited `heal-target`, whose index is what the follower had acknowledged. No request uses this nonce, so
  * earlier releases ignore the message. They would close the connection on a new message kind.
  */
-export const LOSS_NOTICE_NONCE = HEALING_NONCES;
+export const LOSS_NOTICE_NONCE = REPAIR_NONCES;
 
 /** Up to this index the follower's log is known to equal the log of the current leader. */
 export function verifiedIndex({ log, term, commit, acknowledged }: RaftState): LogIndex {
@@ -49,13 +49,13 @@ export function detectRollback(
   const reason =
     "this log lacks entries that this member has acknowledged: its data directory is an older copy, " +
     "or the end of the log was lost. The leader repairs it";
-  const facts = { last: lastIndex(state.log), acknowledged, reason };
-  out.trace.push({ level: "warn", event: "raft.log-lost", facts });
-  state.healing = startHealing("damage", below(state.random, HEALING_NONCES));
-  askAgain(state, leader, round, out);
+  const fields = { last: lastIndex(state.log), acknowledged, reason };
+  out.logEvents.push({ level: "warn", event: "raft.log-lost", fields });
+  state.healing = newRepairState("damage", below(state.random, REPAIR_NONCES));
+  requestRepair(state, leader, round, out);
 }
 
-export function onLossNotice(state: RaftState, { from, index }: HealTarget, out: Output): void {
+export function onLossNotice(state: RaftState, { from, index }: RepairTarget, out: Output): void {
   if (knownLeader(state) === from) detectRollback(state, from, index, 0, out);
 }
 
@@ -66,13 +66,20 @@ export function onConnected(state: RaftState, member: MemberId): void {
 }
 
 /** On the leader: true if the follower rejects an entry that it has acknowledged. */
-export function showsLoss({ match, confirmed }: Progress, { prevIndex, hintIndex }: AppendRejected): boolean {
+export function indicatesLoss(
+  { match, confirmed }: Progress,
+  { prevIndex, hintIndex }: AppendRejected,
+): boolean {
   return hintIndex < match || (prevIndex === match && confirmed < match);
 }
 
 /** On the leader: tells the follower what it had acknowledged. */
 export function sendLossNotice(state: RaftState, member: MemberId, { match }: Progress, out: Output): void {
   const { self: from, term } = state;
-  out.trace.push({ level: "warn", event: "raft.follower-log-lost", facts: { member, acknowledged: match } });
+  out.logEvents.push({
+    level: "warn",
+    event: "raft.follower-log-lost",
+    fields: { member, acknowledged: match },
+  });
   out.messages.push({ kind: "heal-target", from, to: member, term, index: match, nonce: LOSS_NOTICE_NONCE });
 }

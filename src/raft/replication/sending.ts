@@ -1,20 +1,20 @@
 // The leader's outgoing messages: appends under flow control, heartbeats and snapshot chunks.
-import { present } from "../../kernel/assert.ts";
+import { assertDefined } from "../../kernel/assert.ts";
 import { asIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
 import { MESSAGE_ENTRIES_MAX } from "../limits.ts";
-import { noteAppended } from "../membership/configurations.ts";
+import { trackAppended } from "../membership/configurations.ts";
 import { requestChunks, snapshotToSend } from "../snapshots/snapshots.ts";
 import type { Leader, RaftState } from "../state.ts";
 import { appendEntries, entriesWithin, lastIndex, memoryBytes, termAt, totalBytes } from "./entry-log.ts";
-import { maySend, noteSent, type Progress, startSnapshotMode } from "./progress.ts";
+import { becomeSnapshot, canSend, type Progress, recordSent } from "./progress.ts";
 
 /** Adds entries of the current term to the leader's own log. */
-export function appendOwn(state: RaftState, leader: Leader, payloads: readonly Uint8Array[]): void {
+export function appendAsLeader(state: RaftState, leader: Leader, payloads: readonly Uint8Array[]): void {
   for (const payload of payloads) {
     const entry = { index: asIndex(lastIndex(state.log) + 1), term: state.term, payload };
     appendEntries(state.log, [entry]);
-    noteAppended(state, [entry]);
+    trackAppended(state, [entry]);
     leader.uncommittedBytes += memoryBytes(entry);
   }
 }
@@ -24,7 +24,7 @@ export function broadcastAppends(state: RaftState, leader: Leader, out: Output):
 }
 
 /** Sends entries if flow control allows, or else an empty append to learn the follower's position. */
-export function sendSomething(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
+export function sendAppendOrProbe(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
   if (!sendAppends(state, member, progress, out)) sendOneAppend(state, member, progress, out);
 }
 
@@ -34,7 +34,7 @@ export function sendSomething(state: RaftState, member: MemberId, progress: Prog
  */
 export function sendAppends(state: RaftState, member: MemberId, progress: Progress, out: Output): boolean {
   let sent = false;
-  while (progress.next <= lastIndex(state.log) && maySend(progress, state.tuning)) {
+  while (progress.next <= lastIndex(state.log) && canSend(progress, state.tuning)) {
     sendOneAppend(state, member, progress, out);
     sent = true;
   }
@@ -49,13 +49,13 @@ function sendOneAppend(state: RaftState, member: MemberId, progress: Progress, o
     startSnapshot(state, member, progress, out);
     return;
   }
-  const entries = maySend(progress, state.tuning)
+  const entries = canSend(progress, state.tuning)
     ? entriesWithin(state.log, progress.next, state.tuning.messageBytesMax, MESSAGE_ENTRIES_MAX)
     : [];
   const { self: from, term, commit } = state;
   out.messages.push({ kind: "append", from, to: member, term, prevIndex, prevTerm, commit, entries });
-  noteSent(progress, entries.length, totalBytes(entries));
-  noteToldCommit(progress, Math.min(commit, progress.match));
+  recordSent(progress, entries.length, totalBytes(entries));
+  recordSentCommit(progress, Math.min(commit, progress.match));
 }
 
 export function sendHeartbeat(
@@ -68,29 +68,32 @@ export function sendHeartbeat(
   const commit = asIndex(Math.min(state.commit, progress.confirmed));
   const { self: from, term } = state;
   out.messages.push({ kind: "heartbeat", from, to: member, term, commit, round: leader.round });
-  noteToldCommit(progress, commit);
+  recordSentCommit(progress, commit);
 }
 
-function noteToldCommit(progress: Progress, commit: number): void {
-  if (commit > progress.toldCommit) progress.toldCommit = asIndex(commit);
+function recordSentCommit(progress: Progress, commit: number): void {
+  if (commit > progress.sentCommit) progress.sentCommit = asIndex(commit);
 }
 
 function startSnapshot(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
-  const meta = present(snapshotToSend(state, progress) ?? undefined, "compacted entries without a snapshot");
-  startSnapshotMode(progress, meta, state.now);
+  const meta = assertDefined(
+    snapshotToSend(state, progress) ?? undefined,
+    "compacted entries without a snapshot",
+  );
+  becomeSnapshot(progress, meta, state.now);
   requestChunks(state, member, progress, out);
 }
 
 /** Resends snapshot chunks after a timeout, starting at the first unacknowledged one. */
 export function retrySnapshot(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
   const { mode } = progress;
-  if (mode.kind !== "snapshot" || state.now - mode.heardAt < state.tuning.snapshotRetryTicks) return;
+  if (mode.kind !== "snapshot" || state.now - mode.lastContact < state.tuning.snapshotRetryTicks) return;
   // The follower has stored nothing yet, so switch to the newest snapshot.
   if (mode.offset === 0 && (snapshotToSend(state, progress)?.index ?? 0) > mode.meta.index) {
     startSnapshot(state, member, progress, out);
     return;
   }
-  mode.heardAt = state.now;
+  mode.lastContact = state.now;
   mode.sentTo = mode.offset;
   requestChunks(state, member, progress, out);
 }

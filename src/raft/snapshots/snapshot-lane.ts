@@ -7,33 +7,33 @@ import type { ChunkRequest, Input, ReceiveStep } from "../io.ts";
 import type { Message } from "../messages.ts";
 import type { RaftStorage, SnapshotSink } from "../node/storage.ts";
 import type { SnapshotMeta } from "../types.ts";
-import { SnapshotOvertaken, SnapshotSave } from "./snapshot-save.ts";
+import { SnapshotSave, SnapshotSupersededError } from "./snapshot-save.ts";
 
-export interface SnapshotLaneOptions {
+export interface SnapshotQueueOptions {
   readonly storage: RaftStorage;
   readonly chunkBytes: number;
   /** The snapshots that are being sent to followers. */
   sending(): readonly LogIndex[];
   /** Resolves when no log reset is in progress. */
-  logReplaced(): Promise<void>;
+  waitForLogReset(): Promise<void>;
   feed(input: Input): void;
   onFailure(error: unknown): void;
 }
 
 export type SnapshotData = Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
 
-export class SnapshotLane {
-  private readonly options: SnapshotLaneOptions;
+export class SnapshotQueue {
+  private readonly options: SnapshotQueueOptions;
   private last: Promise<void> = Promise.resolve();
   private sink: { readonly meta: SnapshotMeta; readonly sink: SnapshotSink } | null = null;
   /** Chunks that are requested but not read yet. */
-  private readonly asked: Set<string> = new Set();
+  private readonly requested: Set<string> = new Set();
   private saves: Promise<void> = Promise.resolve();
   private saving: { readonly meta: SnapshotMeta; readonly save: SnapshotSave } | null = null;
   /** While "stopping", no snapshots are saved. Once "failed", no tasks run. */
   private phase: "running" | "stopping" | "failed" = "running";
 
-  constructor(options: SnapshotLaneOptions) {
+  constructor(options: SnapshotQueueOptions) {
     this.options = options;
   }
 
@@ -80,11 +80,11 @@ export class SnapshotLane {
    */
   serve(request: ChunkRequest, from: Message["from"], send: (message: Message) => void): void {
     const { to, term, meta, offset } = request;
-    const name = `${meta.index} ${offset} ${term} ${to}`;
-    if (this.asked.has(name)) return;
-    this.asked.add(name);
+    const key = `${meta.index} ${offset} ${term} ${to}`;
+    if (this.requested.has(key)) return;
+    this.requested.add(key);
     void this.run(async () => {
-      this.asked.delete(name);
+      this.requested.delete(key);
       const { storage, chunkBytes, feed } = this.options;
       const bytes = await storage.readSnapshotChunk(meta, offset, chunkBytes);
       const digest = await storage.snapshotDigest(meta);
@@ -116,14 +116,14 @@ export class SnapshotLane {
 
   private async write(meta: SnapshotMeta, data: SnapshotData, saved: () => void): Promise<void> {
     if (this.phase !== "running" || meta.index <= this.newestIndex()) return;
-    const save = new SnapshotSave(data, () => this.turnOf(meta));
+    const save = new SnapshotSave(data, () => this.acquire(meta));
     this.saving = { meta, save };
     try {
       await this.options.storage.writeSnapshot(meta, save.chunks());
       this.options.feed({ kind: "snapshot-saved", meta });
       saved();
     } catch (error) {
-      if (!(error instanceof SnapshotOvertaken)) throw error;
+      if (!(error instanceof SnapshotSupersededError)) throw error;
     } finally {
       this.saving = null;
       save.end();
@@ -131,16 +131,16 @@ export class SnapshotLane {
   }
 
   /** Waits for the queue and resolves with a function that releases it, or with null if the snapshot is superseded. */
-  private turnOf(meta: SnapshotMeta): Promise<(() => void) | null> {
+  private acquire(meta: SnapshotMeta): Promise<(() => void) | null> {
     return new Promise((resolve) => {
       void this.run(async () => {
-        if (meta.index > this.newestIndex()) await this.options.logReplaced();
+        if (meta.index > this.newestIndex()) await this.options.waitForLogReset();
         if (meta.index <= this.newestIndex()) {
           resolve(null);
           return;
         }
-        await this.options.storage.keepSnapshots(this.options.sending());
-        await new Promise<void>((end) => resolve(end));
+        await this.options.storage.pinSnapshots(this.options.sending());
+        await new Promise<void>((release) => resolve(release));
       });
     });
   }
@@ -160,8 +160,8 @@ export class SnapshotLane {
       return;
     }
     // The log may still be resetting to the previous snapshot, which must remain the newest until that finishes.
-    await this.options.logReplaced();
-    await this.options.storage.keepSnapshots(this.options.sending());
+    await this.options.waitForLogReset();
+    await this.options.storage.pinSnapshots(this.options.sending());
     await this.sink.sink.finish();
     this.sink = null;
     if (this.saving !== null && this.saving.meta.index <= meta.index) this.saving.save.abandon();

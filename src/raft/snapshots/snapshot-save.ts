@@ -2,18 +2,18 @@
 // published while the previous one is not being read.
 
 /** Aborts the write of a superseded snapshot. Storage is left unchanged. */
-export class SnapshotOvertaken extends Error {
+export class SnapshotSupersededError extends Error {
   constructor() {
     super("a newer snapshot has superseded this one");
     this.name = "SnapshotSupersededError";
   }
 }
 
-type Pieces = Iterator<Uint8Array> | AsyncIterator<Uint8Array>;
+type ChunkIterator = Iterator<Uint8Array> | AsyncIterator<Uint8Array>;
 
 export class SnapshotSave {
   private readonly data: Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>;
-  private readonly turn: () => Promise<(() => void) | null>;
+  private readonly acquire: () => Promise<(() => void) | null>;
   private isAbandoned = false;
   private onAbandon: () => void = () => undefined;
   private onEnd: () => void = () => undefined;
@@ -23,10 +23,10 @@ export class SnapshotSave {
    */
   constructor(
     data: Uint8Array | Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
-    turn: () => Promise<(() => void) | null>,
+    acquire: () => Promise<(() => void) | null>,
   ) {
     this.data = data;
-    this.turn = turn;
+    this.acquire = acquire;
   }
 
   /** Makes the stream throw SnapshotSupersededError without waiting for the next chunk. */
@@ -43,24 +43,24 @@ export class SnapshotSave {
   /** The stream for storage, which publishes the snapshot when it ends. It ends only while holding the queue. */
   async *chunks(): AsyncGenerator<Uint8Array> {
     if (this.data instanceof Uint8Array) yield this.data;
-    else yield* this.given(iteratorOf(this.data));
-    const turn = this.turn();
-    const end = await this.unlessAbandoned(turn);
-    if (end === "abandoned") void turn.then((late) => late?.());
-    if (end === "abandoned" || end === null) throw new SnapshotOvertaken();
-    this.onEnd = end;
+    else yield* this.readChunks(iteratorOf(this.data));
+    const acquire = this.acquire();
+    const release = await this.unlessAbandoned(acquire);
+    if (release === "abandoned") void acquire.then((late) => late?.());
+    if (release === "abandoned" || release === null) throw new SnapshotSupersededError();
+    this.onEnd = release;
   }
 
-  private async *given(pieces: Pieces): AsyncGenerator<Uint8Array> {
+  private async *readChunks(iterator: ChunkIterator): AsyncGenerator<Uint8Array> {
     try {
       for (;;) {
-        const next = await this.unlessAbandoned(pieces.next());
-        if (next === "abandoned") throw new SnapshotOvertaken();
+        const next = await this.unlessAbandoned(iterator.next());
+        if (next === "abandoned") throw new SnapshotSupersededError();
         if (next.done === true) return;
         yield next.value;
       }
     } finally {
-      giveUp(pieces);
+      closeIterator(iterator);
     }
   }
 
@@ -76,12 +76,12 @@ export class SnapshotSave {
   }
 }
 
-function iteratorOf(data: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Pieces {
+function iteratorOf(data: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): ChunkIterator {
   return Symbol.asyncIterator in data ? data[Symbol.asyncIterator]() : data[Symbol.iterator]();
 }
 
 /** Closes the iterator without waiting, and ignores a rejection. */
-function giveUp(pieces: Pieces): void {
-  const ended = pieces.return?.();
+function closeIterator(iterator: ChunkIterator): void {
+  const ended = iterator.return?.();
   if (ended instanceof Promise) ended.catch(() => undefined);
 }

@@ -2,17 +2,17 @@
 // the core requests.
 import { assert } from "../../kernel/assert.ts";
 import type { LogIndex, MemberId } from "../../kernel/ids.ts";
-import { abortReceive, hearLeader } from "../election/roles.ts";
+import { abortReceive, onLeaderContact } from "../election/roles.ts";
 import type { Output } from "../io.ts";
 import { SENT_SNAPSHOTS_MAX } from "../limits.ts";
-import { noteCompacted } from "../membership/configurations.ts";
+import { trackCompacted } from "../membership/configurations.ts";
 import type { SnapshotChunk, SnapshotProgress } from "../messages.ts";
-import { advanceCommit, promisedTo } from "../replication/committing.ts";
+import { advanceCommit, knownCommitIndex } from "../replication/committing.ts";
 import { acknowledge, resetLog, sendDurable } from "../replication/durability.ts";
 import { compactTo, termAt } from "../replication/entry-log.ts";
-import { askAtFirst, mayNotPromise, mayStoreSnapshot } from "../replication/healing.ts";
-import { type Progress, startSnapshotMode } from "../replication/progress.ts";
-import { differs, refuse } from "../replication/promises.ts";
+import { mustNotAcknowledge, prepareToStoreSnapshot, requestRepairOnce } from "../replication/healing.ts";
+import { becomeSnapshot, type Progress } from "../replication/progress.ts";
+import { conflictsAt, reportConflict } from "../replication/promises.ts";
 import type { RaftState } from "../state.ts";
 import type { SnapshotMeta } from "../types.ts";
 
@@ -21,21 +21,21 @@ export function onSnapshotProgress(state: RaftState, message: SnapshotProgress, 
   if (state.role.kind !== "leader") return;
   const progress = state.role.progress.get(message.from);
   if (progress === undefined) return;
-  progress.heardAt = state.now;
+  progress.lastContact = state.now;
   const { mode } = progress;
   if (mode.kind !== "snapshot" || mode.meta.index !== message.index) return;
   // The follower has stored nothing yet, so switch to the newest snapshot.
-  if (message.offset === 0 && takeNewest(state, progress)) {
+  if (message.offset === 0 && switchToNewest(state, progress)) {
     requestChunks(state, message.from, progress, out);
     return;
   }
   // A duplicate offset. The next chunks are already in flight, and the retry timer covers their loss.
   if (message.offset === mode.offset && message.offset > 0) return;
   // The offset is outside the window, for example because the follower restarted. Resume from there.
-  const again = message.offset === 0 || message.offset < mode.offset || message.offset > mode.sentTo;
-  if (again) mode.sentTo = message.offset;
+  const restart = message.offset === 0 || message.offset < mode.offset || message.offset > mode.sentTo;
+  if (restart) mode.sentTo = message.offset;
   mode.offset = message.offset;
-  mode.heardAt = state.now;
+  mode.lastContact = state.now;
   requestChunks(state, message.from, progress, out);
 }
 
@@ -43,15 +43,15 @@ export function onSnapshotProgress(state: RaftState, message: SnapshotProgress, 
 export function onSnapshotGone(state: RaftState, member: MemberId, meta: SnapshotMeta, out: Output): void {
   const progress = state.role.kind === "leader" ? state.role.progress.get(member) : undefined;
   if (progress?.mode.kind !== "snapshot" || progress.mode.meta.index !== meta.index) return;
-  if (takeNewest(state, progress)) requestChunks(state, member, progress, out);
+  if (switchToNewest(state, progress)) requestChunks(state, member, progress, out);
 }
 
 /** @returns false if there is no newer snapshot than the one being sent */
-function takeNewest(state: RaftState, progress: Progress): boolean {
+function switchToNewest(state: RaftState, progress: Progress): boolean {
   const newest = snapshotToSend(state, progress);
   const { mode } = progress;
   if (mode.kind !== "snapshot" || newest === null || newest.index <= mode.meta.index) return false;
-  startSnapshotMode(progress, newest, state.now);
+  becomeSnapshot(progress, newest, state.now);
   return true;
 }
 
@@ -88,9 +88,9 @@ export function requestChunks(state: RaftState, member: MemberId, progress: Prog
 
 /** On the follower: accepts chunks in order, and responds to any other chunk with the expected offset. */
 export function onSnapshotChunk(state: RaftState, message: SnapshotChunk, out: Output): void {
-  hearLeader(state, message.from, out);
-  askAtFirst(state, message.from, out);
-  if (mayNotPromise(state)) return;
+  onLeaderContact(state, message.from, out);
+  requestRepairOnce(state, message.from, out);
+  if (mustNotAcknowledge(state)) return;
   const { meta } = message;
   // The log already contains the snapshot's entries and must be retained (figure 13, step 6).
   if (meta.index <= state.commit || termAt(state.log, meta.index) === meta.term) {
@@ -99,12 +99,12 @@ export function onSnapshotChunk(state: RaftState, message: SnapshotChunk, out: O
     acknowledge(state, message.from, state.commit);
     return;
   }
-  if (meta.index <= promisedTo(state) && differs(state, meta.index, meta.term)) {
-    refuse(state, message.from, meta.index, out);
+  if (meta.index <= knownCommitIndex(state) && conflictsAt(state, meta.index, meta.term)) {
+    reportConflict(state, message.from, meta.index, out);
     return;
   }
-  if (!mayStoreSnapshot(state)) {
-    sendDurable(state, progressOf(state, message.from, meta, 0));
+  if (!prepareToStoreSnapshot(state)) {
+    sendDurable(state, progressMessage(state, message.from, meta, 0));
     return;
   }
   if (!isReceiving(state, meta) || state.receiving?.digest !== message.digest) {
@@ -167,7 +167,7 @@ export function onSnapshotSaved(state: RaftState, meta: SnapshotMeta): void {
 export function onCompact(state: RaftState, upTo: LogIndex): void {
   assert(upTo <= (state.snapshot?.index ?? 0), "cannot compact entries that no snapshot covers", { upTo });
   compactTo(state.log, upTo);
-  noteCompacted(state, state.log.baseIndex);
+  trackCompacted(state, state.log.baseIndex);
 }
 
 /** Returns up to SENT_SNAPSHOTS_MAX snapshots that are being sent to live followers, newest first. */
@@ -179,12 +179,12 @@ export function snapshotsBeingSent(state: RaftState): readonly LogIndex[] {
 }
 
 /** Returns the lowest index after which a live follower still needs entries, or null if there is none. */
-export function neededFrom(state: RaftState): LogIndex | null {
-  const kept = new Set(snapshotsBeingSent(state));
+export function lowestNeededIndex(state: RaftState): LogIndex | null {
+  const pinned = new Set(snapshotsBeingSent(state));
   let lowest: LogIndex | null = null;
   for (const { mode, match } of liveFollowers(state)) {
     const from = mode.kind === "snapshot" ? mode.meta.index : match;
-    const isKnown = mode.kind === "snapshot" ? kept.has(from) : from > 0;
+    const isKnown = mode.kind === "snapshot" ? pinned.has(from) : from > 0;
     if (isKnown && from >= state.log.baseIndex && (lowest === null || from < lowest)) lowest = from;
   }
   return lowest;
@@ -193,7 +193,7 @@ export function neededFrom(state: RaftState): LogIndex | null {
 function liveFollowers(state: RaftState): readonly Progress[] {
   if (state.role.kind !== "leader") return [];
   return [...state.role.progress.values()].filter(
-    ({ heardAt }) => state.now - heardAt <= state.tuning.laggardTicks,
+    ({ lastContact }) => state.now - lastContact <= state.tuning.laggardTicks,
   );
 }
 
@@ -217,9 +217,14 @@ function beginReceive(state: RaftState, message: SnapshotChunk, out: Output): vo
 }
 
 function sendProgress(state: RaftState, to: MemberId, meta: SnapshotMeta, offset: number, out: Output): void {
-  out.messages.push(progressOf(state, to, meta, offset));
+  out.messages.push(progressMessage(state, to, meta, offset));
 }
 
-function progressOf(state: RaftState, to: MemberId, meta: SnapshotMeta, offset: number): SnapshotProgress {
+function progressMessage(
+  state: RaftState,
+  to: MemberId,
+  meta: SnapshotMeta,
+  offset: number,
+): SnapshotProgress {
   return { kind: "snapshot-progress", from: state.self, to, term: state.term, index: meta.index, offset };
 }

@@ -3,7 +3,7 @@
 import type { Random } from "../../kernel/ports.ts";
 import { below, between, chance, pick, seededRandom } from "../../kernel/random.ts";
 import type { Machine } from "../machines/machine.ts";
-import type { Life } from "../virtual/event-loop.ts";
+import type { Incarnation } from "../virtual/event-loop.ts";
 import type { Range } from "../virtual/sim-disk.ts";
 import type { ClusterWorld } from "../world.ts";
 import type { FaultKind } from "./names.ts";
@@ -21,7 +21,7 @@ export interface FaultyCluster {
 const SLOW_DISK_MS: Range = { low: 20, high: 400 };
 const CLOCK_JUMPS_MS = [1_000, 60_000, 3_600_000, 86_400_000];
 
-interface Happening {
+interface Injection {
   readonly cluster: FaultyCluster;
   /** The machines that the test named, if any. */
   readonly on: readonly string[];
@@ -29,54 +29,54 @@ interface Happening {
   /** Picks the targets when the test named none. */
   readonly random: Random;
   /** Makes all other choices, so that naming the targets does not change them. */
-  readonly how: Random;
+  readonly detailRandom: Random;
 }
 
 /** The machines that a fault affected, and the function that reverts it. */
-interface Damage {
+interface ActiveFault {
   readonly on: readonly string[];
   end?(): void;
 }
 
-type Kind = (happening: Happening) => Damage;
+type Injector = (injection: Injection) => ActiveFault;
 
-const KINDS: Readonly<Record<FaultKind, Kind>> = {
-  "leader dies": (happening) => {
-    const { cluster, on } = happening;
+const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
+  "leader dies": (injection) => {
+    const { cluster, on } = injection;
     const leader = on.length === 0 ? cluster.world.leader() : undefined;
-    return down(leader === undefined ? machinesOf(happening, cluster.world.masters) : [leader], kill);
+    return takeDown(leader === undefined ? pickTargets(injection, cluster.world.masters) : [leader], kill);
   },
-  "master dies": (happening) => down(machinesOf(happening, happening.cluster.world.masters), kill),
-  "agent lost": (happening) =>
-    down(machinesOf(happening, happening.cluster.world.agents), (machine) => machine.losePower()),
-  "agent restarts": (happening) => down(machinesOf(happening, happening.cluster.world.agents), kill),
+  "master dies": (injection) => takeDown(pickTargets(injection, injection.cluster.world.masters), kill),
+  "agent lost": (injection) =>
+    takeDown(pickTargets(injection, injection.cluster.world.agents), (machine) => machine.losePower()),
+  "agent restarts": (injection) => takeDown(pickTargets(injection, injection.cluster.world.agents), kill),
   partition,
-  "scheduler cut off": (happening) => {
-    const { on, cluster, random } = happening;
-    return cutOff(cluster, on.length > 0 ? on : [oneScheduler(cluster, random)]);
+  "scheduler cut off": (injection) => {
+    const { on, cluster, random } = injection;
+    return isolate(cluster, on.length > 0 ? on : [pickScheduler(cluster, random)]);
   },
-  "slow disk": (happening) => {
-    const { cluster } = happening;
-    const machines = machinesOf(happening, cluster.world.masters);
+  "slow disk": (injection) => {
+    const { cluster } = injection;
+    const machines = pickTargets(injection, cluster.world.masters);
     for (const { disk } of machines) disk.setFaults({ latencyMs: SLOW_DISK_MS, syncLatencyMs: SLOW_DISK_MS });
-    const mend = (machine: Machine): void => {
+    const restore = (machine: Machine): void => {
       const latency = cluster.world.diskLatency(machine);
       machine.disk.setFaults({ latencyMs: { low: 0, high: 0 }, syncLatencyMs: latency });
     };
-    return { on: namesOf(machines), end: () => machines.forEach(mend) };
+    return { on: namesOf(machines), end: () => machines.forEach(restore) };
   },
-  "busy machine": (happening) => {
-    const machines = machinesOf(happening, [
-      ...happening.cluster.world.masters,
-      ...happening.cluster.world.agents,
+  "busy machine": (injection) => {
+    const machines = pickTargets(injection, [
+      ...injection.cluster.world.masters,
+      ...injection.cluster.world.agents,
     ]);
-    for (const machine of machines) machine.pause(happening.lastsMs);
+    for (const machine of machines) machine.pause(injection.lastsMs);
     return { on: namesOf(machines) };
   },
-  "clock jump": (happening) => {
-    const { cluster, how } = happening;
-    const machines = machinesOf(happening, [...cluster.world.masters, ...cluster.world.agents]);
-    const jumpMs = pick(how, CLOCK_JUMPS_MS) * (chance(how, 1 / 2) ? 1 : -1);
+  "clock jump": (injection) => {
+    const { cluster, detailRandom } = injection;
+    const machines = pickTargets(injection, [...cluster.world.masters, ...cluster.world.agents]);
+    const jumpMs = pick(detailRandom, CLOCK_JUMPS_MS) * (chance(detailRandom, 1 / 2) ? 1 : -1);
     const step = (ms: number): void => {
       for (const { oscillator } of machines) oscillator.wallOffsetMs += ms;
     };
@@ -91,7 +91,7 @@ const KINDS: Readonly<Record<FaultKind, Kind>> = {
     return { on: [host] };
   },
   "scheduler dies": ({ cluster, on, random }) => {
-    const name = on[0] ?? oneScheduler(cluster, random);
+    const name = on[0] ?? pickScheduler(cluster, random);
     return { on: [name], end: cluster.killScheduler(name) };
   },
 };
@@ -101,17 +101,17 @@ export function scheduleFault(
   cluster: FaultyCluster,
   planned: PlannedFault,
   seed: string,
-  happened: (fault: PlannedFault) => void,
+  onInjected: (fault: PlannedFault) => void,
 ): void {
   const { loop, trace } = cluster.world;
-  const { name, atMs, lastsMs } = planned;
-  const life: Life = { name: "faults", alive: true };
+  const { name, atMs, durationMs: lastsMs } = planned;
+  const life: Incarnation = { name: "faults", alive: true };
   loop.schedule(atMs * 1_000, life, () => {
     const random = seededRandom(`${seed} ${name} ${atMs} whom`);
-    const how = seededRandom(`${seed} ${name} ${atMs} how`);
-    const { on, end } = KINDS[name]({ cluster, on: planned.on, lastsMs, random, how });
+    const detailRandom = seededRandom(`${seed} ${name} ${atMs} how`);
+    const { on, end } = INJECTORS[name]({ cluster, on: planned.on, lastsMs, random, detailRandom });
     trace.line("faults", `${name}: ${on.join(" ")}`);
-    happened({ ...planned, on });
+    onInjected({ ...planned, on });
     if (end === undefined) return;
     loop.schedule(lastsMs * 1_000, life, () => {
       trace.line("faults", `over: ${name}: ${on.join(" ")}`);
@@ -121,7 +121,7 @@ export function scheduleFault(
 }
 
 /** @throws Error if there is no scheduler */
-function oneScheduler(cluster: FaultyCluster, random: Random): string {
+function pickScheduler(cluster: FaultyCluster, random: Random): string {
   const names = cluster.schedulers();
   if (names.length === 0) throw new Error("no scheduler is running inside the simulation");
   return pick(random, names);
@@ -131,13 +131,13 @@ function kill(machine: Machine): void {
   machine.kill();
 }
 
-function down(machines: readonly Machine[], end: (machine: Machine) => void): Damage {
+function takeDown(machines: readonly Machine[], end: (machine: Machine) => void): ActiveFault {
   for (const machine of machines) end(machine);
   return { on: namesOf(machines), end: () => machines.forEach((machine) => void machine.start()) };
 }
 
 /** Returns the named machines, or a random one. @throws Error if there is no machine or a name is unknown */
-function machinesOf({ on, random }: Happening, machines: readonly Machine[]): readonly Machine[] {
+function pickTargets({ on, random }: Injection, machines: readonly Machine[]): readonly Machine[] {
   if (machines.length === 0) throw new Error("there is no machine for this fault");
   if (on.length === 0) return [pick(random, machines)];
   checkNames(on, namesOf(machines));
@@ -155,19 +155,19 @@ function namesOf(machines: readonly Machine[]): readonly string[] {
 }
 
 /** Splits the network in two. One side has a minority of the masters and a random subset of the other hosts. */
-function partition({ cluster, on, random }: Happening): Damage {
-  if (on.length > 0) return cutOff(cluster, on);
+function partition({ cluster, on, random }: Injection): ActiveFault {
+  if (on.length > 0) return isolate(cluster, on);
   const { masters, agents } = cluster.world;
-  const few = between(random, 1, Math.max(1, Math.floor((masters.length - 1) / 2)));
+  const minority = between(random, 1, Math.max(1, Math.floor((masters.length - 1) / 2)));
   const first = below(random, masters.length);
-  const side = Array.from({ length: few }, (_, i) => masters[(first + i) % masters.length]);
+  const side = Array.from({ length: minority }, (_, i) => masters[(first + i) % masters.length]);
   const others = [...namesOf(agents), ...cluster.schedulers()].filter(() => chance(random, 1 / 3));
-  return cutOff(cluster, [...side.flatMap((machine) => machine?.name ?? []), ...others]);
+  return isolate(cluster, [...side.flatMap((machine) => machine?.name ?? []), ...others]);
 }
 
 /** Partitions the named hosts from all others. */
-function cutOff(cluster: FaultyCluster, names: readonly string[]): Damage {
+function isolate(cluster: FaultyCluster, names: readonly string[]): ActiveFault {
   const { network, masters, agents } = cluster.world;
   checkNames(names, [...namesOf(masters), ...namesOf(agents), ...cluster.schedulers()]);
-  return { on: names, end: network.part(new Set(names)) };
+  return { on: names, end: network.partition(new Set(names)) };
 }

@@ -3,7 +3,7 @@ import type { Fault } from "../types.ts";
 import { FAULT_KINDS, FAULT_NAMES } from "./plan.ts";
 
 /** @throws Error that describes the syntax */
-export function faultOfWords(line: string): Fault {
+export function parseFault(line: string): Fault {
   const text = line.trim().replace(/\s+/g, " ");
   const fault = [...FAULT_NAMES, ...FAULT_KINDS].find((name) => text.toLowerCase().startsWith(name));
   const rest = fault === undefined ? null : /^(?: on (.+?))?(?: for (.+))?$/.exec(text.slice(fault.length));
@@ -11,6 +11,6 @@ export function faultOfWords(line: string): Fault {
     throw new Error(
       `unknown fault "${text}"; expected one of these, optionally followed by "on a3" or "for 30s": ${FAULT_NAMES.join(", ")}`,
     );
-  const [, on, span] = rest;
-  return { fault, ...(on === undefined ? {} : { on }), ...(span === undefined ? {} : { for: span }) };
+  const [, on, duration] = rest;
+  return { fault, ...(on === undefined ? {} : { on }), ...(duration === undefined ? {} : { for: duration }) };
 }

@@ -4,18 +4,18 @@ import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
 import type { Resource } from "../../contract/types.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import { seededRandom } from "../../kernel/random.ts";
-import type { Life } from "../virtual/event-loop.ts";
+import type { Incarnation } from "../virtual/event-loop.ts";
 import { steadyMs } from "../virtual/sim-clock.ts";
-import { type RuntimeParts, SimRuntime } from "../virtual/sim-runtime.ts";
+import { SimRuntime, type SimRuntimeOptions } from "../virtual/sim-runtime.ts";
 import { SimVolumes } from "../virtual/sim-volumes.ts";
-import { Machine, type WorldParts } from "./machine.ts";
+import { type ClusterEnvironment, Machine } from "./machine.ts";
 import { membersOf } from "./master-machine.ts";
 
 const HTTP_PORT = 5051;
 const MISCONFIGURED_CPUS = 0.1;
 
-export interface AgentParts
-  extends Pick<RuntimeParts, "name" | "observer" | "faults" | "conduct">,
+export interface AgentMachineOptions
+  extends Pick<SimRuntimeOptions, "name" | "observer" | "faults" | "behavior">,
     Pick<AgentOptions, "fetcher" | "networks" | "probes"> {
   /** The agent's resources, attributes and domain. */
   readonly info: Omit<AgentSettings["info"], "hostname" | "port" | "id">;
@@ -30,12 +30,12 @@ export class AgentMachine extends Machine {
   /** If set, the agent starts with fewer resources than its tasks may be using. */
   isMisconfigured = false;
   /** Number of times that the master rejected the misconfigured agent. */
-  refusals = 0;
+  rejections = 0;
   readonly runtime: SimRuntime;
   readonly volumes: SimVolumes;
-  readonly #parts: AgentParts;
+  readonly #parts: AgentMachineOptions;
 
-  constructor(name: string, world: WorldParts, parts: AgentParts) {
+  constructor(name: string, world: ClusterEnvironment, parts: AgentMachineOptions) {
     super(name, world);
     const { options, loop } = world;
     this.#parts = parts;
@@ -44,7 +44,7 @@ export class AgentMachine extends Machine {
       machine: name,
       loop,
       random: seededRandom(`${options.seed} runtime ${name}`),
-      ...{ name: parts.name, observer: parts.observer, faults: parts.faults, conduct: parts.conduct },
+      ...{ name: parts.name, observer: parts.observer, faults: parts.faults, behavior: parts.behavior },
     });
   }
 
@@ -53,7 +53,7 @@ export class AgentMachine extends Machine {
     this.runtime.loseAll();
   }
 
-  protected run(life: Life, clock: Clock, random: Random): void {
+  protected run(life: Incarnation, clock: Clock, random: Random): void {
     const { options, network } = this.world;
     const { fetcher, networks, probes } = this.#parts;
     const agent = createAgent({
@@ -70,28 +70,28 @@ export class AgentMachine extends Machine {
       },
       volumes: this.volumes.mount(life),
       ...{ fetcher, networks, probes },
-      tracer: this.tracer(),
+      logger: this.logger(),
       masters: membersOf(options).map(({ apiAddress }) => apiAddress),
       version: "0.0.0",
       settings: this.#settings(),
-      onEnd: ({ reason, refused }) => {
+      onExit: ({ reason, refused }) => {
         if (refused !== true || !this.isMisconfigured) {
-          this.ended(life, reason);
+          this.exited(life, reason);
           return;
         }
-        this.refusals += 1;
+        this.rejections += 1;
         this.kill();
       },
     });
     this.agent = agent;
-    agent.start().catch((error: unknown) => this.ended(life, String(error)));
+    agent.start().catch((error: unknown) => this.exited(life, String(error)));
   }
 
   protected async close(): Promise<void> {
     await this.agent?.stop();
   }
 
-  protected forget(): void {
+  protected releaseProcess(): void {
     this.agent = null;
   }
 

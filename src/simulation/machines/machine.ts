@@ -1,13 +1,13 @@
 // Base class of simulated machines: the disk and clocks, which outlive a process, and the process lifecycle. The
 // process itself runs production code.
 import type { Api, ApiOptions } from "../../api/types.ts";
-import type { Clock, Random, Tracer } from "../../kernel/ports.ts";
+import type { Clock, Logger, Random } from "../../kernel/ports.ts";
 import { below, seededRandom } from "../../kernel/random.ts";
 import type { LogLimits } from "../../log/index.ts";
 import type { RaftTuning } from "../../raft/index.ts";
 import type { Settings } from "../../state/commands.ts";
 import type { Policy } from "../../state/policy.ts";
-import type { EventLoop, Life } from "../virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../virtual/event-loop.ts";
 import { type Oscillator, SimClock } from "../virtual/sim-clock.ts";
 import { type DiskFaults, SimDisk } from "../virtual/sim-disk.ts";
 import type { SimNetwork } from "../virtual/sim-network.ts";
@@ -35,39 +35,39 @@ export interface ClusterOptions extends HardwareOptions {
   readonly snapshotIntervalEntries: number;
 }
 
-export interface MasterFronts {
+export interface MasterListeners {
   /** The real `host:port` of a master's API. */
   address(name: string): string;
   /** Resolves when the API accepts requests. */
-  open(name: string, parts: Pick<ApiOptions, "master" | "clock" | "random" | "tracer">): Promise<Api>;
+  open(name: string, parts: Pick<ApiOptions, "master" | "clock" | "random" | "logger">): Promise<Api>;
 }
 
 /** The environment of any machine. */
-export interface Surroundings {
+export interface MachineEnvironment {
   readonly options: HardwareOptions;
   readonly loop: EventLoop;
   readonly network: SimNetwork;
   readonly trace: Trace;
   /** Called just before a process is terminated, while its state can still be inspected. */
-  ending?(machine: Machine<Surroundings>): void;
+  onTerminating?(machine: Machine<MachineEnvironment>): void;
   /** Called when a process exits without having been killed. */
-  endedByItself(machine: Machine<Surroundings>, reason: string): void;
+  onUnexpectedExit(machine: Machine<MachineEnvironment>, reason: string): void;
 }
 
 /** The environment of a machine in a cluster. */
-export interface WorldParts extends Surroundings {
+export interface ClusterEnvironment extends MachineEnvironment {
   readonly options: ClusterOptions;
   /** Exposes the masters on real ports. Without it, they are reachable only inside the simulation. */
-  readonly front?: MasterFronts;
-  endedByItself(machine: Machine, reason: string): void;
+  readonly listeners?: MasterListeners;
+  onUnexpectedExit(machine: Machine, reason: string): void;
 }
 
 /** A host with at most one process. */
-export abstract class Machine<World extends Surroundings = WorldParts> {
+export abstract class Machine<World extends MachineEnvironment = ClusterEnvironment> {
   readonly name: string;
   readonly disk: SimDisk;
   readonly oscillator: Oscillator;
-  life: Life | null = null;
+  life: Incarnation | null = null;
   /** The machine has failed permanently and is never restarted. */
   isAbandoned = false;
   /** The simulator injects occasional disk errors. */
@@ -76,10 +76,10 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
   hasFailed = false;
   protected readonly world: World;
   /** One entry per thread of the running process. `life` is the main thread. */
-  #threads: readonly Life[] = [];
+  #threads: readonly Incarnation[] = [];
   #starts = 0;
   /** The process that is shutting down, if any. */
-  #stopping: Life | null = null;
+  #stopping: Incarnation | null = null;
 
   constructor(name: string, world: World) {
     const { options, loop } = world;
@@ -103,12 +103,12 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
 
   start(): void {
     if (this.life !== null) return;
-    const life: Life = { name: this.name, alive: true };
+    const life: Incarnation = { name: this.name, alive: true };
     this.life = life;
     this.#threads = [life];
     this.#starts += 1;
     this.world.trace.line(this.name, "process started");
-    this.world.network.isLit(this.name);
+    this.world.network.poweredOn(this.name);
     const random = seededRandom(`${this.world.options.seed} process ${this.name} ${this.#starts}`);
     const clock = new SimClock({ loop: this.world.loop, life, oscillator: this.oscillator, random });
     this.run(life, clock, random);
@@ -153,7 +153,7 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
       this.kill();
       stopped();
     };
-    this.close().then(onStopped, (error: unknown) => this.ended(life, String(error)));
+    this.close().then(onStopped, (error: unknown) => this.exited(life, String(error)));
   }
 
   losePower(): void {
@@ -161,40 +161,40 @@ export abstract class Machine<World extends Surroundings = WorldParts> {
     this.world.trace.line(this.name, "power lost");
     if (life !== null) {
       this.#end();
-      for (const thread of this.#threads) this.world.network.wentDark(this.name, thread);
+      for (const thread of this.#threads) this.world.network.poweredOff(this.name, thread);
     }
     this.disk.crash();
   }
 
   /** Adds a thread to the process. It can be blocked while the main thread keeps running. */
-  protected thread(): Life {
-    const thread: Life = { name: this.name, alive: true };
+  protected thread(): Incarnation {
+    const thread: Incarnation = { name: this.name, alive: true };
     this.#threads = [...this.#threads, thread];
     return thread;
   }
 
-  protected abstract run(life: Life, clock: Clock, random: Random): void;
-  protected abstract forget(): void;
+  protected abstract run(life: Incarnation, clock: Clock, random: Random): void;
+  protected abstract releaseProcess(): void;
   protected abstract close(): Promise<void>;
 
-  protected ended(life: Life, reason: string): void {
+  protected exited(life: Incarnation, reason: string): void {
     if (!life.alive) return;
-    this.world.endedByItself(this, reason);
+    this.world.onUnexpectedExit(this, reason);
     this.kill();
   }
 
-  protected tracer(): Tracer {
+  protected logger(): Logger {
     const line =
       (level: string) =>
-      (event: string, facts: Readonly<Record<string, unknown>> = {}): void =>
-        this.world.trace.line(this.name, event, () => ({ level, ...facts }));
+      (event: string, fields: Readonly<Record<string, unknown>> = {}): void =>
+        this.world.trace.line(this.name, event, () => ({ level, ...fields }));
     return { debug: line("debug"), info: line("info"), warn: line("warn"), error: line("error") };
   }
 
   #end(): void {
-    this.world.ending?.(this);
+    this.world.onTerminating?.(this);
     for (const thread of this.#threads) thread.alive = false;
     this.life = null;
-    this.forget();
+    this.releaseProcess();
   }
 }

@@ -1,6 +1,6 @@
 // The API of a simulated master, without HTTP. Agent sessions use the production code; frameworks exchange frames.
 import { AgentSessions } from "../../api/agents/sessions.ts";
-import type { ApiBasics } from "../../api/basics.ts";
+import type { BaseContext } from "../../api/basics.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { EffectSink } from "../../master/types.ts";
 import type { Effect } from "../../state/effects.ts";
@@ -8,16 +8,18 @@ import { AGENT_PORT } from "./ports.ts";
 import { SchedulerServer } from "./scheduler-server.ts";
 import { StoreServer } from "./store-server.ts";
 
-export class MasterEdge implements EffectSink {
+export class SimMasterApi implements EffectSink {
   readonly agents: AgentSessions;
   readonly frameworks: SchedulerServer;
   readonly stores: StoreServer;
   #leading = false;
 
-  constructor(parts: Pick<ApiBasics, "master" | "clock" | "random" | "tracer"> & { readonly name: string }) {
+  constructor(
+    parts: Pick<BaseContext, "master" | "clock" | "random" | "logger"> & { readonly name: string },
+  ) {
     const { name, ...ports } = parts;
     const advertised = { id: name, host: name, port: AGENT_PORT, version: "0.0.0" };
-    const context: ApiBasics = {
+    const context: BaseContext = {
       ...ports,
       limits: { streamUnsentBytesMax: 1 << 24, requestBodyBytesMax: 1 << 23, operatorStreamsMax: 1 },
       flags: {},

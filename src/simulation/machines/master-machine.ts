@@ -1,14 +1,14 @@
 // A machine that runs a master with its log on the simulated disk.
 import type { Api } from "../../api/types.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
-import type { Clock, Network, Random, Tracer } from "../../kernel/ports.ts";
+import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
 import { readHardStateFile } from "../../log/index.ts";
 import { createMaster, type MasterMember, type MasterOptions } from "../../master/master.ts";
 import { ECHO } from "../virtual/echo-compressor.ts";
-import type { Life } from "../virtual/event-loop.ts";
+import type { Incarnation } from "../virtual/event-loop.ts";
 import { SimClock } from "../virtual/sim-clock.ts";
-import { type ClusterOptions, Machine, type MasterFronts } from "./machine.ts";
-import { MasterEdge } from "./master-edge.ts";
+import { type ClusterOptions, Machine, type MasterListeners } from "./machine.ts";
+import { SimMasterApi } from "./master-edge.ts";
 import { AGENT_PORT, FRAMEWORK_PORT, RAFT_PORT, SDK_PORT, STORE_PORT } from "./ports.ts";
 
 export const LOG_DIRECTORY = "log";
@@ -16,19 +16,19 @@ export const LOG_DIRECTORY = "log";
 /** Log events that mark a role change: the Raft role, and readiness to accept commands. */
 const ROLE_EVENTS: ReadonlySet<string> = new Set(["raft.role", "leading"]);
 
-type FrontParts = Parameters<MasterFronts["open"]>[1];
+type ListenerDeps = Parameters<MasterListeners["open"]>[1];
 
 /** @param front supplies the real API addresses, if the masters are exposed */
 export function membersOf(
   options: Pick<ClusterOptions, "masters">,
-  front?: Pick<MasterFronts, "address">,
+  listeners?: Pick<MasterListeners, "address">,
 ): readonly MasterMember[] {
   return Array.from({ length: options.masters }, (_, i) => {
     const name = `m${i + 1}`;
     return {
       id: asId<MemberId>(name),
       raftAddress: `${name}:${RAFT_PORT}`,
-      apiAddress: front?.address(name) ?? `${name}:${AGENT_PORT}`,
+      apiAddress: listeners?.address(name) ?? `${name}:${AGENT_PORT}`,
     };
   });
 }
@@ -36,7 +36,7 @@ export function membersOf(
 export class MasterMachine extends Machine {
   master: Awaited<ReturnType<typeof createMaster>> | null = null;
   /** The thread that runs the state machine and the API. The main thread runs Raft and the log. */
-  #deciding: Life | null = null;
+  #stateThread: Incarnation | null = null;
   /** The role may have changed since the checkers last ran. */
   roleChanged = false;
   /** The master was restarted with an empty disk and waits for an operator to add it to the cluster. */
@@ -57,7 +57,7 @@ export class MasterMachine extends Machine {
   loseData(loss: "sector" | "all"): void {
     this.losePower();
     if (loss === "all") this.disk.wipe();
-    const where = loss === "all" ? "everything" : this.disk.rot();
+    const where = loss === "all" ? "everything" : this.disk.corruptSector();
     this.world.trace.line(this.name, `lost ${where}`);
     this.hasFailed = true;
     if (where !== null) this.damage = loss === "all" ? "amnesia" : "suspected";
@@ -65,21 +65,21 @@ export class MasterMachine extends Machine {
 
   override kill(): void {
     super.kill();
-    void this.#lookWhetherHealed();
+    void this.#checkRepairDurable();
   }
 
   override losePower(): void {
     super.losePower();
-    void this.#lookWhetherHealed();
+    void this.#checkRepairDurable();
   }
 
   /** Blocks the state machine thread for `ms`. Raft and the log keep running. */
-  beBusy(ms: number): void {
-    const deciding = this.#deciding;
-    if (this.life === null || deciding === null) return;
+  blockStateThread(ms: number): void {
+    const stateThread = this.#stateThread;
+    if (this.life === null || stateThread === null) return;
     const { loop, trace } = this.world;
     trace.line(this.name, `busy for ${ms} ms`);
-    deciding.pausedUntil = Math.max(deciding.pausedUntil ?? 0, loop.now + ms * 1_000);
+    stateThread.pausedUntil = Math.max(stateThread.pausedUntil ?? 0, loop.now + ms * 1_000);
   }
 
   /** Replaces the machine with an empty one of the same name. */
@@ -93,33 +93,33 @@ export class MasterMachine extends Machine {
     this.start();
   }
 
-  protected run(life: Life, clock: Clock, random: Random): void {
-    this.#boot(life, clock, random).catch((error: unknown) => this.ended(life, String(error)));
+  protected run(life: Incarnation, clock: Clock, random: Random): void {
+    this.#boot(life, clock, random).catch((error: unknown) => this.exited(life, String(error)));
   }
 
   protected async close(): Promise<void> {
     await this.master?.stop();
   }
 
-  protected forget(): void {
+  protected releaseProcess(): void {
     this.master = null;
     void this.#api?.close();
     this.#api = null;
   }
 
-  async #boot(life: Life, clock: Clock, random: Random): Promise<void> {
+  async #boot(life: Incarnation, clock: Clock, random: Random): Promise<void> {
     const { options, network } = this.world;
-    const tracer = this.#watched(this.tracer());
-    const deciding = this.thread();
-    this.#deciding = deciding;
-    const decidingClock = new SimClock({
+    const logger = this.#observe(this.logger());
+    const stateThread = this.thread();
+    this.#stateThread = stateThread;
+    const stateClock = new SimClock({
       loop: this.world.loop,
-      life: deciding,
+      life: stateThread,
       oscillator: this.oscillator,
       random,
     });
-    const port = network.port(this.name, deciding);
-    const members = membersOf(options, this.world.front);
+    const port = network.port(this.name, stateThread);
+    const members = membersOf(options, this.world.listeners);
     // Assume the worst: if opening the log is interrupted, it is unknown whether the corruption was detected.
     const isSuspected = this.damage === "suspected";
     if (isSuspected) this.damage = "healing";
@@ -131,14 +131,14 @@ export class MasterMachine extends Machine {
       clusterName: "simulated",
       settings: options.settings,
       policy: () => options.policy,
-      clock: decidingClock,
+      clock: stateClock,
       random,
       network: network.port(this.name, life),
       disk: this.disk.mount(),
       directory: LOG_DIRECTORY,
       ...(options.archive === null ? {} : { archive: { ...options.archive, clock, compressor: ECHO } }),
-      tracer,
-      onFatal: (reason) => this.ended(life, reason),
+      logger,
+      onFatal: (reason) => this.exited(life, reason),
       tuning: {
         raft: options.raft,
         log: options.log,
@@ -146,26 +146,31 @@ export class MasterMachine extends Machine {
       },
     };
     const master = await createMaster(masterOptions, clock);
-    const parts = { master, clock: decidingClock, random, tracer };
-    if (this.world.front === undefined) await this.#listen(parts, port);
-    else await this.#serve(this.world.front, parts, port, life);
-    if (isSuspected && !this.#foundDamage && !(await this.#isHealing())) this.damage = "none";
+    const parts = { master, clock: stateClock, random, logger };
+    if (this.world.listeners === undefined) await this.#listen(parts, port);
+    else await this.#serve(this.world.listeners, parts, port, life);
+    if (isSuspected && !this.#foundDamage && !(await this.#isRepairing())) this.damage = "none";
     this.master = master;
     await master.start();
   }
 
-  async #listen(parts: FrontParts, port: Network): Promise<void> {
-    const edge = new MasterEdge({ ...parts, name: this.name });
-    parts.master.attach(edge);
-    void port.listen(`${this.name}:${SDK_PORT}`, (connection) => edge.frameworks.accept(connection, true));
-    void port.listen(`${this.name}:${STORE_PORT}`, (connection) => edge.stores.accept(connection));
-    await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => edge.agents.accept(connection));
-    await port.listen(`${this.name}:${FRAMEWORK_PORT}`, (connection) => edge.frameworks.accept(connection));
+  async #listen(parts: ListenerDeps, port: Network): Promise<void> {
+    const api = new SimMasterApi({ ...parts, name: this.name });
+    parts.master.attach(api);
+    void port.listen(`${this.name}:${SDK_PORT}`, (connection) => api.frameworks.accept(connection, true));
+    void port.listen(`${this.name}:${STORE_PORT}`, (connection) => api.stores.accept(connection));
+    await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.agents.accept(connection));
+    await port.listen(`${this.name}:${FRAMEWORK_PORT}`, (connection) => api.frameworks.accept(connection));
   }
 
   /** Frameworks connect over the real network, agents over the simulated one. */
-  async #serve(front: MasterFronts, parts: FrontParts, port: Network, life: Life): Promise<void> {
-    const api = await front.open(this.name, parts);
+  async #serve(
+    listeners: MasterListeners,
+    parts: ListenerDeps,
+    port: Network,
+    life: Incarnation,
+  ): Promise<void> {
+    const api = await listeners.open(this.name, parts);
     if (!life.alive) {
       await api.close();
       return;
@@ -176,28 +181,28 @@ export class MasterMachine extends Machine {
   }
 
   /** The process may have died after it reported the log as repaired but before that was durable. */
-  async #lookWhetherHealed(): Promise<void> {
-    const { newest } = await readHardStateFile(this.disk.asItIs(), LOG_DIRECTORY);
+  async #checkRepairDurable(): Promise<void> {
+    const { newest } = await readHardStateFile(this.disk.inspect(), LOG_DIRECTORY);
     if (this.damage === "none" && newest?.hardState.healing === true) this.damage = "healing";
   }
 
   /** The corrupt hard state slot may have been the one that recorded the end of an earlier repair. */
-  async #isHealing(): Promise<boolean> {
+  async #isRepairing(): Promise<boolean> {
     const { newest } = await readHardStateFile(this.disk.mount(), LOG_DIRECTORY);
     return newest?.hardState.healing === true;
   }
 
-  #watched(tracer: Tracer): Tracer {
+  #observe(logger: Logger): Logger {
     return {
-      ...tracer,
-      info: (event, facts) => {
+      ...logger,
+      info: (event, fields) => {
         if (ROLE_EVENTS.has(event)) this.roleChanged = true;
-        if (event === "raft.log-repaired" || facts?.role === "leader") this.damage = "none";
-        tracer.info(event, facts);
+        if (event === "raft.log-repaired" || fields?.role === "leader") this.damage = "none";
+        logger.info(event, fields);
       },
-      error: (event, facts) => {
+      error: (event, fields) => {
         if (event === "log.damageCut") this.#foundDamage = true;
-        tracer.error(event, facts);
+        logger.error(event, fields);
       },
     };
   }

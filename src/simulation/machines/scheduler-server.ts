@@ -2,15 +2,19 @@
 // with src/api; only streams and requests are replaced.
 import { pack, unpack } from "msgpackr";
 import { masterInfo } from "../../api/advertised.ts";
-import type { ApiBasics } from "../../api/basics.ts";
+import type { BaseContext } from "../../api/basics.ts";
 import { newStreamId } from "../../api/context.ts";
 import { constraintsFromWire } from "../../api/convert/constraints.ts";
-import { frameworkSpec, problemOfFramework, problemOfSuppressed } from "../../api/convert/frameworks.ts";
+import {
+  frameworkSpec,
+  validateFrameworkInfo,
+  validateSuppressedRoles,
+} from "../../api/convert/frameworks.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
-import { commandOf } from "../../api/scheduler/commands.ts";
+import { toCommand } from "../../api/scheduler/commands.ts";
 import { errorEvent, HEARTBEAT, schedulerEvent, subscribedEvent } from "../../api/scheduler/events.ts";
 import { updateCommand } from "../../api/scheduler/update-framework.ts";
-import { problemOfCall } from "../../api/scheduler/validate.ts";
+import { validateSchedulerCall } from "../../api/scheduler/validate.ts";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../contract/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { SchedulerCall, SchedulerEvent } from "../../contract/types.ts";
@@ -26,7 +30,7 @@ export type Encoding = "json" | "protobuf";
 /** From a framework: the call's sequence number, its stream id (null for SUBSCRIBE), the encoding and the body. */
 export type CallFrame = readonly [call: number, stream: string | null, encoding: Encoding, body: Uint8Array];
 /** To a framework: an event, or the response to a call. The text of a 307 is the leader's name, or "". */
-export type AnswerFrame =
+export type ResponseFrame =
   | readonly [kind: "event", stream: string, body: Uint8Array]
   | readonly [kind: "answer", call: number, status: number, text: string];
 
@@ -38,24 +42,24 @@ interface Stream {
   frameworkId: FrameworkId | null;
   isClosed: boolean;
   /** Whether the stream receives heartbeats. */
-  readonly beats: boolean;
+  readonly heartbeats: boolean;
 }
 
 export class SchedulerServer {
-  readonly #context: ApiBasics;
+  readonly #context: BaseContext;
   readonly #waiting = new Map<StreamId, Stream>();
   readonly #byStream = new Map<StreamId, Stream>();
   readonly #byFramework = new Map<FrameworkId, Stream>();
 
-  constructor(context: ApiBasics) {
+  constructor(context: BaseContext) {
     this.#context = context;
   }
 
   /** @param heartbeats whether subscribers on this connection expect heartbeats */
-  accept(connection: Connection, beats = false): ConnectionHandler {
+  accept(connection: Connection, heartbeats = false): ConnectionHandler {
     const streams: Stream[] = [];
     return {
-      onFrame: (frame) => void this.#receive({ connection, beats }, streams, frame),
+      onFrame: (frame) => void this.#receive({ connection, heartbeats }, streams, frame),
       onClose: () => {
         for (const stream of streams) this.#closed(stream);
       },
@@ -83,31 +87,31 @@ export class SchedulerServer {
   }
 
   async #receive(
-    from: Pick<Stream, "connection" | "beats">,
+    from: Pick<Stream, "connection" | "heartbeats">,
     streams: Stream[],
     frame: Uint8Array,
   ): Promise<void> {
     const [number, streamId, encoding, body] = unpack(frame) as CallFrame;
     const reply = ([status, text = ""]: readonly [number, string?]): void =>
       sendTo(from.connection, ["answer", number, status, text]);
-    if (!this.#context.isLeading()) return reply(this.#elsewhere());
+    if (!this.#context.isLeading()) return reply(this.#redirect());
     const decoded = decode(encoding, body);
     if (!decoded.ok) return reply([400, decoded.error]);
-    const problem = problemOfCall(decoded.value);
+    const problem = validateSchedulerCall(decoded.value);
     if (problem !== null) return reply([400, problem]);
-    if (decoded.value.type !== "SUBSCRIBE") return reply(await this.#carryOut(decoded.value, streamId));
+    if (decoded.value.type !== "SUBSCRIBE") return reply(await this.#execute(decoded.value, streamId));
     const stream = this.#newStream(from, encoding);
     streams.push(stream);
-    const refusal = await this.#subscribe(decoded.value, stream);
-    if (refusal !== null) reply(refusal);
+    const rejection = await this.#subscribe(decoded.value, stream);
+    if (rejection !== null) reply(rejection);
   }
 
-  #newStream(from: Pick<Stream, "connection" | "beats">, encoding: Encoding): Stream {
+  #newStream(from: Pick<Stream, "connection" | "heartbeats">, encoding: Encoding): Stream {
     const id = newStreamId(this.#context);
     return { id, ...from, encoding, frameworkId: null, isClosed: false };
   }
 
-  async #carryOut(call: SchedulerCall, streamId: string | null): Promise<readonly [number, string]> {
+  async #execute(call: SchedulerCall, streamId: string | null): Promise<readonly [number, string]> {
     const frameworkId = asId<FrameworkId>(call.framework_id?.value ?? "");
     const state = this.#context.master.state();
     const framework = state.frameworks.get(frameworkId);
@@ -123,7 +127,7 @@ export class SchedulerServer {
 
   #commandOf(call: SchedulerCall, frameworkId: FrameworkId): Result<Command | null, string> {
     const state = this.#context.master.state();
-    if (call.update_framework === undefined) return ok(commandOf(call, frameworkId, state));
+    if (call.update_framework === undefined) return ok(toCommand(call, frameworkId, state));
     return updateCommand(call.update_framework, frameworkId, state.policy.regexLimits);
   }
 
@@ -132,7 +136,7 @@ export class SchedulerServer {
     if (subscribe === undefined) return [400, "Expecting 'subscribe' to be present"];
     const info = subscribe.framework_info;
     const suppressed = subscribe.suppressed_roles ?? [];
-    const problem = problemOfFramework(info) ?? problemOfSuppressed(suppressed, info);
+    const problem = validateFrameworkInfo(info) ?? validateSuppressedRoles(suppressed, info);
     if (problem !== null) return [400, problem];
     const { regexLimits } = this.#context.master.state().policy;
     const constraints = constraintsFromWire(subscribe.offer_constraints, regexLimits);
@@ -166,7 +170,7 @@ export class SchedulerServer {
     }
   }
 
-  #elsewhere(): readonly [number, string] {
+  #redirect(): readonly [number, string] {
     const { role, leader, self } = this.#context.master.status();
     if (role === "leader") return [503, "Master has not finished recovery"];
     return [307, this.#addressOf(leader === self ? null : leader)];
@@ -180,21 +184,21 @@ export class SchedulerServer {
     const stream = this.#waiting.get(streamId);
     this.#waiting.delete(streamId);
     if (stream === undefined || stream.isClosed) {
-      this.#reportGone(frameworkId, streamId);
+      this.#reportDisconnected(frameworkId, streamId);
       return;
     }
     stream.frameworkId = frameworkId;
     this.#byStream.set(streamId, stream);
     this.#byFramework.set(frameworkId, stream);
     send(stream, subscribedEvent(frameworkId, masterInfo(this.#context.advertised())));
-    if (stream.beats) this.#beatLater(stream);
+    if (stream.heartbeats) this.#scheduleHeartbeat(stream);
   }
 
-  #beatLater(stream: Stream): void {
+  #scheduleHeartbeat(stream: Stream): void {
     this.#context.clock.after(HEARTBEAT_INTERVAL_MS, () => {
       if (stream.isClosed) return;
       send(stream, HEARTBEAT);
-      this.#beatLater(stream);
+      this.#scheduleHeartbeat(stream);
     });
   }
 
@@ -211,7 +215,7 @@ export class SchedulerServer {
     const { frameworkId } = stream;
     if (frameworkId === null) return;
     this.#unbind(stream);
-    this.#reportGone(frameworkId, stream.id);
+    this.#reportDisconnected(frameworkId, stream.id);
   }
 
   #unbind(stream: Stream): void {
@@ -222,7 +226,7 @@ export class SchedulerServer {
     }
   }
 
-  #reportGone(frameworkId: FrameworkId, streamId: StreamId): void {
+  #reportDisconnected(frameworkId: FrameworkId, streamId: StreamId): void {
     void this.#context.master.submit({ kind: "disconnect-framework", frameworkId, streamId });
   }
 }
@@ -241,6 +245,6 @@ function send(stream: Stream, event: SchedulerEvent): void {
   sendTo(stream.connection, ["event", stream.id, body]);
 }
 
-function sendTo(connection: Connection, frame: AnswerFrame): void {
+function sendTo(connection: Connection, frame: ResponseFrame): void {
   connection.send(pack(frame));
 }

@@ -5,12 +5,12 @@ import { FrameworkError } from "../../frameworks/sdk/errors.ts";
 import type {
   BodyReader,
   Transport,
-  TransportAnswer,
   TransportRequest,
+  TransportResponse,
 } from "../../frameworks/sdk/outside.ts";
 import type { Clock, Connection, Network } from "../../kernel/ports.ts";
 import { AGENT_PORT, SDK_PORT, STORE_PORT } from "./ports.ts";
-import type { AnswerFrame, CallFrame } from "./scheduler-server.ts";
+import type { CallFrame, ResponseFrame } from "./scheduler-server.ts";
 import { STORES_PATH, type StoreFrame } from "./store-server.ts";
 
 const STREAM_ID = "Mesos-Stream-Id";
@@ -25,13 +25,13 @@ export class SimTransport implements Transport {
     this.#clock = clock;
   }
 
-  request(request: TransportRequest): Promise<TransportAnswer> {
-    const { patienceMs, signal } = request;
+  request(request: TransportRequest): Promise<TransportResponse> {
+    const { patienceMs: timeoutMs, signal } = request;
     return new Promise((resolve, reject) => {
       const exchange = new Exchange(this.#network, request, {
-        head: (answer) => {
+        head: (response) => {
           settled();
-          resolve(answer);
+          resolve(response);
         },
         lost: (reason) => {
           settled();
@@ -40,12 +40,12 @@ export class SimTransport implements Transport {
         },
       });
       this.#open.add(exchange);
-      const giveUp = (): void => exchange.end("called off");
-      const timer = this.#clock.after(patienceMs, () => exchange.end("no answer in time"));
-      signal?.addEventListener("abort", giveUp);
+      const onAbort = (): void => exchange.end("called off");
+      const timer = this.#clock.after(timeoutMs, () => exchange.end("no answer in time"));
+      signal?.addEventListener("abort", onAbort);
       const settled = (): void => {
         timer.cancel();
-        signal?.removeEventListener("abort", giveUp);
+        signal?.removeEventListener("abort", onAbort);
       };
     });
   }
@@ -56,73 +56,73 @@ export class SimTransport implements Transport {
   }
 }
 
-interface Ends {
-  head(answer: TransportAnswer): void;
+interface ExchangeCallbacks {
+  head(response: TransportResponse): void;
   /** Called only if the connection is lost before the response headers arrive. */
   lost(reason: string): void;
 }
 
 /** One request and its response. */
 class Exchange {
-  readonly #ends: Ends;
-  readonly #isOfStore: boolean;
+  readonly #callbacks: ExchangeCallbacks;
+  readonly #isStoreRequest: boolean;
   readonly #connection: Connection;
   #reader: BodyReader | null = null;
   /** Chunks received before a reader was attached. */
   #unread: Uint8Array[] = [];
   #hasHead = false;
   /** Undefined until the response has ended. */
-  #over: { readonly error: Error | undefined } | undefined;
+  #result: { readonly error: Error | undefined } | undefined;
 
   constructor(
     network: Pick<Network, "dial">,
     { master, path, headers, body = "", method }: TransportRequest,
-    ends: Ends,
+    callbacks: ExchangeCallbacks,
   ) {
-    this.#ends = ends;
-    this.#isOfStore = path.startsWith(STORES_PATH);
+    this.#callbacks = callbacks;
+    this.#isStoreRequest = path.startsWith(STORES_PATH);
     const [host] = master.split(":");
-    this.#connection = network.dial(`${host}:${this.#isOfStore ? STORE_PORT : SDK_PORT}`, {
-      onFrame: (frame) => this.#take(unpack(frame) as AnswerFrame),
+    this.#connection = network.dial(`${host}:${this.#isStoreRequest ? STORE_PORT : SDK_PORT}`, {
+      onFrame: (frame) => this.#onFrame(unpack(frame) as ResponseFrame),
       onClose: (reason) => this.end(reason),
     });
-    const question: StoreFrame = [method, path, body];
+    const storeRequest: StoreFrame = [method, path, body];
     const call: CallFrame = [0, headers[STREAM_ID] ?? null, "json", new TextEncoder().encode(body)];
-    this.#connection.send(pack(this.#isOfStore ? question : call));
+    this.#connection.send(pack(this.#isStoreRequest ? storeRequest : call));
   }
 
   end(reason: string): void {
     this.#finish(new Error(reason));
-    if (!this.#hasHead) this.#ends.lost(reason);
+    if (!this.#hasHead) this.#callbacks.lost(reason);
     this.#hasHead = true;
   }
 
   #finish(error: Error | undefined): void {
-    if (this.#over !== undefined) return;
-    this.#over = { error };
+    if (this.#result !== undefined) return;
+    this.#result = { error };
     this.#connection.close();
     this.#reader?.onEnd(error);
   }
 
-  #take(frame: AnswerFrame): void {
-    if (this.#over !== undefined) return;
+  #onFrame(frame: ResponseFrame): void {
+    if (this.#result !== undefined) return;
     if (frame[0] === "event") {
       const [, streamId, body] = frame;
-      this.#tellHead(200, { "mesos-stream-id": streamId });
-      this.#tell(this.#isOfStore ? body : encodeRecord(body));
+      this.#emitHeaders(200, { "mesos-stream-id": streamId });
+      this.#emitBody(this.#isStoreRequest ? body : encodeRecord(body));
       return;
     }
     const [, , status, text] = frame;
-    const isElsewhere = status === 307 && text !== "";
-    this.#tellHead(status, isElsewhere ? { location: `//${text}:${AGENT_PORT}/` } : {});
-    this.#tell(new TextEncoder().encode(text));
+    const isRedirect = status === 307 && text !== "";
+    this.#emitHeaders(status, isRedirect ? { location: `//${text}:${AGENT_PORT}/` } : {});
+    this.#emitBody(new TextEncoder().encode(text));
     this.#finish(undefined);
   }
 
-  #tellHead(status: number, headers: Readonly<Record<string, string>>): void {
+  #emitHeaders(status: number, headers: Readonly<Record<string, string>>): void {
     if (this.#hasHead) return;
     this.#hasHead = true;
-    this.#ends.head({
+    this.#callbacks.head({
       status,
       header: (name) => headers[name],
       read: (reader) => this.#read(reader),
@@ -130,7 +130,7 @@ class Exchange {
     });
   }
 
-  #tell(bytes: Uint8Array): void {
+  #emitBody(bytes: Uint8Array): void {
     if (this.#reader === null) this.#unread.push(bytes);
     else this.#reader.onBytes(bytes);
   }
@@ -138,6 +138,6 @@ class Exchange {
   #read(reader: BodyReader): void {
     this.#reader = reader;
     for (const bytes of this.#unread.splice(0)) reader.onBytes(bytes);
-    if (this.#over !== undefined) reader.onEnd(this.#over.error);
+    if (this.#result !== undefined) reader.onEnd(this.#result.error);
   }
 }

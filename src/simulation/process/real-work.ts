@@ -4,33 +4,33 @@
 /** Matches Node's active resources that are requests and therefore complete eventually. */
 const AWAITED = /Req(Promise|Callback|Wrap|uest)?$/;
 
-export class RealWork {
+export class RealIoTracker {
   /** The kinds of real I/O, in order of first use. */
   readonly used = new Set<string>();
   #open = 0;
-  #mayBeUnderWay = false;
+  #mayBePending = false;
 
   /** Freezes virtual time until the promise settles. @param label reported if two runs differ */
-  during<Value>(what: string, work: Promise<Value>): Promise<Value> {
-    this.used.add(what);
+  track<Value>(label: string, work: Promise<Value>): Promise<Value> {
+    this.used.add(label);
     this.#open += 1;
     return work.finally(() => {
       this.#open -= 1;
-      this.#mayBeUnderWay = true;
+      this.#mayBePending = true;
     });
   }
 
   /** Notes that a process has run and may have started real I/O. */
-  look(): void {
-    this.#mayBeUnderWay = true;
+  markActive(): void {
+    this.#mayBePending = true;
   }
 
-  isUnderWay(): boolean {
+  isPending(): boolean {
     if (this.#open > 0) return true;
-    if (!this.#mayBeUnderWay) return false;
+    if (!this.#mayBePending) return false;
     const found = process.getActiveResourcesInfo().filter((kind) => AWAITED.test(kind));
     if (found.some((kind) => kind.startsWith("FSReq"))) this.used.add("files");
-    this.#mayBeUnderWay = found.length > 0;
-    return this.#mayBeUnderWay;
+    this.#mayBePending = found.length > 0;
+    return this.#mayBePending;
   }
 }

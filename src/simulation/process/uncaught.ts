@@ -2,38 +2,38 @@
 // runner would report them again for every run during shrinking.
 
 const EVENTS = ["unhandledRejection", "uncaughtException"] as const;
-type Listener = (...words: unknown[]) => void;
+type Listener = (...args: unknown[]) => void;
 
 /** Stays attached between runs, because Node exits on an uncaught error that has no listener. */
-const nobody: Listener = () => undefined;
+const ignore: Listener = () => undefined;
 
 class OtherListeners {
   #simulations = 0;
-  #taken: readonly (readonly [(typeof EVENTS)[number], Listener])[] = [];
+  #detached: readonly (readonly [(typeof EVENTS)[number], Listener])[] = [];
 
   async without<Value>(work: () => Promise<Value>): Promise<Value> {
-    if (this.#simulations++ === 0) this.#take();
+    if (this.#simulations++ === 0) this.#detach();
     try {
       return await work();
     } finally {
-      if (--this.#simulations === 0) this.#giveBack();
+      if (--this.#simulations === 0) this.#reattach();
     }
   }
 
-  #take(): void {
-    this.#taken = EVENTS.flatMap((event) =>
+  #detach(): void {
+    this.#detached = EVENTS.flatMap((event) =>
       process
         .listeners(event as "uncaughtException")
         .map((listener) => [event, listener as Listener] as const),
     );
-    for (const [event, listener] of this.#taken) process.off(event, listener);
-    for (const event of EVENTS) process.on(event, nobody);
+    for (const [event, listener] of this.#detached) process.off(event, listener);
+    for (const event of EVENTS) process.on(event, ignore);
   }
 
-  #giveBack(): void {
-    for (const event of EVENTS) process.off(event, nobody);
-    for (const [event, listener] of this.#taken) process.on(event, listener);
-    this.#taken = [];
+  #reattach(): void {
+    for (const event of EVENTS) process.off(event, ignore);
+    for (const [event, listener] of this.#detached) process.on(event, listener);
+    this.#detached = [];
   }
 }
 

@@ -1,15 +1,15 @@
 // A simulated process that runs user code: a scheduler or the test itself. The simulation supplies its clock,
 // randomness, files and transport. The async context determines which process a piece of code belongs to.
 import { AsyncLocalStorage } from "node:async_hooks";
-import type { Outside, OutsideFiles, Transport, TransportAnswer } from "../../frameworks/sdk/outside.ts";
+import type { Platform, PlatformFiles, Transport, TransportResponse } from "../../frameworks/sdk/outside.ts";
 import type { Clock, ConnectionHandler, Network, Random } from "../../kernel/ports.ts";
 import { SimTransport } from "../machines/sdk-transport.ts";
-import type { EventLoop, Life } from "../virtual/event-loop.ts";
+import type { EventLoop, Incarnation } from "../virtual/event-loop.ts";
 import { SimClock } from "../virtual/sim-clock.ts";
 import type { SimNetwork } from "../virtual/sim-network.ts";
-import type { RealWork } from "./real-work.ts";
+import type { RealIoTracker } from "./real-work.ts";
 
-export interface ProcessParts {
+export interface UserProcessOptions {
   /** Also the name of its host. */
   readonly name: string;
   readonly loop: EventLoop;
@@ -18,40 +18,40 @@ export interface ProcessParts {
   readonly random: Random;
   /** Contents by path. The files outlive the process. */
   readonly files: Map<string, string>;
-  readonly realWork: RealWork;
+  readonly realIo: RealIoTracker;
 }
 
 const current = new AsyncLocalStorage<UserProcess | undefined>();
 
 /** Returns the process that the calling code belongs to, or undefined outside a simulation. */
-export function processHere(): UserProcess | undefined {
+export function currentProcess(): UserProcess | undefined {
   return current.getStore();
 }
 
 /** Runs the action outside any simulated process, so that its timers and connections outlive the simulation. */
-export function inRealWorld<Value>(action: () => Value): Value {
+export function outsideSimulation<Value>(action: () => Value): Value {
   return current.run(undefined, action);
 }
 
 export class UserProcess {
   readonly name: string;
-  readonly life: Life;
+  readonly life: Incarnation;
   readonly clock: Clock;
   readonly random: Random;
-  readonly realWork: RealWork;
+  readonly realIo: RealIoTracker;
   /** The SDK's injected dependencies. */
-  readonly outside: Required<Outside>;
+  readonly outside: Required<Platform>;
   readonly #network: SimNetwork;
   /** The simulation has ended, but the user's objects may still be in use. */
-  #isLeft = false;
+  #isDetached = false;
 
-  constructor({ name, loop, network, random, files, realWork }: ProcessParts) {
-    const life: Life = { name, alive: true };
+  constructor({ name, loop, network, random, files, realIo }: UserProcessOptions) {
+    const life: Incarnation = { name, alive: true };
     const clock = new SimClock({ loop, life, oscillator: { rate: 1, wallOffsetMs: 0 }, random });
     this.name = name;
     this.life = life;
     this.random = random;
-    this.realWork = realWork;
+    this.realIo = realIo;
     this.#network = network;
     this.clock = {
       wallMs: () => clock.wallMs(),
@@ -78,14 +78,14 @@ export class UserProcess {
   }
 
   /** Called when the simulation ends. Later requests, such as a teardown in a test hook, succeed immediately. */
-  leave(): void {
-    this.#isLeft = true;
+  detach(): void {
+    this.#isDetached = true;
   }
 
   #transport(): Transport {
     const transport = new SimTransport(this.#port(), this.clock);
     return {
-      request: (request) => (this.#isLeft ? Promise.resolve(TAKEN) : transport.request(request)),
+      request: (request) => (this.#isDetached ? Promise.resolve(ACCEPTED) : transport.request(request)),
       close: () => transport.close(),
     };
   }
@@ -103,14 +103,14 @@ export class UserProcess {
   }
 }
 
-const TAKEN: TransportAnswer = {
+const ACCEPTED: TransportResponse = {
   status: 202,
   header: () => undefined,
   read: (reader) => reader.onEnd(undefined),
   close: () => undefined,
 };
 
-function filesIn(files: Map<string, string>): OutsideFiles {
+function filesIn(files: Map<string, string>): PlatformFiles {
   return {
     read: async (path) => files.get(path),
     write: async (path, text) => void files.set(path, text),

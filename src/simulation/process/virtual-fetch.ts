@@ -1,6 +1,6 @@
 // `fetch` for simulated processes. Real requests take no virtual time, and are recorded because the response can differ
 // between runs.
-import { inRealWorld, type UserProcess } from "./user-process.ts";
+import { outsideSimulation, type UserProcess } from "./user-process.ts";
 
 export function virtualFetch(
   process: UserProcess,
@@ -8,15 +8,15 @@ export function virtualFetch(
   ...[input, options]: Parameters<typeof fetch>
 ): Promise<Response> {
   const { href, host } = new URL(input instanceof Request ? input.url : input);
-  const answer = inRealWorld(() => whole(href, real(input, options)));
-  return process.realWork.during(`fetch of ${host}`, answer);
+  const response = outsideSimulation(() => buffered(href, real(input, options)));
+  return process.realIo.track(`fetch of ${host}`, response);
 }
 
 /** Buffers the whole body while virtual time is frozen. */
-async function whole(url: string, asked: Promise<Response>): Promise<Response> {
-  const answer = await asked;
-  const { status, statusText, headers } = answer;
-  const body = await answer.arrayBuffer();
+async function buffered(url: string, pending: Promise<Response>): Promise<Response> {
+  const response = await pending;
+  const { status, statusText, headers } = response;
+  const body = await response.arrayBuffer();
   const copy = new Response(isWithoutBody(status) ? null : body, { status, statusText, headers });
   return Object.defineProperty(copy, "url", { value: url });
 }

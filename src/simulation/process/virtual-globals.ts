@@ -6,69 +6,76 @@ import { syncBuiltinESMExports } from "node:module";
 import nodeTimers from "node:timers";
 import nodeTimersPromises from "node:timers/promises";
 import { promisify } from "node:util";
-import { SURROUNDINGS } from "../../frameworks/sdk/real-outside.ts";
-import { uuidFrom } from "../../kernel/random.ts";
-import { processHere, type UserProcess } from "./user-process.ts";
+import { SIMULATED_PLATFORM } from "../../frameworks/sdk/real-outside.ts";
+import { randomUuid } from "../../kernel/random.ts";
+import { currentProcess, type UserProcess } from "./user-process.ts";
 import { virtualFetch } from "./virtual-fetch.ts";
-import { delayOf, type Sleep, sleep, ticks, VirtualTimer } from "./virtual-timers.ts";
+import { type SleepOptions, sleep, ticks, toDelay, VirtualTimer } from "./virtual-timers.ts";
 
 /** The simulated implementation of a function. */
-type Virtual = (process: UserProcess, ...words: never[]) => unknown;
-type Action = (...words: unknown[]) => unknown;
+type Virtual = (process: UserProcess, ...args: never[]) => unknown;
+type Action = (...args: unknown[]) => unknown;
 
 export function setUpGlobals(): void {
   for (const owner of [globalThis, nodeTimers]) setUpTimers(owner);
   replace(nodeTimersPromises, "setTimeout", sleepFor);
-  replace(nodeTimersPromises, "setImmediate", sleepShortly);
+  replace(nodeTimersPromises, "setImmediate", sleepImmediate);
   replace(nodeTimersPromises, "setInterval", tickEvery);
-  replace(nodeTimersPromises.scheduler, "wait", (process, delay: unknown, options?: Sleep) =>
-    sleep(process, delayOf(delay), undefined, options),
+  replace(nodeTimersPromises.scheduler, "wait", (process, delay: unknown, options?: SleepOptions) =>
+    sleep(process, toDelay(delay), undefined, options),
   );
   replace(AbortSignal, "timeout", abortAfter);
   setUpClocks();
-  setUpChance();
+  setUpRandomness();
   const { fetch } = globalThis;
-  replace(globalThis, "fetch", (process, ...words: Parameters<typeof fetch>) =>
-    virtualFetch(process, fetch, ...words),
+  replace(globalThis, "fetch", (process, ...args: Parameters<typeof fetch>) =>
+    virtualFetch(process, fetch, ...args),
   );
-  put(globalThis, SURROUNDINGS, () => processHere()?.outside);
+  define(globalThis, SIMULATED_PLATFORM, () => currentProcess()?.outside);
   syncBuiltinESMExports();
 }
 
 function replace(owner: object, name: string, virtual: Virtual): object {
   const real = Reflect.get(owner, name) as Action;
-  const chosen = function (this: unknown, ...words: never[]): unknown {
-    const process = processHere();
-    return process === undefined ? real.call(this, ...words) : virtual(process, ...words);
+  const chosen = function (this: unknown, ...args: never[]): unknown {
+    const process = currentProcess();
+    return process === undefined ? real.call(this, ...args) : virtual(process, ...args);
   };
-  put(owner, name, Object.assign(chosen, real));
+  define(owner, name, Object.assign(chosen, real));
   return chosen;
 }
 
-function put(owner: object, name: string | symbol, value: unknown): void {
+function define(owner: object, name: string | symbol, value: unknown): void {
   const { enumerable = true } = Object.getOwnPropertyDescriptor(owner, name) ?? {};
   Object.defineProperty(owner, name, { configurable: true, writable: true, enumerable, value });
 }
 
-const sleepFor: Virtual = (process, delay: unknown, value: unknown, options?: Sleep) =>
-  sleep(process, delayOf(delay), value, options);
-const sleepShortly: Virtual = (process, value: unknown, options?: Sleep) => sleep(process, 0, value, options);
-const tickEvery: Virtual = (process, delay: unknown, value: unknown, options?: Sleep) =>
-  ticks(process, delayOf(delay), value, options);
+const sleepFor: Virtual = (process, delay: unknown, value: unknown, options?: SleepOptions) =>
+  sleep(process, toDelay(delay), value, options);
+const sleepImmediate: Virtual = (process, value: unknown, options?: SleepOptions) =>
+  sleep(process, 0, value, options);
+const tickEvery: Virtual = (process, delay: unknown, value: unknown, options?: SleepOptions) =>
+  ticks(process, toDelay(delay), value, options);
 
 function setUpTimers(owner: object): void {
   const start =
     (isRepeated: boolean): Virtual =>
-    (process, action: Action, delay?: unknown, ...words: readonly unknown[]) =>
-      new VirtualTimer(process, () => action(...words), delayOf(delay), isRepeated);
-  const startShortly: Virtual = (process, action: Action, ...words: readonly unknown[]) =>
-    new VirtualTimer(process, () => action(...words), 0, false);
-  put(replace(owner, "setTimeout", start(false)), promisify.custom, callable(sleepFor, "setTimeout"));
-  put(replace(owner, "setImmediate", startShortly), promisify.custom, callable(sleepShortly, "setImmediate"));
+    (process, action: Action, delay?: unknown, ...args: readonly unknown[]) =>
+      new VirtualTimer(process, () => action(...args), toDelay(delay), isRepeated);
+  const startImmediate: Virtual = (process, action: Action, ...args: readonly unknown[]) =>
+    new VirtualTimer(process, () => action(...args), 0, false);
+  define(replace(owner, "setTimeout", start(false)), promisify.custom, callable(sleepFor, "setTimeout"));
+  define(
+    replace(owner, "setImmediate", startImmediate),
+    promisify.custom,
+    callable(sleepImmediate, "setImmediate"),
+  );
   replace(owner, "setInterval", start(true));
   for (const name of ["clearTimeout", "clearInterval", "clearImmediate"]) {
     const real = Reflect.get(owner, name) as Action;
-    put(owner, name, (timer: unknown) => (timer instanceof VirtualTimer ? void timer.close() : real(timer)));
+    define(owner, name, (timer: unknown) =>
+      timer instanceof VirtualTimer ? void timer.close() : real(timer),
+    );
   }
 }
 
@@ -82,7 +89,7 @@ function callable(virtual: Virtual, name: "setTimeout" | "setImmediate"): Action
 function abortAfter(process: UserProcess, delay: unknown): AbortSignal {
   const controller = new AbortController();
   const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
-  process.clock.after(delayOf(delay), () => controller.abort(reason));
+  process.clock.after(toDelay(delay), () => controller.abort(reason));
   return controller.signal;
 }
 
@@ -91,19 +98,19 @@ function setUpClocks(): void {
   replace(RealDate, "now", ({ clock }) => clock.wallMs());
   // A proxy, so that instances and static members are those of the real `Date`.
   const VirtualDate = new Proxy(RealDate, {
-    construct: (target, words, newTarget) =>
-      Reflect.construct(target, words.length === 0 ? [RealDate.now()] : words, newTarget) as Date,
+    construct: (target, args, newTarget) =>
+      Reflect.construct(target, args.length === 0 ? [RealDate.now()] : args, newTarget) as Date,
     apply: () => new RealDate(RealDate.now()).toString(),
   });
-  put(globalThis, "Date", VirtualDate);
-  put(RealDate.prototype, "constructor", VirtualDate);
+  define(globalThis, "Date", VirtualDate);
+  define(RealDate.prototype, "constructor", VirtualDate);
   replace(performance, "now", ({ clock }) => clock.monotonicMs());
   const { bigint } = process.hrtime;
   const hrtime = replace(process, "hrtime", ({ clock }, since: readonly [number, number] = [0, 0]) => {
     const passed = nanoseconds(clock.monotonicMs()) - BigInt(since[0]) * SECOND_NANOS - BigInt(since[1]);
     return [Number(passed / SECOND_NANOS), Number(passed % SECOND_NANOS)];
   });
-  put(hrtime, "bigint", bigint);
+  define(hrtime, "bigint", bigint);
   replace(hrtime, "bigint", ({ clock }) => nanoseconds(clock.monotonicMs()));
 }
 
@@ -113,11 +120,12 @@ function nanoseconds(ms: number): bigint {
   return BigInt(Math.round(ms * 1_000_000));
 }
 
-function setUpChance(): void {
+function setUpRandomness(): void {
   const { webcrypto } = nodeCrypto;
   replace(Math, "random", fraction);
   replace(webcrypto, "getRandomValues", fill);
-  for (const owner of [webcrypto, nodeCrypto]) replace(owner, "randomUUID", ({ random }) => uuidFrom(random));
+  for (const owner of [webcrypto, nodeCrypto])
+    replace(owner, "randomUUID", ({ random }) => randomUuid(random));
   replace(nodeCrypto, "randomBytes", (process, size: number, done?: (error: null, bytes: Buffer) => void) => {
     const bytes = fill(process, Buffer.alloc(size));
     if (done === undefined) return bytes;
@@ -126,10 +134,10 @@ function setUpChance(): void {
   });
   replace(nodeCrypto, "randomInt", (process, first: number, second?: number | Action, done?: Action) => {
     const [low, high] = typeof second === "number" ? [first, second] : [0, first];
-    const drawn = low + Math.floor(fraction(process) * (high - low));
-    const told = typeof second === "function" ? second : done;
-    if (told === undefined) return drawn;
-    process.clock.after(0, () => told(null, drawn));
+    const value = low + Math.floor(fraction(process) * (high - low));
+    const callback = typeof second === "function" ? second : done;
+    if (callback === undefined) return value;
+    process.clock.after(0, () => callback(null, value));
     return undefined;
   });
 }

@@ -69,13 +69,13 @@ export class VirtualTimer {
 }
 
 /** Coerces a delay as Node does. */
-export function delayOf(given: unknown): number {
-  const delay = Number(given);
+export function toDelay(value: unknown): number {
+  const delay = Number(value);
   return delay >= 1 && delay <= DELAY_MS_MAX ? delay : 1;
 }
 
 /** Options of the functions in `node:timers/promises`. */
-export interface Sleep {
+export interface SleepOptions {
   readonly signal?: AbortSignal;
 }
 
@@ -84,24 +84,24 @@ export function sleep<Value>(
   process: UserProcess,
   delayMs: number,
   value: Value,
-  { signal }: Sleep = {},
+  { signal }: SleepOptions = {},
 ): Promise<Value> {
   return new Promise((resolve, reject) => {
-    const giveUp = (): void => {
+    const onAbort = (): void => {
       timer.close();
       reject(abortError(signal));
     };
     const timer = new VirtualTimer(
       process,
       () => {
-        signal?.removeEventListener("abort", giveUp);
+        signal?.removeEventListener("abort", onAbort);
         resolve(value);
       },
       delayMs,
       false,
     );
-    if (signal?.aborted === true) giveUp();
-    else signal?.addEventListener("abort", giveUp, { once: true });
+    if (signal?.aborted === true) onAbort();
+    else signal?.addEventListener("abort", onAbort, { once: true });
   });
 }
 
@@ -115,7 +115,7 @@ export async function* ticks<Value>(
   process: UserProcess,
   delayMs: number,
   value: Value,
-  options: Sleep = {},
+  options: SleepOptions = {},
 ): AsyncGenerator<Value> {
   for (;;) yield await sleep(process, delayMs, value, options);
 }

@@ -6,7 +6,7 @@ import { heapPop, heapPush } from "../../kernel/heap.ts";
 export type Micros = number;
 
 /** One incarnation of a process or machine. When it ends, its pending events are dropped. */
-export interface Life {
+export interface Incarnation {
   readonly name: string;
   alive: boolean;
   /** Its events are deferred until this time, as after SIGSTOP. */
@@ -16,7 +16,7 @@ export interface Life {
 export interface ScheduledEvent {
   at: Micros;
   order: number;
-  readonly life: Life;
+  readonly life: Incarnation;
   action: (() => void) | null;
 }
 
@@ -24,17 +24,17 @@ export interface LoopWatcher {
   /** Called before each event's action. */
   before(event: ScheduledEvent): void;
   /** Called after the action and the promises that it settled. */
-  after(life: Life): void;
+  after(life: Incarnation): void;
   /** Called on an exception in the action or an unhandled rejection. */
-  failed(error: unknown, life: Life): void;
+  failed(error: unknown, life: Incarnation): void;
   /** Checked before each event. Virtual time is frozen while it returns true, for example during real I/O. */
-  isHeld?(): boolean;
+  isFrozen?(): boolean;
 }
 
 /** Captured before the global is patched. */
 const { setImmediate } = globalThis;
 /** Immediates queued per batch. Node settles promises between two immediates without a full event-loop tick. */
-const IMMEDIATES_PER_TURN = 256;
+const IMMEDIATES_PER_BATCH = 256;
 
 export class EventLoop {
   /** The loop that last ran an event in this thread. Uncaught errors are attributed to it. */
@@ -44,10 +44,10 @@ export class EventLoop {
   readonly #heap: ScheduledEvent[] = [];
   #order = 0;
   #stopped = false;
-  #current: Life | null = null;
+  #current: Incarnation | null = null;
 
   /** @param delay a negative delay counts as 0 */
-  schedule(delay: Micros, life: Life, action: () => void): ScheduledEvent {
+  schedule(delay: Micros, life: Incarnation, action: () => void): ScheduledEvent {
     const event = { at: this.now + Math.max(0, Math.round(delay)), order: this.#order++, life, action };
     heapPush(this.#heap, event, isBefore);
     return event;
@@ -58,7 +58,7 @@ export class EventLoop {
   }
 
   /** Attributes the current event to `life`, for example when a frame reaches its receiver. */
-  attribute(life: Life): void {
+  attribute(life: Incarnation): void {
     if (this.#current !== null) this.#current = life;
   }
 
@@ -71,16 +71,16 @@ export class EventLoop {
   run(until: Micros, watcher: LoopWatcher): Promise<void> {
     this.#stopped = false;
     const onUncaught = (error: unknown): void => {
-      if (EventLoop.#newest === this) watcher.failed(error, this.#current ?? nobody);
+      if (EventLoop.#newest === this) watcher.failed(error, this.#current ?? UNATTRIBUTED);
     };
     process.on("unhandledRejection", onUncaught).on("uncaughtException", onUncaught);
     return new Promise<void>((resolve) => {
       const step = (): void => this.#step(until, watcher);
-      const turn = (): void => {
-        for (let i = 0; i < IMMEDIATES_PER_TURN; i++) setImmediate(step);
-        setImmediate(() => (this.#isOver(until) ? resolve() : turn()));
+      const runBatch = (): void => {
+        for (let i = 0; i < IMMEDIATES_PER_BATCH; i++) setImmediate(step);
+        setImmediate(() => (this.#isDone(until) ? resolve() : runBatch()));
       };
-      turn();
+      runBatch();
     }).finally(() => {
       this.#settle(watcher);
       process.off("unhandledRejection", onUncaught).off("uncaughtException", onUncaught);
@@ -90,7 +90,7 @@ export class EventLoop {
 
   #step(until: Micros, watcher: LoopWatcher): void {
     this.#settle(watcher);
-    if (watcher.isHeld?.() === true) return;
+    if (watcher.isFrozen?.() === true) return;
     const event = this.#next(until);
     if (event === null) return;
     EventLoop.#newest = this;
@@ -127,13 +127,13 @@ export class EventLoop {
     }
   }
 
-  #isOver(until: Micros): boolean {
+  #isDone(until: Micros): boolean {
     const first = this.#heap[0];
     return this.#stopped || first === undefined || first.at > until;
   }
 }
 
-const nobody: Life = { name: "nobody", alive: true };
+const UNATTRIBUTED: Incarnation = { name: "nobody", alive: true };
 
 function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
   return a.at < b.at || (a.at === b.at && a.order < b.order);

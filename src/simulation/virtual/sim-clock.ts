@@ -3,7 +3,7 @@
 import { asMillis, type Millis } from "../../kernel/ids.ts";
 import type { Clock, Random, Timer } from "../../kernel/ports.ts";
 import { below } from "../../kernel/random.ts";
-import type { EventLoop, Life, Micros } from "./event-loop.ts";
+import type { EventLoop, Incarnation, Micros } from "./event-loop.ts";
 
 /** A machine's clock drift and offset. Outlives the processes on the machine. */
 export interface Oscillator {
@@ -23,18 +23,18 @@ export function steadyMs(now: Micros, { rate }: Oscillator): number {
   return Math.floor(EPOCH_MS + (now / 1_000) * rate);
 }
 
-export interface ClockParts {
+export interface SimClockOptions {
   readonly loop: EventLoop;
-  readonly life: Life;
+  readonly life: Incarnation;
   readonly oscillator: Oscillator;
   readonly random: Random;
 }
 
 export class SimClock implements Clock {
-  readonly #parts: ClockParts;
+  readonly #parts: SimClockOptions;
   readonly #startedAt: Micros;
 
-  constructor(parts: ClockParts) {
+  constructor(parts: SimClockOptions) {
     this.#parts = parts;
     this.#startedAt = parts.loop.now;
   }

@@ -24,8 +24,8 @@ export interface Step<Value> {
   readonly operation: DiskOperation;
   readonly path: string;
   /** Returns the error code if the operation must fail. */
-  readonly refuse?: () => string | undefined;
-  readonly begin?: () => void;
+  readonly errorCode?: () => string | undefined;
+  readonly start?: () => void;
   /** Runs instead of `start` if the operation fails. */
   readonly fail?: () => void;
   readonly complete: () => Value;
@@ -40,13 +40,13 @@ export interface OpenedSimFile {
   readonly path: string;
   readonly file: SimFile;
   /** False if the disk acknowledges syncs without making anything durable. */
-  readonly isHonest: () => boolean;
+  readonly honorsSyncs: () => boolean;
   /** True if the disk has space for the file to grow to that size. */
-  readonly hasRoom: (size: number) => boolean;
+  readonly hasSpace: (size: number) => boolean;
 }
 
-export function openSimFile({ run, random, path, file, isHonest, hasRoom }: OpenedSimFile): DiskFile {
-  const nothing = (): void => undefined;
+export function openSimFile({ run, random, path, file, honorsSyncs, hasSpace }: OpenedSimFile): DiskFile {
+  const noop = (): void => undefined;
   return {
     size: () => run({ operation: "size", path, complete: () => file.size }),
     read: (offset, length) => run({ operation: "read", path, complete: () => file.read(offset, length) }),
@@ -54,13 +54,13 @@ export function openSimFile({ run, random, path, file, isHonest, hasRoom }: Open
       run({
         operation: "write",
         path,
-        refuse: () => (hasRoom(offset + bytes.length) ? undefined : "ENOSPC"),
-        begin: () => file.write(offset, bytes),
+        errorCode: () => (hasSpace(offset + bytes.length) ? undefined : "ENOSPC"),
+        start: () => file.write(offset, bytes),
         fail: () => writeSome(file, random, offset, bytes),
-        complete: nothing,
+        complete: noop,
       }),
     truncate: (size) =>
-      run({ operation: "truncate", path, begin: () => file.truncate(size), complete: nothing }),
+      run({ operation: "truncate", path, start: () => file.truncate(size), complete: noop }),
     sync: () => {
       const mark = file.mark();
       return run({
@@ -68,11 +68,11 @@ export function openSimFile({ run, random, path, file, isHonest, hasRoom }: Open
         path,
         fail: () => file.syncFailed(mark),
         complete: () => {
-          if (isHonest()) file.synced(mark);
+          if (honorsSyncs()) file.synced(mark);
         },
       });
     },
-    close: () => run({ operation: "close", path, complete: nothing }),
+    close: () => run({ operation: "close", path, complete: noop }),
   };
 }
 

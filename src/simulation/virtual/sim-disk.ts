@@ -43,9 +43,9 @@ export interface Interruption {
   /** Number of operations to let pass first. */
   operations: number;
   /** Before the operation takes effect, between its effect and its completion, or after its completion. */
-  readonly moment: "before" | "within" | "after";
+  readonly phase: "before" | "within" | "after";
   /** For "after": the number of microtasks for which the process keeps running. */
-  readonly turns: number;
+  readonly microtasks: number;
   readonly action: () => void;
 }
 
@@ -76,7 +76,7 @@ export class SimDisk {
   #stalled: (() => void)[] = [];
   #interruption: Interruption | null = null;
   /** The interruption whose operation has started. */
-  #happening: Interruption | null = null;
+  #activeInterruption: Interruption | null = null;
 
   constructor(options: SimDiskOptions) {
     this.#random = options.random;
@@ -90,31 +90,31 @@ export class SimDisk {
     const run = <Value>(step: Step<Value>): Promise<Value> => this.#run(incarnation, step);
     return {
       list: (directory) =>
-        run({ operation: "list", path: directory, complete: () => this.#list(normal(directory)) }),
+        run({ operation: "list", path: directory, complete: () => this.#list(normalize(directory)) }),
       read: (path) => run({ operation: "read", path, complete: () => this.bytesOf(path) }),
-      open: (path) => this.#open(run, normal(path)),
+      open: (path) => this.#open(run, normalize(path)),
       rename: (from, to) =>
         run({
           operation: "rename",
           path: to,
-          refuse: () => (this.#names.has(normal(from)) ? undefined : "ENOENT"),
-          begin: () => this.#rename(normal(from), normal(to)),
+          errorCode: () => (this.#names.has(normalize(from)) ? undefined : "ENOENT"),
+          start: () => this.#rename(normalize(from), normalize(to)),
           complete: () => undefined,
         }),
       remove: (path) =>
         run({
           operation: "remove",
           path,
-          begin: () => this.#remove(normal(path)),
+          start: () => this.#remove(normalize(path)),
           complete: () => undefined,
         }),
       makeDirectory: (directory) =>
         run({
           operation: "makeDirectory",
           path: directory,
-          complete: () => this.#makeDirectory(normal(directory)),
+          complete: () => this.#makeDirectory(normalize(directory)),
         }),
-      syncDirectory: (directory) => this.#syncDirectory(run, normal(directory)),
+      syncDirectory: (directory) => this.#syncDirectory(run, normalize(directory)),
     };
   }
 
@@ -144,7 +144,7 @@ export class SimDisk {
    */
   interrupt(interruption: Interruption | null): void {
     this.#interruption = interruption;
-    this.#happening = null;
+    this.#activeInterruption = null;
   }
 
   /** Erases the disk. The machine must be off. */
@@ -171,7 +171,7 @@ export class SimDisk {
   }
 
   /** Corrupts one sector of a non-empty file. @returns the location, or null if all files are empty */
-  rot(): string | null {
+  corruptSector(): string | null {
     const files = this.paths().filter((path) => (this.#names.get(path)?.size ?? 0) > 0);
     if (files.length === 0) return null;
     const path = pick(this.#random, files);
@@ -190,7 +190,7 @@ export class SimDisk {
   }
 
   /** Cancels the pending failures of `failNext`. */
-  failNoMore(): void {
+  clearFailures(): void {
     this.#planned = [];
   }
 
@@ -210,34 +210,34 @@ export class SimDisk {
 
   /** Flips the bits of `mask` in one stored byte. */
   corrupt(path: string, offset: number, mask: number): void {
-    this.#names.get(normal(path))?.flip(offset, mask);
+    this.#names.get(normalize(path))?.flip(offset, mask);
   }
 
   /** The file's contents as a read would return them. */
   bytesOf(path: string): Uint8Array | undefined {
-    const file = this.#names.get(normal(path));
+    const file = this.#names.get(normalize(path));
     return file?.read(0, file.size);
   }
 
   /** A read-only view for checkers, without latency or faults. Writes are discarded. */
-  asItIs(): Disk {
-    const nothing = async (): Promise<void> => undefined;
+  inspect(): Disk {
+    const noop = async (): Promise<void> => undefined;
     const bytesAt = (path: string): Uint8Array => this.bytesOf(path) ?? new Uint8Array(0);
     return {
-      list: async (directory) => this.#list(normal(directory)),
+      list: async (directory) => this.#list(normalize(directory)),
       read: async (path) => this.bytesOf(path),
       open: async (path) => ({
         size: async () => bytesAt(path).length,
         read: async (offset, length) => bytesAt(path).subarray(offset, offset + length),
-        write: nothing,
-        truncate: nothing,
-        sync: nothing,
-        close: nothing,
+        write: noop,
+        truncate: noop,
+        sync: noop,
+        close: noop,
       }),
-      rename: nothing,
-      remove: nothing,
-      makeDirectory: nothing,
-      syncDirectory: nothing,
+      rename: noop,
+      remove: noop,
+      makeDirectory: noop,
+      syncDirectory: noop,
     };
   }
 
@@ -254,17 +254,17 @@ export class SimDisk {
 
   #run<Value>(incarnation: number, step: Step<Value>): Promise<Value> {
     const interruption = this.#due();
-    if (interruption?.moment === "before") this.#happen(interruption);
+    if (interruption?.phase === "before") this.#fire(interruption);
     if (incarnation !== this.#incarnation) return new Promise(() => undefined);
-    const failure = this.#begin(step);
-    if (interruption?.moment === "within") this.#clock.after(0, () => this.#happen(interruption));
+    const failure = this.#start(step);
+    if (interruption?.phase === "within") this.#clock.after(0, () => this.#fire(interruption));
     return new Promise((resolve, reject) => {
       const complete = (): void => {
         if (incarnation !== this.#incarnation) return;
         if (failure !== undefined) reject(failure);
         else settle(step.complete, resolve, reject);
-        if (interruption?.moment === "after")
-          void afterTurns(interruption.turns, () => this.#happen(interruption));
+        if (interruption?.phase === "after")
+          void afterMicrotasks(interruption.microtasks, () => this.#fire(interruption));
       };
       const wait = (): void => {
         if (this.#stalledBy.size === 0 || incarnation !== this.#incarnation) complete();
@@ -283,24 +283,24 @@ export class SimDisk {
     const interruption = this.#interruption;
     if (interruption === null || interruption.operations-- > 0) return null;
     this.#interruption = null;
-    this.#happening = interruption;
+    this.#activeInterruption = interruption;
     return interruption;
   }
 
-  #happen(interruption: Interruption): void {
-    if (this.#happening !== interruption) return;
-    this.#happening = null;
+  #fire(interruption: Interruption): void {
+    if (this.#activeInterruption !== interruption) return;
+    this.#activeInterruption = null;
     interruption.action();
   }
 
   /** Applies the step's effect and returns its error, if any. */
-  #begin<Value>(step: Step<Value>): Error | undefined {
-    const code = step.refuse?.();
+  #start<Value>(step: Step<Value>): Error | undefined {
+    const code = step.errorCode?.();
     const failure =
       code === undefined
         ? this.#failureOf(step.operation, step.path)
         : diskError(code, step.operation, step.path);
-    if (failure === undefined) step.begin?.();
+    if (failure === undefined) step.start?.();
     else step.fail?.();
     return failure;
   }
@@ -343,9 +343,9 @@ export class SimDisk {
 
   async #open(run: Run, path: string): Promise<DiskFile> {
     const file = await run({ operation: "open", path, complete: () => this.#find(path) });
-    const hasRoom = (size: number): boolean => this.#hasRoom(file, size);
-    const isHonest = (): boolean => !this.liesAboutSyncs;
-    return openSimFile({ run, random: this.#random, path, file, isHonest, hasRoom });
+    const hasSpace = (size: number): boolean => this.#hasSpace(file, size);
+    const honorsSyncs = (): boolean => !this.liesAboutSyncs;
+    return openSimFile({ run, random: this.#random, path, file, honorsSyncs, hasSpace });
   }
 
   /** Returns the file, creating it if it does not exist. */
@@ -393,14 +393,14 @@ export class SimDisk {
     });
   }
 
-  #hasRoom(file: SimFile, end: number): boolean {
+  #hasSpace(file: SimFile, end: number): boolean {
     if (this.#faults.capacityBytes === Number.POSITIVE_INFINITY) return true;
     return this.usedBytes() + Math.max(0, end - file.size) <= this.#faults.capacityBytes;
   }
 }
 
-async function afterTurns(turns: number, action: () => void): Promise<void> {
-  for (let i = 0; i < turns; i++) await null;
+async function afterMicrotasks(microtasks: number, action: () => void): Promise<void> {
+  for (let i = 0; i < microtasks; i++) await null;
   action();
 }
 
@@ -422,7 +422,7 @@ function diskError(code: string, operation: string, path: string): Error {
 }
 
 /** Normalizes a path. Both "" and "." mean the root. */
-function normal(path: string): string {
+function normalize(path: string): string {
   return path
     .split("/")
     .filter((part) => part !== "" && part !== ".")

@@ -2,13 +2,13 @@
 // all. Connections overtake each other, break, and stall while the path between two hosts is cut.
 import type { Connection, ConnectionHandler, Listener, Network, Random } from "../../kernel/ports.ts";
 import { below, chance } from "../../kernel/random.ts";
-import type { EventLoop, Life, Micros } from "./event-loop.ts";
+import type { EventLoop, Incarnation, Micros } from "./event-loop.ts";
 import type { Trace } from "./trace.ts";
 
 export interface NetworkOptions {
   readonly latencyUs: { readonly low: number; readonly high: number };
   /** A connection breaks when a frame has waited this long on a cut path. */
-  readonly giveUpMs: { readonly low: number; readonly high: number };
+  readonly sendTimeoutMs: { readonly low: number; readonly high: number };
 }
 
 /** The connect timeout. */
@@ -22,11 +22,11 @@ type Item =
   | { readonly kind: "close"; readonly reason: string };
 
 /** One endpoint of a connection, with its outgoing queue. */
-interface End {
+interface Endpoint {
   readonly host: string;
-  readonly life: Life;
+  readonly life: Incarnation;
   readonly peerHost: string;
-  peer: End | null;
+  peer: Endpoint | null;
   handler: ConnectionHandler;
   state: "opening" | "open" | "closed";
   /** Frames sent before the connection was open. */
@@ -40,12 +40,12 @@ interface End {
 }
 
 interface OpenPort {
-  readonly life: Life;
+  readonly life: Incarnation;
   readonly host: string;
   readonly accept: (connection: Connection) => ConnectionHandler;
 }
 
-export interface NetworkParts {
+export interface SimNetworkOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly trace: Trace;
@@ -53,17 +53,17 @@ export interface NetworkParts {
 }
 
 export class SimNetwork {
-  readonly #parts: NetworkParts;
+  readonly #parts: SimNetworkOptions;
   readonly #ports = new Map<string, OpenPort>();
-  readonly #ends = new Set<End>();
+  readonly #ends = new Set<Endpoint>();
   /** The cut paths, as `from>to`. */
   readonly #cut = new Set<string>();
   /** Sets of hosts that are partitioned from all others, in both directions. */
-  readonly #apart = new Set<ReadonlySet<string>>();
+  readonly #partitions = new Set<ReadonlySet<string>>();
   /** Latency factor by path. */
   readonly #slow = new Map<string, number>();
-  readonly #darkHosts = new Set<string>();
-  readonly #network: Life = { name: "network", alive: true };
+  readonly #offlineHosts = new Set<string>();
+  readonly #network: Incarnation = { name: "network", alive: true };
   /** Maps a dialed address to the address of the listener. */
   readonly aliases = new Map<string, string>();
   /** For tests: replaces a frame on arrival. Returning null drops it silently. */
@@ -72,12 +72,12 @@ export class SimNetwork {
   /** Observes every delivered frame. */
   watch: ((from: string, to: string, frame: Uint8Array) => void) | null = null;
 
-  constructor(parts: NetworkParts) {
+  constructor(parts: SimNetworkOptions) {
     this.#parts = parts;
   }
 
   /** Returns the network for one process on a host. */
-  port(host: string, life: Life): Network {
+  port(host: string, life: Incarnation): Network {
     return {
       dial: (address, handler) => this.#dial(host, life, address, handler),
       listen: (address, accept) => this.#listen(host, life, address, accept),
@@ -89,15 +89,16 @@ export class SimNetwork {
     this.#cut.add(`${from}>${to}`);
   }
 
-  mend(from: string, to: string): void {
+  restore(from: string, to: string): void {
     if (this.#cut.delete(`${from}>${to}`)) this.#resume((end) => end.host === from && end.peerHost === to);
   }
 
   /** Partitions these hosts from all others. @returns a function that heals the partition */
-  part(hosts: ReadonlySet<string>): () => void {
-    this.#apart.add(hosts);
+  partition(hosts: ReadonlySet<string>): () => void {
+    this.#partitions.add(hosts);
     return () => {
-      if (this.#apart.delete(hosts)) this.#resume((end) => hosts.has(end.host) !== hosts.has(end.peerHost));
+      if (this.#partitions.delete(hosts))
+        this.#resume((end) => hosts.has(end.host) !== hosts.has(end.peerHost));
     };
   }
 
@@ -108,13 +109,13 @@ export class SimNetwork {
 
   healAll(): void {
     this.#cut.clear();
-    this.#apart.clear();
+    this.#partitions.clear();
     this.#slow.clear();
     this.#resume(() => true);
   }
 
   /** The kernel closes the connections of a dead process. Some frames in flight may be lost. */
-  processEnded(life: Life): void {
+  processEnded(life: Incarnation): void {
     this.#closePorts(life);
     for (const end of [...this.#ends]) {
       if (end.life !== life) continue;
@@ -124,14 +125,14 @@ export class SimNetwork {
   }
 
   /** The machine lost power. Its peers are not notified. */
-  wentDark(host: string, life: Life): void {
-    this.#darkHosts.add(host);
+  poweredOff(host: string, life: Incarnation): void {
+    this.#offlineHosts.add(host);
     this.#closePorts(life);
     for (const end of [...this.#ends]) if (end.life === life) this.#forget(end);
   }
 
-  isLit(host: string): void {
-    if (this.#darkHosts.delete(host)) this.#resume((end) => end.peerHost === host);
+  poweredOn(host: string): void {
+    if (this.#offlineHosts.delete(host)) this.#resume((end) => end.peerHost === host);
   }
 
   /**
@@ -139,9 +140,9 @@ export class SimNetwork {
    * @param host restricts the choice to connections from or to this host
    */
   breakOne(host?: string): boolean {
-    const isMeant = ({ state, host: from, peerHost }: End): boolean =>
+    const matches = ({ state, host: from, peerHost }: Endpoint): boolean =>
       state === "open" && (host === undefined || from === host || peerHost === host);
-    const open = [...this.#ends].filter(isMeant);
+    const open = [...this.#ends].filter(matches);
     const end = open[below(this.#parts.random, Math.max(1, open.length))];
     if (end === undefined) return false;
     this.#loseSome(end);
@@ -151,7 +152,7 @@ export class SimNetwork {
     return true;
   }
 
-  #dial(host: string, life: Life, dialled: string, handler: ConnectionHandler): Connection {
+  #dial(host: string, life: Incarnation, dialled: string, handler: ConnectionHandler): Connection {
     const { loop } = this.#parts;
     const address = this.aliases.get(dialled) ?? dialled;
     const peerHost = hostOf(address);
@@ -165,7 +166,7 @@ export class SimNetwork {
 
   async #listen(
     host: string,
-    life: Life,
+    life: Incarnation,
     address: string,
     accept: (connection: Connection) => ConnectionHandler,
   ): Promise<Listener> {
@@ -184,11 +185,11 @@ export class SimNetwork {
     };
   }
 
-  #arriveAt(address: string, dialer: End): void {
+  #arriveAt(address: string, dialer: Endpoint): void {
     if (dialer.state === "closed") return;
     const { loop } = this.#parts;
     const { host, peerHost } = dialer;
-    if (this.#isCut(host, peerHost) || this.#darkHosts.has(peerHost)) return;
+    if (this.#isCut(host, peerHost) || this.#offlineHosts.has(peerHost)) return;
     const port = this.#ports.get(address);
     if (port === undefined) {
       const refuse = (): void => this.#failDial(dialer, "connection refused", true);
@@ -205,13 +206,13 @@ export class SimNetwork {
     });
   }
 
-  #failDial(dialer: End, reason: string, isRefused = false): void {
+  #failDial(dialer: Endpoint, reason: string, isRefused = false): void {
     if (dialer.state === "closed") return;
     this.#forget(dialer);
     dialer.handler.onClose(reason, isRefused);
   }
 
-  #connection(end: End): Connection {
+  #connection(end: Endpoint): Connection {
     return {
       send: (frame) => {
         if (end.state === "closed") return;
@@ -224,8 +225,8 @@ export class SimNetwork {
     };
   }
 
-  #newEnd(host: string, life: Life, peerHost: string, handler: ConnectionHandler): End {
-    const end: End = {
+  #newEnd(host: string, life: Incarnation, peerHost: string, handler: ConnectionHandler): Endpoint {
+    const end: Endpoint = {
       host,
       life,
       peerHost,
@@ -242,20 +243,20 @@ export class SimNetwork {
     return end;
   }
 
-  #send(end: End, item: Item): void {
+  #send(end: Endpoint, item: Item): void {
     end.sent.push(item);
     if (item.kind === "frame") end.sentBytes += item.bytes.length;
     if (!end.stalled) this.#scheduleArrival(end);
   }
 
-  #scheduleArrival(end: End): void {
+  #scheduleArrival(end: Endpoint): void {
     const { loop } = this.#parts;
     const arrival = Math.max(end.lastArrival, loop.now + this.#latency(end.host, end.peerHost));
     end.lastArrival = arrival;
     loop.schedule(arrival - loop.now, this.#network, () => this.#arrive(end));
   }
 
-  #arrive(from: End): void {
+  #arrive(from: Endpoint): void {
     const { peer } = from;
     if (from.stalled || peer === null || from.sent.length === 0) return;
     const { loop } = this.#parts;
@@ -265,7 +266,7 @@ export class SimNetwork {
       loop.schedule(pausedUntil - loop.now, this.#network, () => this.#arrive(from));
       return;
     }
-    if (this.#isCut(from.host, from.peerHost) || this.#darkHosts.has(from.peerHost)) {
+    if (this.#isCut(from.host, from.peerHost) || this.#offlineHosts.has(from.peerHost)) {
       this.#stall(from);
       return;
     }
@@ -276,7 +277,7 @@ export class SimNetwork {
     else this.#reset(from, peer);
   }
 
-  #deliver(from: End, to: End, item: Item): void {
+  #deliver(from: Endpoint, to: Endpoint, item: Item): void {
     this.#parts.loop.attribute(to.life);
     if (item.kind === "frame") this.#deliverFrame(from, to, item.bytes);
     else if (item.kind === "open") this.#opened(to);
@@ -286,7 +287,7 @@ export class SimNetwork {
     }
   }
 
-  #deliverFrame(from: End, to: End, bytes: Uint8Array): void {
+  #deliverFrame(from: Endpoint, to: Endpoint, bytes: Uint8Array): void {
     const { trace } = this.#parts;
     const arrived = this.tamper === null ? bytes : this.tamper(from.host, to.host, bytes);
     if (arrived === null) return;
@@ -296,7 +297,7 @@ export class SimNetwork {
     to.handler.onFrame(arrived);
   }
 
-  #opened(end: End): void {
+  #opened(end: Endpoint): void {
     if (end.state !== "opening") return;
     end.state = "open";
     end.handler.onOpen?.();
@@ -304,38 +305,38 @@ export class SimNetwork {
   }
 
   /** Resets a connection that the peer no longer knows. */
-  #reset(from: End, peer: End): void {
+  #reset(from: Endpoint, peer: Endpoint): void {
     const { loop } = this.#parts;
     loop.schedule(this.#latency(peer.host, from.host), from.life, () =>
       this.#broke(from, "connection reset"),
     );
   }
 
-  #stall(end: End): void {
+  #stall(end: Endpoint): void {
     const { loop, random, options } = this.#parts;
-    const { low, high } = options.giveUpMs;
+    const { low, high } = options.sendTimeoutMs;
     end.stalled = true;
     loop.schedule((low + below(random, high - low + 1)) * 1_000, end.life, () => {
       if (end.stalled) this.#broke(end, "no answer");
     });
   }
 
-  #broke(end: End, reason: string): void {
+  #broke(end: Endpoint, reason: string): void {
     if (end.state === "closed") return;
     this.#forget(end);
     end.handler.onClose(reason);
   }
 
-  #resume(isMended: (end: End) => boolean): void {
+  #resume(isRestored: (end: Endpoint) => boolean): void {
     for (const end of this.#ends) {
-      if (!end.stalled || !isMended(end)) continue;
+      if (!end.stalled || !isRestored(end)) continue;
       end.stalled = false;
       for (let i = 0; i < end.sent.length; i++) this.#scheduleArrival(end);
     }
   }
 
   /** Closes this endpoint. The peer is notified after the frames already sent. */
-  #close(end: End, reason: string): void {
+  #close(end: Endpoint, reason: string): void {
     if (end.state === "closed") return;
     end.state = "closed";
     if (end.peer === null) this.#ends.delete(end);
@@ -343,26 +344,26 @@ export class SimNetwork {
   }
 
   /** Closes this endpoint without notifying the peer. */
-  #forget(end: End): void {
+  #forget(end: Endpoint): void {
     end.state = "closed";
     end.stalled = false;
     this.#ends.delete(end);
     if (end.peer?.state === "closed") this.#ends.delete(end.peer);
   }
 
-  #loseSome(end: End): void {
+  #loseSome(end: Endpoint): void {
     const { random } = this.#parts;
     if (end.sent.length === 0 || chance(random, 1 / 2)) return;
     const kept = below(random, end.sent.length);
     for (const item of end.sent.splice(kept)) if (item.kind === "frame") end.sentBytes -= item.bytes.length;
   }
 
-  #closePorts(life: Life): void {
+  #closePorts(life: Incarnation): void {
     for (const [address, port] of [...this.#ports]) if (port.life === life) this.#ports.delete(address);
   }
 
   #isCut(from: string, to: string): boolean {
-    for (const hosts of this.#apart) if (hosts.has(from) !== hosts.has(to)) return true;
+    for (const hosts of this.#partitions) if (hosts.has(from) !== hosts.has(to)) return true;
     return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`);
   }
 

@@ -11,10 +11,10 @@ import { RuntimeFailure } from "../../agents/runtime.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { between, chance } from "../../kernel/random.ts";
-import type { EventLoop, Life } from "./event-loop.ts";
+import type { EventLoop, Incarnation } from "./event-loop.ts";
 
 /** The behavior of a simulated command. */
-export interface Conduct {
+export interface CommandBehavior {
   /** Run time in milliseconds; Infinity runs until killed. */
   readonly runMs: number;
   readonly exitCode: number;
@@ -27,11 +27,13 @@ export const COMMAND_VARIABLES = {
   runMs: "SIM_RUN_MS",
   exitCode: "SIM_EXIT_CODE",
   termMs: "SIM_TERM_MS",
-} as const satisfies Record<keyof Conduct, string>;
+} as const satisfies Record<keyof CommandBehavior, string>;
 
 /** A command without these variables exits immediately. */
-export function conductFromEnvironment({ environment }: Pick<ContainerSpec, "environment">): Conduct {
-  const numberOf = (name: keyof Conduct): number => Number(environment[COMMAND_VARIABLES[name]] ?? 0);
+export function behaviorFromEnvironment({
+  environment,
+}: Pick<ContainerSpec, "environment">): CommandBehavior {
+  const numberOf = (name: keyof CommandBehavior): number => Number(environment[COMMAND_VARIABLES[name]] ?? 0);
   return { runMs: numberOf("runMs"), exitCode: numberOf("exitCode"), termMs: numberOf("termMs") };
 }
 
@@ -42,8 +44,8 @@ export interface SimContainer {
   readonly taskId: string;
   readonly spec: ContainerSpec;
   readonly pid: number;
-  readonly conduct: Conduct;
-  readonly life: Life;
+  readonly behavior: CommandBehavior;
+  readonly life: Incarnation;
   /** Null while the container is running. */
   waitStatus: number | null;
   /** The agent has sent a signal. */
@@ -74,7 +76,7 @@ export interface RuntimeSabotage {
 }
 
 interface Mounted {
-  readonly life: Life;
+  readonly life: Incarnation;
   handler: ((exit: ContainerExit) => void) | null;
   /** The containers that this agent process launched or recovered. Their exits are reported to it. */
   readonly watched: Set<ContainerId>;
@@ -82,9 +84,9 @@ interface Mounted {
 
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
 
-export interface RuntimeParts {
+export interface SimRuntimeOptions {
   readonly name: RuntimeName;
-  readonly conduct: (spec: ContainerSpec) => Conduct;
+  readonly behavior: (spec: ContainerSpec) => CommandBehavior;
   readonly machine: string;
   readonly loop: EventLoop;
   readonly random: Random;
@@ -94,12 +96,12 @@ export interface RuntimeParts {
 
 export class SimRuntime {
   readonly containers = new Map<ContainerId, SimContainer>();
-  readonly #parts: RuntimeParts;
+  readonly #parts: SimRuntimeOptions;
   #mounted: Mounted | null = null;
   #nextPid = 100;
   readonly sabotage: RuntimeSabotage = {};
 
-  constructor(parts: RuntimeParts) {
+  constructor(parts: SimRuntimeOptions) {
     this.#parts = parts;
   }
 
@@ -108,7 +110,7 @@ export class SimRuntime {
   }
 
   /** Returns the runtime for a newly started agent process. */
-  mount(life: Life): Runtime {
+  mount(life: Incarnation): Runtime {
     const mounted: Mounted = { life, handler: null, watched: new Set() };
     this.#mounted = mounted;
     return {
@@ -118,7 +120,7 @@ export class SimRuntime {
       },
       launch: (spec) => this.#launch(mounted, spec),
       recover: (id) => this.#recover(mounted, id),
-      look: async (id) => (this.containers.get(id)?.waitStatus === null ? "running" : "ended"),
+      inspect: async (id) => (this.containers.get(id)?.waitStatus === null ? "running" : "ended"),
       signal: async (id, signal) => this.#signal(id, signal),
       remove: async (id) => this.#remove(id),
       list: async () => [...this.containers.keys()],
@@ -149,15 +151,15 @@ export class SimRuntime {
     return new Promise((resolve, reject) => {
       loop.schedule(delayUs, mounted.life, () => {
         if (fails) reject(new RuntimeFailure("launch-failed", "the simulation lets it fail"));
-        else resolve(this.#begin(mounted, spec));
+        else resolve(this.#start(mounted, spec));
       });
     });
   }
 
-  #begin(mounted: Mounted, spec: ContainerSpec): ContainerStarted {
-    const { loop, observer, machine, conduct } = this.#parts;
-    const conducted = conduct(spec);
-    const { runMs } = conducted;
+  #start(mounted: Mounted, spec: ContainerSpec): ContainerStarted {
+    const { loop, observer, machine, behavior: getBehavior } = this.#parts;
+    const behavior = getBehavior(spec);
+    const { runMs } = behavior;
     const container: SimContainer = {
       id: spec.id,
       machine,
@@ -165,7 +167,7 @@ export class SimRuntime {
       taskId: spec.environment.MESOS_TASK_ID ?? "",
       spec,
       pid: this.#nextPid++,
-      conduct: conducted,
+      behavior: behavior,
       life: { name: `container ${spec.id}`, alive: true },
       waitStatus: null,
       signalled: false,
@@ -173,7 +175,7 @@ export class SimRuntime {
     this.containers.set(spec.id, container);
     mounted.watched.add(spec.id);
     observer.started(container);
-    const end = (): void => this.#end(container, container.conduct.exitCode * 256);
+    const end = (): void => this.#end(container, container.behavior.exitCode * 256);
     if (Number.isFinite(runMs)) loop.schedule(runMs * 1_000, container.life, end);
     if (this.sabotage.forgets?.(container)) this.#vanish(container);
     if (this.sabotage.repeats?.(container)) observer.started(container);
@@ -215,7 +217,7 @@ export class SimRuntime {
     if (container === undefined || container.waitStatus !== null) return;
     container.signalled = true;
     this.#parts.observer.signalled(container, signal);
-    const { termMs } = container.conduct;
+    const { termMs } = container.behavior;
     if (signal === "SIGTERM" && termMs < 0) return;
     const delayUs = signal === "SIGKILL" ? 1_000 : termMs * 1_000;
     this.#parts.loop.schedule(delayUs, container.life, () => this.#end(container, SIGNAL_NUMBERS[signal]));

@@ -3,18 +3,18 @@
 import type { Volumes } from "../../agents/ports.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { between, chance } from "../../kernel/random.ts";
-import type { EventLoop, Life } from "./event-loop.ts";
+import type { EventLoop, Incarnation } from "./event-loop.ts";
 
 const OPERATION_US = { low: 10, high: 50_000 } as const;
 /** Probability that an operation fails. */
-const FAILURE = 0.05;
+const FAILURE_PROBABILITY = 0.05;
 
 export class SimVolumes {
   /** Maps each path to a unique number, which stands for the data that tasks would write there. */
-  readonly folders = new Map<string, number>();
+  readonly dirs = new Map<string, number>();
   readonly #loop: EventLoop;
   readonly #random: Random;
-  #failure = FAILURE;
+  #failure = FAILURE_PROBABILITY;
   #made = 0;
 
   constructor(loop: EventLoop, random: Random) {
@@ -22,23 +22,23 @@ export class SimVolumes {
     this.#random = random;
   }
 
-  failNoMore(): void {
+  clearFailures(): void {
     this.#failure = 0;
   }
 
-  mount(life: Life): Volumes {
+  mount(life: Incarnation): Volumes {
     return {
       absolute: (path) => `/var/lib/tepui/${path}`,
       make: ({ path }) =>
         this.#operate(life, () => {
-          if (!this.folders.has(path)) this.folders.set(path, ++this.#made);
+          if (!this.dirs.has(path)) this.dirs.set(path, ++this.#made);
         }),
-      remove: ({ path }) => this.#operate(life, () => void this.folders.delete(path)),
+      remove: ({ path }) => this.#operate(life, () => void this.dirs.delete(path)),
     };
   }
 
   /** The operation takes effect at a random point within its latency. */
-  #operate(life: Life, work: () => void): Promise<void> {
+  #operate(life: Incarnation, work: () => void): Promise<void> {
     const fails = chance(this.#random, this.#failure);
     const totalUs = between(this.#random, OPERATION_US.low, OPERATION_US.high);
     const atUs = between(this.#random, 0, totalUs);

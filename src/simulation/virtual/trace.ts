@@ -4,18 +4,18 @@
 export class Trace {
   #low = 0x811c9dc5;
   #high = 0x9e3779b9;
-  readonly #print: ((who: string, what: string, facts: () => unknown) => void) | null;
+  readonly #print: ((source: string, message: string, fields: () => unknown) => void) | null;
 
   /** @param print called for each line; log fields are computed only if it asks for them */
-  constructor(print: ((who: string, what: string, facts: () => unknown) => void) | null = null) {
+  constructor(print: ((source: string, message: string, fields: () => unknown) => void) | null = null) {
     this.#print = print;
   }
 
   /** @param at microseconds of virtual time */
-  event(at: number, who: string): void {
+  event(at: number, source: string): void {
     this.#mix(at | 0);
     this.#mix((at / 0x1_0000_0000) | 0);
-    this.text(who);
+    this.text(source);
   }
 
   text(value: string): void {
@@ -30,10 +30,10 @@ export class Trace {
   }
 
   /** Records a log line. @param fields computed only for printing; not part of the hash */
-  line(who: string, what: string, facts: () => unknown = () => ({})): void {
-    this.text(who);
-    this.text(what);
-    this.#print?.(who, what, facts);
+  line(source: string, message: string, fields: () => unknown = () => ({})): void {
+    this.text(source);
+    this.text(message);
+    this.#print?.(source, message, fields);
   }
 
   /** 16 hexadecimal digits. */

@@ -1,8 +1,8 @@
 // Copy-on-write tracking for the allocator's state. Each method preserves the parts that an allocator function is about
 // to change.
 
-import { factsOf, isPlain } from "../../allocator/meta.ts";
-import type { AllocatorState, Client, ClientNumber, Filter } from "../../allocator/model.ts";
+import { isPlain, traitsOf } from "../../allocator/meta.ts";
+import type { AllocatorState, Client, ClientNumber, OfferFilter } from "../../allocator/model.ts";
 import type { Resources } from "../../allocator/resources.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
@@ -18,7 +18,7 @@ import {
   keysOf,
 } from "./parts.ts";
 
-export class AllocatorKeeper {
+export class AllocatorCopyOnWrite {
   readonly #state: AllocatorState;
   readonly #images: BeforeImages;
 
@@ -29,25 +29,25 @@ export class AllocatorKeeper {
 
   /** Call before an agent is added or removed, or its total changes. */
   agents(): void {
-    this.#images.keepList(SECTIONS.allocatorAgents, this.#state.agents, entriesOf);
-    this.#images.keepList(SECTIONS.allocator, this.#state.totals, entriesOf);
+    this.#images.preserveList(SECTIONS.allocatorAgents, this.#state.agents, entriesOf);
+    this.#images.preserveList(SECTIONS.allocator, this.#state.totals, entriesOf);
   }
 
   /** Call before the agent's allocations, free resources or filters change. */
   agent(agentId: AgentId): void {
-    this.#images.keepList(SECTIONS.allocator, this.#state.withFree, keysOf);
+    this.#images.preserveList(SECTIONS.allocator, this.#state.withFree, keysOf);
     const entry = this.#state.agents.get(agentId);
     if (entry === undefined) return;
-    this.#images.keepObject(SECTIONS.allocatorAgents, entry, copyAgentEntry);
+    this.#images.preserveObject(SECTIONS.allocatorAgents, entry, copyAgentEntry);
     this.reserved(entry.total);
   }
 
   /** Call before the free amount of these resources changes. Preserves the roles they are reserved for. */
   reserved(resources: Resources): void {
     if (isPlain(resources)) return;
-    this.#images.keepList(SECTIONS.allocator, this.#state.roles, entriesOf);
+    this.#images.preserveList(SECTIONS.allocator, this.#state.roles, entriesOf);
     for (const { meta } of resources) {
-      const { reservedTo } = factsOf(meta);
+      const { reservedTo } = traitsOf(meta);
       if (reservedTo !== null) this.role(reservedTo);
     }
   }
@@ -65,15 +65,15 @@ export class AllocatorKeeper {
   /** Call before the framework's clients, and with them roles, are added or removed. */
   clients(frameworkId: FrameworkId): void {
     const { frameworks, clients, roles } = this.#state;
-    this.#images.keepList(SECTIONS.allocator, frameworks, entriesOf);
-    this.#images.keepList(SECTIONS.allocator, clients, entriesOf);
-    this.#images.keepList(SECTIONS.allocator, roles, entriesOf);
+    this.#images.preserveList(SECTIONS.allocator, frameworks, entriesOf);
+    this.#images.preserveList(SECTIONS.allocator, clients, entriesOf);
+    this.#images.preserveList(SECTIONS.allocator, roles, entriesOf);
     const entry = frameworks.get(frameworkId);
-    if (entry !== undefined) this.#images.keepObject(SECTIONS.allocator, entry, copyFrameworkEntry);
+    if (entry !== undefined) this.#images.preserveObject(SECTIONS.allocator, entry, copyFrameworkEntry);
   }
 
   /** Call before the framework's spec changes. Does not preserve filters. */
-  terms(frameworkId: FrameworkId, roles: readonly RoleName[]): void {
+  frameworkSpec(frameworkId: FrameworkId, roles: readonly RoleName[]): void {
     this.clients(frameworkId);
     for (const role of roles) this.role(role);
     for (const [role, number] of this.#state.frameworks.get(frameworkId)?.clients ?? []) {
@@ -130,8 +130,8 @@ export class AllocatorKeeper {
 
   /** Call before the roles' weights or quotas change, which may add or remove roles. */
   policies(roles: readonly RoleName[]): void {
-    this.#images.keepList(SECTIONS.allocator, this.#state.roles, entriesOf);
-    this.#images.keepList(SECTIONS.allocator, this.#state.quotas, keysOf);
+    this.#images.preserveList(SECTIONS.allocator, this.#state.roles, entriesOf);
+    this.#images.preserveList(SECTIONS.allocator, this.#state.quotas, keysOf);
     for (const role of roles) this.role(role);
   }
 
@@ -139,13 +139,13 @@ export class AllocatorKeeper {
   role(role: RoleName): void {
     for (const each of withAncestors(role)) {
       const entry = this.#state.roles.get(each);
-      if (entry !== undefined) this.#images.keepObject(SECTIONS.allocator, entry, copyRole);
+      if (entry !== undefined) this.#images.preserveObject(SECTIONS.allocator, entry, copyRole);
     }
   }
 
   client(number: ClientNumber): void {
     const client = this.#state.clients.get(number);
-    if (client !== undefined) this.#images.keepObject(SECTIONS.allocator, client, copyClient);
+    if (client !== undefined) this.#images.preserveObject(SECTIONS.allocator, client, copyClient);
   }
 
   #filters(agentId: AgentId, number: ClientNumber): void {
@@ -157,22 +157,22 @@ export class AllocatorKeeper {
     for (const { until } of this.#filtersOn(agentId, number)) this.#bucket(until);
   }
 
-  #filtersOn(agentId: AgentId, number: ClientNumber): readonly Filter[] {
+  #filtersOn(agentId: AgentId, number: ClientNumber): readonly OfferFilter[] {
     return this.#state.agents.get(agentId)?.filters.get(number) ?? [];
   }
 
   #filtered(client: Client): void {
-    this.#images.keepList(SECTIONS.allocator, client.filtered, keysOf);
+    this.#images.preserveList(SECTIONS.allocator, client.filtered, keysOf);
   }
 
   #expiries(): void {
     const { expiries } = this.#state;
-    this.#images.keepObject(SECTIONS.allocator, expiries, copyExpiries);
-    this.#images.keepList(SECTIONS.allocator, expiries.buckets, entriesOf);
+    this.#images.preserveObject(SECTIONS.allocator, expiries, copyExpiries);
+    this.#images.preserveList(SECTIONS.allocator, expiries.buckets, entriesOf);
   }
 
   #bucket(until: Millis): void {
     const bucket = this.#state.expiries.buckets.get(until);
-    if (bucket !== undefined) this.#images.keepObject(SECTIONS.allocator, bucket, copyBucket);
+    if (bucket !== undefined) this.#images.preserveObject(SECTIONS.allocator, bucket, copyBucket);
   }
 }

@@ -1,19 +1,19 @@
 // Restores the allocator's state from snapshot units. See restore.ts.
-import { sharedWith } from "../../allocator/filters.ts";
+import { internResources } from "../../allocator/filters.ts";
 import type {
   AgentEntry,
   Client,
   ClientNumber,
   ExpiryBucket,
-  Filter,
+  OfferFilter,
   RoleEntry,
 } from "../../allocator/model.ts";
-import { noteOfferable } from "../../allocator/offerable-sums.ts";
+import { updateOfferableSums } from "../../allocator/offerable-sums.ts";
 import { equal, NO_RESOURCES, type Resources } from "../../allocator/resources.ts";
 import { parentOf } from "../../allocator/role-tree.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { type Draft, type Entries, fill, mark, owner, type Reader } from "./draft.ts";
+import { addEntries, addKeys, type Draft, type Entries, requireParent, type UnitReader } from "./draft.ts";
 import { TAGS } from "./unit.ts";
 
 type FrameworkValue = readonly [
@@ -45,34 +45,37 @@ type AgentValue = readonly [
   AgentId,
   AgentEntry,
   Entries<ClientNumber, Resources>,
-  Entries<ClientNumber, Filter[]>,
+  Entries<ClientNumber, OfferFilter[]>,
   /** Present only for an agent in a remote region. */
   true?,
 ];
 
-export const allocatorReaders: readonly (readonly [number, Reader])[] = [
+export const allocatorReaders: readonly (readonly [number, UnitReader])[] = [
   [TAGS.allocatorFramework, addFramework],
   [TAGS.role, addRole],
   [TAGS.client, addClient],
-  [TAGS.filteredAgents, (draft, ids: readonly AgentId[]) => mark(owner(draft.client).filtered, ids)],
-  [TAGS.quotas, ({ state }, roles: readonly RoleName[]) => mark(state.allocator.quotas, roles)],
-  [TAGS.totals, ({ state }, list: Entries<string, number>) => fill(state.allocator.totals, list)],
-  [TAGS.withFree, ({ state }, ids: readonly AgentId[]) => mark(state.allocator.withFree, ids)],
   [
-    TAGS.heap,
-    ({ state }, moments: readonly Millis[]) => void pushAll(state.allocator.expiries.heap, moments),
+    TAGS.filteredAgents,
+    (draft, ids: readonly AgentId[]) => addKeys(requireParent(draft.client).filtered, ids),
   ],
+  [TAGS.quotas, ({ state }, roles: readonly RoleName[]) => addKeys(state.allocator.quotas, roles)],
+  [TAGS.totals, ({ state }, list: Entries<string, number>) => addEntries(state.allocator.totals, list)],
+  [TAGS.withFree, ({ state }, ids: readonly AgentId[]) => addKeys(state.allocator.withFree, ids)],
+  [TAGS.heap, ({ state }, times: readonly Millis[]) => void pushAll(state.allocator.expiries.heap, times)],
   [TAGS.bucket, addBucket],
-  [TAGS.bucketAgents, (draft, ids: readonly AgentId[]) => void pushAll(owner(draft.bucket).agentIds, ids)],
+  [
+    TAGS.bucketAgents,
+    (draft, ids: readonly AgentId[]) => void pushAll(requireParent(draft.bucket).agentIds, ids),
+  ],
   [
     TAGS.bucketClients,
-    (draft, numbers: readonly ClientNumber[]) => void pushAll(owner(draft.bucket).clients, numbers),
+    (draft, numbers: readonly ClientNumber[]) => void pushAll(requireParent(draft.bucket).clients, numbers),
   ],
   [TAGS.allocatorAgent, addAgent],
 ];
 
-function addFramework({ state }: Draft, [id, active, gpu, clients, special]: FrameworkValue): void {
-  const [refined = false, revocable = false, shared = false, regionAware = false] = special ?? [];
+function addFramework({ state }: Draft, [id, active, gpu, clients, capabilities]: FrameworkValue): void {
+  const [refined = false, revocable = false, shared = false, regionAware = false] = capabilities ?? [];
   const takes = { refined, revocable, shared };
   state.allocator.frameworks.set(id, { active, gpu, regionAware, takes, clients: new Map(clients) });
 }
@@ -81,7 +84,7 @@ function addFramework({ state }: Draft, [id, active, gpu, clients, special]: Fra
 function addRole({ state }: Draft, [name, role, allocated, numbers, own, policy]: RoleValue): void {
   const { roles } = state.allocator;
   const clients = new Map<ClientNumber, true>();
-  mark(clients, numbers);
+  addKeys(clients, numbers);
   const [given, liveClients, amounts] = own ?? [role.given, role.liveClients, allocated];
   const [quota, reservedFree, revocable] = policy ?? [null, [], []];
   roles.set(name, {
@@ -95,7 +98,7 @@ function addRole({ state }: Draft, [name, role, allocated, numbers, own, policy]
     revocable: new Map(revocable),
   });
   const parent = parentOf(name);
-  if (parent !== null) owner(roles.get(parent)).children.set(name, true);
+  if (parent !== null) requireParent(roles.get(parent)).children.set(name, true);
 }
 
 function addClient(draft: Draft, [number, head, allocated]: ClientValue): void {
@@ -119,12 +122,12 @@ function addAgent({ state }: Draft, [id, entry, allocations, filters, remote]: A
     free,
     remote: remote === true,
     allocations: new Map(allocations),
-    filters: new Map<ClientNumber, Filter[]>(),
+    filters: new Map<ClientNumber, OfferFilter[]>(),
   };
   for (const [number, list] of filters) {
-    const shared = list.map((filter) => ({ ...filter, resources: sharedWith(agent, filter.resources) }));
+    const shared = list.map((filter) => ({ ...filter, resources: internResources(agent, filter.resources) }));
     agent.filters.set(number, shared);
   }
   state.allocator.agents.set(id, agent);
-  if (state.allocator.withFree.has(id)) noteOfferable(state.allocator, NO_RESOURCES, entry.free);
+  if (state.allocator.withFree.has(id)) updateOfferableSums(state.allocator, NO_RESOURCES, entry.free);
 }

@@ -54,8 +54,8 @@ function* expiryUnits(expiries: Expiries, images: BeforeImages): Generator<Unit,
 function frameworkValue(id: FrameworkId, entry: FrameworkEntry): unknown {
   const { active, gpu, regionAware, takes, clients } = entry;
   const value = [id, active, gpu, [...clients]];
-  const special = [takes.refined, takes.revocable, takes.shared, regionAware];
-  return special.includes(true) ? [...value, special] : value;
+  const capabilities = [takes.refined, takes.revocable, takes.shared, regionAware];
+  return capabilities.includes(true) ? [...value, capabilities] : value;
 }
 
 /**

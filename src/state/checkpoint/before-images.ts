@@ -43,13 +43,13 @@ export class BeforeImages {
   }
 
   /** Call before the object changes. */
-  keepObject<Part extends object>(section: Section, part: Part, copy: (part: Part) => Part): void {
+  preserveObject<Part extends object>(section: Section, part: Part, copy: (part: Part) => Part): void {
     if (section < this.#section || this.#objects.has(part)) return;
     this.#objects.set(part, copy(part));
   }
 
   /** Call before the contents of the Map or array change. `list` extracts the items that the walk reads. */
-  keepList<Source extends object, Item>(
+  preserveList<Source extends object, Item>(
     section: Section,
     source: Source,
     list: (source: Source) => readonly Item[],
@@ -70,9 +70,9 @@ export class BeforeImages {
     source: Source,
     list: (source: Source) => readonly Item[],
   ): readonly Item[] {
-    const kept = this.#lists.get(source);
-    if (kept === undefined) return list(source);
+    const copy = this.#lists.get(source);
+    if (copy === undefined) return list(source);
     this.#lists.delete(source);
-    return kept as readonly Item[];
+    return copy as readonly Item[];
   }
 }

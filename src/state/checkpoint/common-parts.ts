@@ -3,56 +3,56 @@
 // collector visits.
 import { equal, type Resources } from "../../allocator/resources.ts";
 import type { RoleName } from "../../kernel/ids.ts";
-import { ownText } from "../../kernel/own-text.ts";
+import { detachString } from "../../kernel/own-text.ts";
 import type { ClusterState, Framework, Task, TaskStateName, TaskStatus } from "../model.ts";
 import { shareUuid } from "../own-bytes.ts";
 
 /** Size of the cache of recently seen resource lists. */
 const RESOURCES_COMPARED_MAX = 16;
 
-type Changeable<Value> = { -readonly [Name in keyof Value]: Value[Name] };
+type Mutable<Value> = { -readonly [Name in keyof Value]: Value[Name] };
 
-export class CommonParts {
+export class TaskInterner {
   readonly #texts = new Map<string, string>();
   /** Most recently used first. */
   readonly #resources: Resources[] = [];
 
   /** Replaces the fields of a freshly decoded task with shared, equal values, in place. */
-  addTo(task: Task, { agents }: ClusterState, framework: Framework): void {
-    const own: Changeable<Task> = task;
-    own.id = ownText(task.id);
-    own.frameworkId = framework.id;
-    if (task.executorId !== null) own.executorId = ownText(task.executorId);
-    own.agentId = agents.get(task.agentId)?.id ?? ownText(task.agentId);
-    own.role = this.#text<RoleName>(task.role);
-    own.resources = this.#equalResources(task.resources);
-    own.state = this.#text<TaskStateName>(task.state);
+  intern(task: Task, { agents }: ClusterState, framework: Framework): void {
+    const writable: Mutable<Task> = task;
+    writable.id = detachString(task.id);
+    writable.frameworkId = framework.id;
+    if (task.executorId !== null) writable.executorId = detachString(task.executorId);
+    writable.agentId = agents.get(task.agentId)?.id ?? detachString(task.agentId);
+    writable.role = this.#text<RoleName>(task.role);
+    writable.resources = this.#equalResources(task.resources);
+    writable.state = this.#text<TaskStateName>(task.state);
     for (const status of task.statuses) this.#addToStatus(status);
     if (task.unacknowledged !== null) this.#addToStatus(task.unacknowledged);
     shareUuid(task);
   }
 
   #addToStatus(status: TaskStatus): void {
-    const own: Changeable<TaskStatus> = status;
-    own.state = this.#text<TaskStateName>(status.state);
-    if (status.uuid !== null) own.uuid = ownText(status.uuid);
+    const writable: Mutable<TaskStatus> = status;
+    writable.state = this.#text<TaskStateName>(status.state);
+    if (status.uuid !== null) writable.uuid = detachString(status.uuid);
   }
 
   #text<Text extends string>(text: Text): Text {
     const known = this.#texts.get(text);
     if (known !== undefined) return known as Text;
-    const own = ownText(text);
-    this.#texts.set(own, own);
-    return own;
+    const writable = detachString(text);
+    this.#texts.set(writable, writable);
+    return writable;
   }
 
   #equalResources(resources: Resources): Resources {
     const known = this.#resources;
     const at = known.findIndex((each) => equal(each, resources));
-    const met = known[at] ?? resources;
-    if (at === 0) return met;
+    const shared = known[at] ?? resources;
+    if (at === 0) return shared;
     known.splice(at < 0 ? RESOURCES_COMPARED_MAX - 1 : at, 1);
-    known.unshift(met);
-    return met;
+    known.unshift(shared);
+    return shared;
   }
 }

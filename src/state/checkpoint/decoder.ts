@@ -25,7 +25,7 @@ export function createSnapshotDecoder(): SnapshotDecoder {
   let version: number | null = null;
   let ended = false;
 
-  function begin(): Result<boolean, DecodeError> {
+  function readPreamble(): Result<boolean, DecodeError> {
     const preamble = splitter.take(PREAMBLE_BYTES);
     if (preamble === null) return ok(false);
     if (preamble[0] !== FRAMES_MARK)
@@ -44,8 +44,8 @@ export function createSnapshotDecoder(): SnapshotDecoder {
     if (ended) return err(malformed("the snapshot has data after its end marker"));
     if (frame.length === 0) ended = true;
     else {
-      const bad = addChunk(frame);
-      if (bad !== null) return err(malformed(bad));
+      const error = addChunk(frame);
+      if (error !== null) return err(malformed(error));
     }
     return ok(true);
   }
@@ -64,7 +64,7 @@ export function createSnapshotDecoder(): SnapshotDecoder {
 
   return {
     push: (piece) => splitter.push(piece),
-    step: () => (version === null ? begin() : nextFrame()),
+    step: () => (version === null ? readPreamble() : nextFrame()),
     end() {
       if (version === null || !ended || !draft.headSeen || splitter.length() > 0) {
         return err(malformed("the snapshot is truncated"));

@@ -4,7 +4,7 @@ import type { FrameworkId } from "../../kernel/ids.ts";
 import { createClusterState } from "../initial-state.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
 import type { RecentChange, Store, StoredEntry } from "../stores.ts";
-import { CommonParts } from "./common-parts.ts";
+import { TaskInterner } from "./common-parts.ts";
 
 export interface Draft {
   readonly state: ClusterState;
@@ -14,45 +14,45 @@ export interface Draft {
   framework: Framework | undefined;
   agent: Agent | undefined;
   /** The framework that owns the next task ids or executor ids of the current agent. */
-  onAgent: FrameworkId | undefined;
+  frameworkOnAgent: FrameworkId | undefined;
   client: Client | undefined;
   store: Store | undefined;
   change: (RecentChange & { readonly put: StoredEntry[] }) | undefined;
   bucket: ExpiryBucket | undefined;
   /** Shares equal values between tasks. */
-  readonly common: Pick<CommonParts, "addTo">;
+  readonly interner: Pick<TaskInterner, "intern">;
 }
 
 /** Adds a unit's value to the draft. Throws a TypeError if the value is invalid. */
-export type Reader = (draft: Draft, value: never) => void;
+export type UnitReader = (draft: Draft, value: never) => void;
 export type Entries<Key, Value> = readonly (readonly [Key, Value])[];
 
-export function createDraft(common: Draft["common"] = new CommonParts()): Draft {
+export function createDraft(interner: Draft["interner"] = new TaskInterner()): Draft {
   return {
     state: createClusterState(),
     headSeen: false,
     hosts: new Set(),
     framework: undefined,
     agent: undefined,
-    onAgent: undefined,
+    frameworkOnAgent: undefined,
     client: undefined,
     store: undefined,
     change: undefined,
     bucket: undefined,
-    common,
+    interner,
   };
 }
 
 /** Returns a unit's parent. @throws TypeError if the parent has not been read yet */
-export function owner<Part>(part: Part | undefined): Part {
+export function requireParent<Part>(part: Part | undefined): Part {
   if (part === undefined) throw new TypeError("the snapshot's units are out of order");
   return part;
 }
 
-export function fill<Key, Value>(map: Map<Key, Value>, entries: Entries<Key, Value>): void {
+export function addEntries<Key, Value>(map: Map<Key, Value>, entries: Entries<Key, Value>): void {
   for (const [key, value] of entries) map.set(key, value);
 }
 
-export function mark<Key>(map: Map<Key, true>, keys: readonly Key[]): void {
+export function addKeys<Key>(map: Map<Key, true>, keys: readonly Key[]): void {
   for (const key of keys) map.set(key, true);
 }

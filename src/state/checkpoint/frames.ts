@@ -2,7 +2,7 @@
 // followed by that many bytes. A length of 0 ends the snapshot.
 
 import { packValueAfter } from "../codec/packing.ts";
-import { joined } from "./joined.ts";
+import { concatChunks } from "./joined.ts";
 
 /** The only byte that msgpack never uses, so a snapshot cannot be mistaken for a packed value. */
 export const FRAMES_MARK = 0xc1;
@@ -14,13 +14,13 @@ const FRAME_BYTES_MAX = 2 ** 30;
 export const END_OF_FRAMES: Uint8Array = new Uint8Array(LENGTH_BYTES);
 
 /** Packs a value as one frame without copying it. */
-export function frameOf(value: unknown): Uint8Array {
+export function packFrame(value: unknown): Uint8Array {
   const frame = packValueAfter(LENGTH_BYTES, value);
   new DataView(frame.buffer, frame.byteOffset).setUint32(0, frame.length - LENGTH_BYTES, true);
   return frame;
 }
 
-export function preambleOf(version: number): Uint8Array {
+export function createPreamble(version: number): Uint8Array {
   const bytes = new Uint8Array(PREAMBLE_BYTES);
   bytes[0] = FRAMES_MARK;
   new DataView(bytes.buffer).setUint32(1, version, true);
@@ -73,7 +73,7 @@ export class FrameSplitter {
   #joined(length: number): Uint8Array {
     let first = this.#pieces[0];
     if (first !== undefined && first.length >= length) return first;
-    first = joined(this.#pieces);
+    first = concatChunks(this.#pieces);
     this.#pieces = [first];
     return first;
   }

@@ -2,7 +2,7 @@
 // not at all if the walk has already read it.
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { Agent, ClusterState, Executor, Framework, Offer, Task } from "../model.ts";
-import { AllocatorKeeper } from "./allocator-keeper.ts";
+import { AllocatorCopyOnWrite } from "./allocator-keeper.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
 import {
   copyAgent,
@@ -18,88 +18,88 @@ import {
   valuesOf,
 } from "./parts.ts";
 
-export class Keeper {
+export class CopyOnWrite {
   readonly state: ClusterState;
-  readonly allocator: AllocatorKeeper;
+  readonly allocator: AllocatorCopyOnWrite;
   readonly #images: BeforeImages;
 
   constructor(state: ClusterState, images: BeforeImages) {
     this.state = state;
     this.#images = images;
-    this.allocator = new AllocatorKeeper(state.allocator, images);
+    this.allocator = new AllocatorCopyOnWrite(state.allocator, images);
   }
 
   /** Call before a framework is added or removed. */
   frameworks(): void {
-    this.#images.keepList(SECTIONS.frameworks, this.state.frameworks, valuesOf);
-    this.#images.keepList(SECTIONS.completed, this.state.completedFrameworks, valuesOf);
+    this.#images.preserveList(SECTIONS.frameworks, this.state.frameworks, valuesOf);
+    this.#images.preserveList(SECTIONS.completed, this.state.completedFrameworks, valuesOf);
   }
 
   absentFrameworks(): void {
-    this.#images.keepList(SECTIONS.lists, this.state.absentFrameworks, entriesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.absentFrameworks, entriesOf);
   }
 
   absentAgents(): void {
-    this.#images.keepList(SECTIONS.lists, this.state.absentAgents, entriesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.absentAgents, entriesOf);
   }
 
   operations(): void {
-    this.#images.keepList(SECTIONS.lists, this.state.operations, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.operations, valuesOf);
   }
 
   tokens(): void {
-    this.#images.keepList(SECTIONS.lists, this.state.tokens, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.tokens, valuesOf);
   }
 
   certificates(): void {
-    this.#images.keepList(SECTIONS.lists, this.state.certificates, valuesOf);
-    this.#images.keepList(SECTIONS.lists, this.state.revokedCertificates, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.certificates, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.revokedCertificates, valuesOf);
   }
 
   /** Call before the store is created, changed or removed. */
   store(id: string): void {
     const { stores } = this.state;
-    this.#images.keepList(SECTIONS.stores, stores.all, valuesOf);
-    this.#images.keepList(SECTIONS.stores, stores.recent, entriesOf);
+    this.#images.preserveList(SECTIONS.stores, stores.all, valuesOf);
+    this.#images.preserveList(SECTIONS.stores, stores.recent, entriesOf);
     const store = stores.all.get(id);
     if (store === undefined) return;
-    this.#images.keepObject(SECTIONS.stores, store, copyStore);
-    this.#images.keepList(SECTIONS.stores, store.entries, valuesOf);
+    this.#images.preserveObject(SECTIONS.stores, store, copyStore);
+    this.#images.preserveList(SECTIONS.stores, store.entries, valuesOf);
   }
 
   weights(): void {
-    this.#images.keepList(SECTIONS.lists, this.state.weights, entriesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.weights, entriesOf);
   }
 
   /** Call before an agent is added or removed. */
   agents(): void {
-    this.#images.keepList(SECTIONS.agents, this.state.agents, valuesOf);
-    this.#images.keepList(SECTIONS.lists, this.state.goneAgents, entriesOf);
+    this.#images.preserveList(SECTIONS.agents, this.state.agents, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.goneAgents, entriesOf);
   }
 
   /** Preserves the framework's fields but not the contents of its Maps. */
   framework(framework: Framework): void {
-    this.#images.keepObject(SECTIONS.frameworks, framework, copyFramework);
+    this.#images.preserveObject(SECTIONS.frameworks, framework, copyFramework);
   }
 
   agent(agent: Agent): void {
-    this.#images.keepObject(SECTIONS.agents, agent, copyAgent);
+    this.#images.preserveObject(SECTIONS.agents, agent, copyAgent);
   }
 
   task(framework: Framework, task: Task): void {
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
-    this.#images.keepObject(SECTIONS.tasks, task, copyTask);
+    this.#images.preserveObject(SECTIONS.tasks, task, copyTask);
   }
 
   /** Call before tasks are added to the framework. */
   tasksOf(framework: Framework): void {
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
-    this.#images.keepList(SECTIONS.tasks, framework.tasks, valuesOf);
+    this.#images.preserveList(SECTIONS.tasks, framework.tasks, valuesOf);
   }
 
   unreachableTasksOf(framework: Framework): void {
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
-    this.#images.keepList(SECTIONS.tasks, framework.unreachableTasks, valuesOf);
+    this.#images.preserveList(SECTIONS.tasks, framework.unreachableTasks, valuesOf);
   }
 
   /** Call before the task completes and releases its resources. */
@@ -110,7 +110,7 @@ export class Keeper {
     const agent = this.state.agents.get(task.agentId);
     if (agent !== undefined) this.tasksOn(agent);
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
-    this.#images.keepList(SECTIONS.tasks, framework.completedTasks, itemsOf);
+    this.#images.preserveList(SECTIONS.tasks, framework.completedTasks, itemsOf);
     this.task(framework, task);
   }
 
@@ -120,30 +120,30 @@ export class Keeper {
   }
 
   tasksOn(agent: Agent): void {
-    this.#images.keepList(SECTIONS.agents, agent.tasks, keyPairsOf);
+    this.#images.preserveList(SECTIONS.agents, agent.tasks, keyPairsOf);
   }
 
   /** Call before an executor of the framework is added to or removed from the agent. */
   executors(framework: Framework, agent: Agent | undefined): void {
-    if (agent !== undefined) this.#images.keepList(SECTIONS.agents, agent.executors, keyPairsOf);
+    if (agent !== undefined) this.#images.preserveList(SECTIONS.agents, agent.executors, keyPairsOf);
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
-    this.#images.keepList(SECTIONS.tasks, framework.executors, executorsOf);
+    this.#images.preserveList(SECTIONS.tasks, framework.executors, executorsOf);
   }
 
   /** Call before the executor releases or reacquires its resources. */
   executor(framework: Framework, executor: Executor): void {
     this.allocator.holding(framework.id, executor.role, executor.agentId);
     if (this.#images.isRead(SECTIONS.tasks, framework)) return;
-    this.#images.keepObject(SECTIONS.tasks, executor, copyExecutor);
+    this.#images.preserveObject(SECTIONS.tasks, executor, copyExecutor);
   }
 
   /** Call before the offer is added or removed. */
   offer({ frameworkId, agentId, role }: Offer): void {
-    this.#images.keepList(SECTIONS.lists, this.state.offers, valuesOf);
+    this.#images.preserveList(SECTIONS.lists, this.state.offers, valuesOf);
     const framework = this.state.frameworks.get(frameworkId);
-    if (framework !== undefined) this.#images.keepList(SECTIONS.frameworks, framework.offers, keysOf);
+    if (framework !== undefined) this.#images.preserveList(SECTIONS.frameworks, framework.offers, keysOf);
     const agent = this.state.agents.get(agentId);
-    if (agent !== undefined) this.#images.keepList(SECTIONS.agents, agent.offers, keysOf);
+    if (agent !== undefined) this.#images.preserveList(SECTIONS.agents, agent.offers, keysOf);
     this.allocator.holding(frameworkId, role, agentId);
   }
 

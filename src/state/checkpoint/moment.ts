@@ -19,12 +19,12 @@ import type {
 import { pairsOf } from "../pairs.ts";
 import type { Policy } from "../policy.ts";
 import { BeforeImages, SECTIONS } from "./before-images.ts";
-import { Keeper } from "./keeper.ts";
+import { CopyOnWrite } from "./keeper.ts";
 import { copyAgent, copyFramework, entriesOf, executorsOf, itemsOf, keysOf, valuesOf } from "./parts.ts";
-import { keepTouched } from "./touched.ts";
+import { preserveTouched } from "./touched.ts";
 
 /** An agent and its allocator entry, as of the view. */
-export interface AgentAtMoment {
+export interface AgentInView {
   /** The live agent object. Use it only as a cache key. */
   readonly key: object;
   readonly agent: Agent;
@@ -32,7 +32,7 @@ export interface AgentAtMoment {
   readonly entry: AgentEntry | undefined;
 }
 
-export class Moment {
+export class ReadView {
   /** The live Map of agents. Use it only as a cache key. */
   readonly agentsKey: object;
   /** Offers are immutable. */
@@ -52,13 +52,13 @@ export class Moment {
   readonly inverseOffers: readonly (readonly [AgentId, FrameworkId, InverseOffer])[];
   readonly #state: ClusterState;
   readonly #images = new BeforeImages();
-  readonly #keeper: Keeper;
+  readonly #keeper: CopyOnWrite;
 
   /** The caller must call `before` for every event until it has finished reading. */
   constructor(state: ClusterState) {
     const { allocator } = state;
     this.#state = state;
-    this.#keeper = new Keeper(state, this.#images);
+    this.#keeper = new CopyOnWrite(state, this.#images);
     this.agentsKey = state.agents;
     this.offers = valuesOf(state.offers);
     this.frameworks = valuesOf(state.frameworks).map(copyFramework);
@@ -78,11 +78,11 @@ export class Moment {
   }
 
   before(event: Event): void {
-    keepTouched(this.#keeper, event);
+    preserveTouched(this.#keeper, event);
   }
 
   /** Yields agents in registration order. */
-  *agents(): Generator<AgentAtMoment, void> {
+  *agents(): Generator<AgentInView, void> {
     const { agents, allocator } = this.#state;
     const entries = new Map<AgentId, AgentEntry>(this.#images.list(allocator.agents, entriesOf));
     for (const agent of this.#images.list(agents, valuesOf)) {
@@ -120,12 +120,12 @@ export class Moment {
 
   /** Marks all tasks of the framework as read. */
   leave({ id }: Framework): void {
-    const now = this.#state.frameworks.get(id);
-    if (now !== undefined) this.#images.leave(now);
+    const live = this.#state.frameworks.get(id);
+    if (live !== undefined) this.#images.leave(live);
   }
 
   /** Returns the task as of the view. Call it at most once per task. */
-  taskThen(task: Task): Task {
+  readTask(task: Task): Task {
     return this.#images.object(task);
   }
 }

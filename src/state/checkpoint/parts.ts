@@ -6,8 +6,8 @@ import type {
   ClientNumber,
   Expiries,
   ExpiryBucket,
-  Filter,
   FrameworkEntry,
+  OfferFilter,
   RoleEntry,
 } from "../../allocator/model.ts";
 import { pushAll } from "../../kernel/lists.ts";
@@ -68,7 +68,7 @@ export function copyAgent(agent: Agent): Agent {
 }
 
 export function copyAgentEntry(entry: AgentEntry): AgentEntry {
-  const filters = new Map<ClientNumber, Filter[]>();
+  const filters = new Map<ClientNumber, OfferFilter[]>();
   for (const [number, list] of entry.filters) {
     filters.set(
       number,

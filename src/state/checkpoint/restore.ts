@@ -1,8 +1,8 @@
 // Restores a state from snapshot units: the inverse of units.ts. The file's checksum protects the units' contents, so
 // they are not validated here, but units that are out of order cause an error.
-import { noAccessCounts } from "../../allocator/access.ts";
+import { emptyCapabilityCounts } from "../../allocator/access.ts";
 import type { ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import { ownText } from "../../kernel/own-text.ts";
+import { detachString } from "../../kernel/own-text.ts";
 import type {
   AccessToken,
   Agent,
@@ -18,7 +18,7 @@ import type {
 import { setPair } from "../pairs.ts";
 import { type RecordedPolicy, withChanges } from "../policy.ts";
 import { allocatorReaders } from "./allocator-restore.ts";
-import { type Draft, type Entries, fill, mark, owner, type Reader } from "./draft.ts";
+import { addEntries, addKeys, type Draft, type Entries, requireParent, type UnitReader } from "./draft.ts";
 import { storeReaders } from "./store-units.ts";
 import { TAGS } from "./unit.ts";
 
@@ -30,12 +30,15 @@ export function addUnit(draft: Draft, tag: unknown, value: unknown): void {
   reader(draft, value as never);
 }
 
-const readers: ReadonlyMap<number, Reader> = new Map<number, Reader>([
+const readers: ReadonlyMap<number, UnitReader> = new Map<number, UnitReader>([
   [TAGS.head, readHead],
-  [TAGS.absentFrameworks, ({ state }, list: Entries<never, never>) => fill(state.absentFrameworks, list)],
-  [TAGS.absentAgents, ({ state }, list: Entries<never, never>) => fill(state.absentAgents, list)],
-  [TAGS.goneAgents, ({ state }, list: Entries<never, never>) => fill(state.goneAgents, list)],
-  [TAGS.weights, ({ state }, list: Entries<never, never>) => fill(state.weights, list)],
+  [
+    TAGS.absentFrameworks,
+    ({ state }, list: Entries<never, never>) => addEntries(state.absentFrameworks, list),
+  ],
+  [TAGS.absentAgents, ({ state }, list: Entries<never, never>) => addEntries(state.absentAgents, list)],
+  [TAGS.goneAgents, ({ state }, list: Entries<never, never>) => addEntries(state.goneAgents, list)],
+  [TAGS.weights, ({ state }, list: Entries<never, never>) => addEntries(state.weights, list)],
   [TAGS.policy, ({ state }, changes: RecordedPolicy) => setPolicy(state, changes)],
   [TAGS.whitelist, addHosts],
   [TAGS.offers, addOffers],
@@ -51,13 +54,19 @@ const readers: ReadonlyMap<number, Reader> = new Map<number, Reader>([
     TAGS.completedFramework,
     (draft, head: Framework) => addFramework(draft, draft.state.completedFrameworks, head),
   ],
-  [TAGS.offersOfFramework, (draft, ids: readonly Offer["id"][]) => mark(owner(draft.framework).offers, ids)],
+  [
+    TAGS.offersOfFramework,
+    (draft, ids: readonly Offer["id"][]) => addKeys(requireParent(draft.framework).offers, ids),
+  ],
   [TAGS.agent, addAgent],
   [TAGS.tasksOnAgent, enterFrameworkOnAgent],
   [TAGS.executorsOnAgent, enterFrameworkOnAgent],
   [TAGS.taskIds, addTaskIds],
   [TAGS.executorIds, addExecutorIds],
-  [TAGS.offersOfAgent, (draft, ids: readonly Offer["id"][]) => mark(owner(draft.agent).offers, ids)],
+  [
+    TAGS.offersOfAgent,
+    (draft, ids: readonly Offer["id"][]) => addKeys(requireParent(draft.agent).offers, ids),
+  ],
   [TAGS.tasksOf, enterFramework],
   [TAGS.executor, addExecutor],
   [TAGS.task, (draft, task: Task) => addTask(draft, task, "tasks")],
@@ -71,7 +80,7 @@ function readHead(draft: Draft, head: ClusterState): void {
   const { allocator, ...rest } = head;
   Object.assign(draft.state, rest);
   Object.assign(draft.state.allocator, allocator);
-  draft.state.allocator.live = { ...noAccessCounts(), ...allocator.live };
+  draft.state.allocator.live = { ...emptyCapabilityCounts(), ...allocator.live };
   draft.headSeen = true;
 }
 
@@ -121,30 +130,34 @@ function addAgent(draft: Draft, head: Agent): void {
 }
 
 function enterFrameworkOnAgent(draft: Draft, id: FrameworkId): void {
-  draft.onAgent = id;
+  draft.frameworkOnAgent = id;
 }
 
 function addTaskIds(draft: Draft, ids: readonly TaskId[]): void {
-  const frameworkId = owner(draft.onAgent);
-  for (const id of ids) setPair(owner(draft.agent).tasks, frameworkId, ownText(id), true);
+  const frameworkId = requireParent(draft.frameworkOnAgent);
+  for (const id of ids) setPair(requireParent(draft.agent).tasks, frameworkId, detachString(id), true);
 }
 
 function addExecutorIds(draft: Draft, ids: readonly ExecutorId[]): void {
-  const frameworkId = owner(draft.onAgent);
-  for (const id of ids) setPair(owner(draft.agent).executors, frameworkId, id, true);
+  const frameworkId = requireParent(draft.frameworkOnAgent);
+  for (const id of ids) setPair(requireParent(draft.agent).executors, frameworkId, id, true);
 }
 
-function addTask({ state, framework, common }: Draft, task: Task, to: "tasks" | "unreachableTasks"): void {
-  const its = owner(framework);
-  common.addTo(task, state, its);
-  its[to].set(task.id, task);
+function addTask(
+  { state, framework, interner: common }: Draft,
+  task: Task,
+  to: "tasks" | "unreachableTasks",
+): void {
+  const parent = requireParent(framework);
+  common.intern(task, state, parent);
+  parent[to].set(task.id, task);
 }
 
-function addCompletedTask({ state, framework, common }: Draft, task: Task): void {
-  common.addTo(task, state, owner(framework));
-  owner(framework).completedTasks.push(task);
+function addCompletedTask({ state, framework, interner: common }: Draft, task: Task): void {
+  common.intern(task, state, requireParent(framework));
+  requireParent(framework).completedTasks.push(task);
 }
 
 function addExecutor(draft: Draft, executor: Executor): void {
-  setPair(owner(draft.framework).executors, executor.agentId, executor.id, executor);
+  setPair(requireParent(draft.framework).executors, executor.agentId, executor.id, executor);
 }

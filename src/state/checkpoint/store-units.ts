@@ -1,8 +1,8 @@
 // Serializes frameworks' key-value stores as snapshot units and restores them.
 import {
-  charactersOf,
-  charactersOfChange,
-  ownEntry,
+  changeSize,
+  detachEntry,
+  entrySize,
   type RecentChange,
   type Store,
   type StoredEntry,
@@ -10,7 +10,7 @@ import {
   storeIdOf,
 } from "../stores.ts";
 import type { BeforeImages } from "./before-images.ts";
-import { type Draft, owner, type Reader } from "./draft.ts";
+import { type Draft, requireParent, type UnitReader } from "./draft.ts";
 import { entriesOf, valuesOf } from "./parts.ts";
 import { TAGS, type Unit, unit } from "./unit.ts";
 
@@ -28,12 +28,12 @@ export function* storeUnits(forgotten: number, stores: Stores, images: BeforeIma
   }
   for (const [id, change] of images.list(stores.recent, entriesOf)) {
     const { put, ...head } = change;
-    yield unit(TAGS.storeChange, [id, head], charactersOfChange({ ...change, put: [] }));
+    yield unit(TAGS.storeChange, [id, head], changeSize({ ...change, put: [] }));
     for (const entry of put) yield unit(TAGS.changedEntry, entry, entry.value.length);
   }
 }
 
-export const storeReaders: readonly (readonly [number, Reader])[] = [
+export const storeReaders: readonly (readonly [number, UnitReader])[] = [
   [TAGS.storesForgotten, ({ state }, forgotten: number) => void Object.assign(state.stores, { forgotten })],
   [TAGS.store, addStore],
   [TAGS.storeEntry, addEntry],
@@ -48,25 +48,25 @@ function addStore(draft: Draft, head: Head): void {
 }
 
 function addEntry(draft: Draft, value: StoredEntry): void {
-  const store = owner(draft.store);
-  const entry = ownEntry(value);
+  const store = requireParent(draft.store);
+  const entry = detachEntry(value);
   store.entries.set(entry.key, entry);
-  store.characters += charactersOf(entry);
+  store.characters += entrySize(entry);
 }
 
 function addChange(draft: Draft, [id, head]: readonly [string, Omit<RecentChange, "put">]): void {
   const { stores } = draft.state;
   const change = { ...head, put: [] };
   stores.recent.set(id, change);
-  stores.recentCharacters += charactersOfChange(change);
+  stores.recentCharacters += changeSize(change);
   draft.change = change;
 }
 
 /** Shares the store's entry object if the key has not changed since. */
 function addChangedEntry(draft: Draft, entry: StoredEntry): void {
   const { stores } = draft.state;
-  const { storeId, put } = owner(draft.change);
-  const now = stores.all.get(storeId)?.entries.get(entry.key);
-  put.push(now?.version === entry.version ? now : ownEntry(entry));
-  stores.recentCharacters += charactersOf(entry);
+  const { storeId, put } = requireParent(draft.change);
+  const current = stores.all.get(storeId)?.entries.get(entry.key);
+  put.push(current?.version === entry.version ? current : detachEntry(entry));
+  stores.recentCharacters += entrySize(entry);
 }

@@ -3,7 +3,7 @@
 // (see before-images.ts).
 import { WALL_TIME_SINCE } from "../migrations/index.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.ts";
-import { ownStatuses, withOwnStatuses } from "../own-bytes.ts";
+import { compactStatuses, withCompactStatuses } from "../own-bytes.ts";
 import { DEFAULT_POLICY, type Policy, policyChanges } from "../policy.ts";
 import { allocatorAgentUnits, allocatorUnits, liveValue } from "./allocator-units.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
@@ -116,8 +116,8 @@ function* taskUnits(framework: Framework, images: BeforeImages): Generator<Unit,
 }
 
 function taskUnit(tag: number, task: Task, images: BeforeImages): Unit {
-  ownStatuses(task);
-  const own = withOwnStatuses(images.object(task));
+  compactStatuses(task);
+  const own = withCompactStatuses(images.object(task));
   return unit(tag, own, encodedLength(own));
 }
 

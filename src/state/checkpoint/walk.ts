@@ -4,25 +4,25 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex } from "@noble/hashes/utils.js";
 import { assert } from "../../kernel/assert.ts";
-import type { NewHash } from "../../kernel/ports.ts";
+import type { HashFactory } from "../../kernel/ports.ts";
 import type { Event } from "../events.ts";
 import { CHUNK_BYTES_TARGET, CHUNK_UNITS_MAX } from "../limits.ts";
 import type { ClusterState } from "../model.ts";
 import { BeforeImages } from "./before-images.ts";
-import { END_OF_FRAMES, frameOf, preambleOf } from "./frames.ts";
-import { joined } from "./joined.ts";
-import { Keeper } from "./keeper.ts";
-import { keepTouched } from "./touched.ts";
+import { createPreamble, END_OF_FRAMES, packFrame } from "./frames.ts";
+import { concatChunks } from "./joined.ts";
+import { CopyOnWrite } from "./keeper.ts";
+import { preserveTouched } from "./touched.ts";
 import type { Unit } from "./unit.ts";
 import { unitsOf } from "./units.ts";
 
-export interface Walk {
+export interface SnapshotWalk {
   /** Call before applying the event to the state. Costs at most about as much as applying it. */
   before(event: Event): void;
   /** Returns the next chunk, or null after the last one. Takes a few milliseconds. */
   next(): Uint8Array | null;
   /** True once the last chunk has been packed. `before` is no longer needed then. */
-  over(): boolean;
+  isDone(): boolean;
   /** Lowercase hexadecimal SHA-256 of all chunks. Available once the walk is done. */
   digest(): string;
 }
@@ -32,40 +32,40 @@ export interface Walk {
  * @param unitsMax maximum total weight of a chunk; must be the same on every replica
  * @param newHash a SHA-256 implementation that is faster than the pure JavaScript default
  */
-export function beginWalk(
+export function startSnapshotWalk(
   state: ClusterState,
   unitsMax = CHUNK_UNITS_MAX,
-  newHash: NewHash = sha256.create,
-): Walk {
+  newHash: HashFactory = sha256.create,
+): SnapshotWalk {
   const images = new BeforeImages();
-  const keeper = new Keeper(state, images);
+  const cow = new CopyOnWrite(state, images);
   const units = unitsOf(state, images);
   const hash = newHash();
   let allowed = unitsMax;
   let digest: string | null = null;
-  let made: Uint8Array | null = make(preambleOf(state.format));
+  let pending: Uint8Array | null = packChunk(createPreamble(state.format));
 
-  function make(...before: readonly Uint8Array[]): Uint8Array {
+  function packChunk(...before: readonly Uint8Array[]): Uint8Array {
     const gathered: unknown[] = [];
     const done = gather(units, allowed, gathered);
     const pieces = [...before];
-    if (gathered.length > 0) pieces.push(frameOf(gathered));
-    allowed = allowedAfter(allowed, pieces.at(-1)?.length ?? 0, unitsMax);
+    if (gathered.length > 0) pieces.push(packFrame(gathered));
+    allowed = nextChunkWeight(allowed, pieces.at(-1)?.length ?? 0, unitsMax);
     if (done) pieces.push(END_OF_FRAMES);
-    const chunk = joined(pieces);
+    const chunk = concatChunks(pieces);
     hash.update(chunk);
     if (done) digest = bytesToHex(hash.digest());
     return chunk;
   }
 
   return {
-    before: (event) => keepTouched(keeper, event),
+    before: (event) => preserveTouched(cow, event),
     next() {
-      const chunk = made ?? (digest === null ? make() : null);
-      made = null;
+      const chunk = pending ?? (digest === null ? packChunk() : null);
+      pending = null;
       return chunk;
     },
-    over: () => digest !== null,
+    isDone: () => digest !== null,
     digest() {
       assert(digest !== null, "the digest was requested before the walk was done");
       return digest;
@@ -85,7 +85,7 @@ function gather(units: Generator<Unit, void>, allowed: number, gathered: unknown
 }
 
 /** Adapts the chunk weight: shrinks it after a large chunk to keep steps short, and otherwise at most doubles it. */
-function allowedAfter(allowed: number, bytes: number, unitsMax: number): number {
+function nextChunkWeight(allowed: number, bytes: number, unitsMax: number): number {
   if (bytes <= CHUNK_BYTES_TARGET) return Math.min(unitsMax, allowed * 2);
   return Math.max(1, Math.floor((allowed * CHUNK_BYTES_TARGET) / bytes));
 }

@@ -6,7 +6,7 @@ import type { AgentId, FrameworkId, RoleName, TaskId } from "../../kernel/ids.ts
 import type { Event, TaskLaunched } from "../events.ts";
 
 /** A batch of TaskLaunched events. */
-interface Launches {
+interface LaunchBatch {
   readonly kind: "Launches";
   readonly frameworkId: FrameworkId;
   readonly agentId: AgentId;
@@ -17,40 +17,40 @@ interface Launches {
   readonly tasks: readonly (string | number)[];
 }
 
-const PARTS_OF_TASK = 3;
+const VALUES_PER_TASK = 3;
 /** Deduplication compares only this many of the most recent resource lists. */
 const RESOURCES_COMPARED_MAX = 4;
 
 /** Replaces each run of compatible launches with one batch, keeping the order. */
-export function launchesTogether(events: readonly Event[]): readonly (Event | Launches)[] {
+export function batchLaunches(events: readonly Event[]): readonly (Event | LaunchBatch)[] {
   if (!events.some(isCompact)) return events;
-  const items: (Event | Launches)[] = [];
+  const items: (Event | LaunchBatch)[] = [];
   for (let at = 0; at < events.length; ) {
     const event = events[at] as Event;
     let end = at + 1;
-    if (isCompact(event)) while (goesWith(event, events[end])) end++;
-    items.push(isCompact(event) ? together(event, events.slice(at, end) as CompactLaunch[]) : event);
+    if (isCompact(event)) while (fitsBatch(event, events[end])) end++;
+    items.push(isCompact(event) ? createBatch(event, events.slice(at, end) as CompactLaunch[]) : event);
     at = end;
   }
   return items;
 }
 
-export function isLaunches(item: unknown): item is { readonly kind: "Launches" } {
+export function isLaunchBatch(item: unknown): item is { readonly kind: "Launches" } {
   return typeof item === "object" && item !== null && "kind" in item && item.kind === "Launches";
 }
 
 /** Expands a batch into events. Returns null if it is corrupt. */
-export function separateLaunches(item: object): readonly TaskLaunched[] | null {
-  const { frameworkId, agentId, role, resources, tasks } = item as Launches;
-  if (!Array.isArray(resources) || !Array.isArray(tasks) || tasks.length % PARTS_OF_TASK !== 0) return null;
+export function expandLaunchBatch(item: object): readonly TaskLaunched[] | null {
+  const { frameworkId, agentId, role, resources, tasks } = item as LaunchBatch;
+  if (!Array.isArray(resources) || !Array.isArray(tasks) || tasks.length % VALUES_PER_TASK !== 0) return null;
   const events: TaskLaunched[] = [];
-  for (let at = 0; at < tasks.length; at += PARTS_OF_TASK) {
-    const [taskId, wire, which] = [
+  for (let at = 0; at < tasks.length; at += VALUES_PER_TASK) {
+    const [taskId, wire, resourcesIndex] = [
       tasks[at] as TaskId,
       tasks[at + 1] as EncodedMessage,
       tasks[at + 2] as number,
     ];
-    const used = resources[which] as Resources | undefined;
+    const used = resources[resourcesIndex] as Resources | undefined;
     if (typeof taskId !== "string" || typeof wire !== "string" || !Array.isArray(used)) return null;
     events.push({
       kind: "TaskLaunched",
@@ -72,7 +72,7 @@ function isCompact(event: Event): event is CompactLaunch {
   return event.kind === "TaskLaunched" && event.executor === null && typeof event.wire === "string";
 }
 
-function goesWith(first: TaskLaunched, next: Event | undefined): boolean {
+function fitsBatch(first: TaskLaunched, next: Event | undefined): boolean {
   return (
     next !== undefined &&
     isCompact(next) &&
@@ -82,18 +82,19 @@ function goesWith(first: TaskLaunched, next: Event | undefined): boolean {
   );
 }
 
-function together(
+function createBatch(
   { frameworkId, agentId, role }: CompactLaunch,
   launches: readonly CompactLaunch[],
-): Launches {
+): LaunchBatch {
   const resources: Resources[] = [];
   const tasks: (string | number)[] = [];
-  for (const { taskId, wire, resources: used } of launches) tasks.push(taskId, wire, place(resources, used));
+  for (const { taskId, wire, resources: used } of launches)
+    tasks.push(taskId, wire, indexOrAppend(resources, used));
   return { kind: "Launches", frameworkId, agentId, role, resources, tasks };
 }
 
 /** Returns the index of the resources in the list, appending them unless a recent item is equal. */
-function place(list: Resources[], used: Resources): number {
+function indexOrAppend(list: Resources[], used: Resources): number {
   const oldest = Math.max(0, list.length - RESOURCES_COMPARED_MAX);
   for (let at = list.length - 1; at >= oldest; at--) {
     if (equal(list[at] as Resources, used)) return at;

@@ -61,10 +61,10 @@ function isRow(item: object): item is EncodedUpdate {
  * Returns null if no event is an encoded status update.
  * @param time the entry's time
  */
-export function rowsOf(events: readonly object[], time: Millis): StatusRows | null {
+export function toStatusRows(events: readonly object[], time: Millis): StatusRows | null {
   if (!events.some(isRow)) return null;
   const items: unknown[] = [];
-  const names = new Names();
+  const names = new NameTable();
   const cells: unknown[] = [];
   const bodies: Uint8Array[] = [];
   for (const event of events) {
@@ -80,7 +80,7 @@ export function rowsOf(events: readonly object[], time: Millis): StatusRows | nu
   return { items, names: names.list, cells, bodies };
 }
 
-class Names {
+class NameTable {
   readonly list: string[] = [];
   readonly #numbers = new Map<string, number>();
 
@@ -95,7 +95,7 @@ class Names {
 function addRow(
   { frameworkId, taskId, agentId, status, latestState }: EncodedUpdate,
   time: Millis,
-  names: Names,
+  names: NameTable,
   cells: unknown[],
   bodies: Uint8Array[],
 ): void {
@@ -123,7 +123,7 @@ function addRow(
  * have escaped the checksum.
  * @param bytes the concatenated statuses; the events hold views of them
  */
-export function eventsOfRows(
+export function fromStatusRows(
   [items, names, cells]: readonly unknown[],
   bytes: Uint8Array,
   time: Millis,

@@ -2,17 +2,17 @@
 // resources are declined.
 import {
   add,
+  addSharedOnce,
   allocatedOn,
   NO_RESOURCES,
   type Resources,
   sharedOf,
-  unite,
   without,
 } from "../../allocator/index.ts";
 import type { Millis, OfferId, WallMillis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { totalOf } from "../agent-resources.ts";
-import { packedBytesAtMost } from "../codec/packed-size.ts";
+import { agentTotal } from "../agent-resources.ts";
+import { maxPackedBytes } from "../codec/packed-size.ts";
 import type { Accept, Command, Context, Conversion, LaunchGroup, Operation, TaskSpec } from "../commands.ts";
 import type { Event, EventOf } from "../events.ts";
 import {
@@ -26,58 +26,64 @@ import { after, agentOf } from "../lookups.ts";
 import type { ClusterState, Framework, Offer } from "../model.ts";
 import { type MasterReason, masterStatus, orLost } from "../statuses.ts";
 import { usesOf } from "../usage.ts";
-import { rescindedForUse } from "./conflicts.ts";
-import { conversionFault, convert, type Outcome, withVolumesOf } from "./conversions.ts";
-import { accepted, acceptedInPart, type Decision, dropped } from "./decision.ts";
+import { rescindConflictingOffers } from "./conflicts.ts";
+import { type ConversionOutcome, convert, resolveVolumes, validateConversion } from "./conversions.ts";
+import { accepted, type Decision, dropped, partiallyAccepted } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
-import { type Launching, launchTask } from "./launch.ts";
+import { type LaunchContext, launchTask } from "./launch.ts";
 import { launchGroup } from "./launch-group.ts";
-import { feedbackFault, firstRetry, operationsOf } from "./operations.ts";
+import { checkFeedbackLimits, firstRetry, operationsOf } from "./operations.ts";
 
 export function decideAccept(state: ClusterState, command: Accept, { now, wall }: Context): Decision {
   const found = connectedFramework(state, command.frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const { framework } = found;
-  const offers = checkOffers(state, framework, command.offerIds);
-  if (typeof offers === "string") return accepted(refuseAll(framework, command, offers, wall));
+  const offers = resolveOffers(state, framework, command.offerIds);
+  if (typeof offers === "string") return accepted(rejectOperations(framework, command, offers, wall));
   const [first] = offers;
   if (first === undefined) return dropped();
   const agent = agentOf(state, first.agentId);
-  const offered = offers.map(({ resources }) => resources).reduce(unite);
-  const launching: Launching = {
+  const offered = offers.map(({ resources }) => resources).reduce(addSharedOnce);
+  const launch: LaunchContext = {
     state,
     framework,
     agentId: first.agentId,
     role: first.role,
-    left: offered,
-    total: totalOf(agent),
+    remaining: offered,
+    total: agentTotal(agent),
     untouched: offered,
     converted: NO_RESOURCES,
     heldCopies: sharedOf(allocatedOn(state.allocator, agent.id)),
     usedCopies: NO_RESOURCES,
     conversions: 0,
-    told: 0,
+    feedbackCount: 0,
     taskIds: new Set(),
     executors: new Map(),
     now,
     wall,
   };
-  const uses = () => [...usesOf(state, agent), launching.usedCopies];
-  const events = command.operations.flatMap((operation) => carryOut(launching, operation, uses));
-  const taken: EventOf<"OffersAccepted"> = {
+  const uses = () => [...usesOf(state, agent), launch.usedCopies];
+  const events = command.operations.flatMap((operation) => applyOperation(launch, operation, uses));
+  const acceptedEvent: EventOf<"OffersAccepted"> = {
     kind: "OffersAccepted",
     frameworkId: framework.id,
     agentId: first.agentId,
     role: first.role,
     offerIds: offers.map(({ id }) => id),
-    unused: without(launching.left, launching.converted),
+    unused: without(launch.remaining, launch.converted),
     refuseUntil: refuseUntil(state, now, command.refuseMs),
   };
-  const rescinded = rescindedForUse(state, agent, taken.offerIds, offered, untouchedOf(launching));
-  return accepted([...rescinded, taken, ...events]);
+  const rescinded = rescindConflictingOffers(
+    state,
+    agent,
+    acceptedEvent.offerIds,
+    offered,
+    untouchedOf(launch),
+  );
+  return accepted([...rescinded, acceptedEvent, ...events]);
 }
 
-function untouchedOf({ left, untouched }: Launching): Resources {
+function untouchedOf({ remaining: left, untouched }: LaunchContext): Resources {
   return without(left, without(left, untouched));
 }
 
@@ -88,14 +94,14 @@ export function decideDecline(
   { now }: Context,
 ): Decision {
   const found = connectedFramework(state, command.frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const { frameworkId, refuseMs } = command;
   const offerIds = ownOffers(found.framework, command.offerIds);
   const refused = { kind: "OffersDeclined", frameworkId, offerIds } as const;
   const events =
     offerIds.length === 0 ? [] : [{ ...refused, refuseUntil: refuseUntil(state, now, refuseMs) }];
   const rest = command.offerIds.slice(OFFERS_PER_CALL_MAX);
-  return rest.length === 0 ? accepted(events) : acceptedInPart(events, { ...command, offerIds: rest });
+  return rest.length === 0 ? accepted(events) : partiallyAccepted(events, { ...command, offerIds: rest });
 }
 
 /**
@@ -116,7 +122,7 @@ function ownOffers(framework: Framework, offerIds: readonly OfferId[]): readonly
 }
 
 /** Returns the offers, or an error message. */
-function checkOffers(
+function resolveOffers(
   state: ClusterState,
   framework: Framework,
   offerIds: readonly OfferId[],
@@ -131,14 +137,14 @@ function checkOffers(
     const offer = state.offers.get(id);
     if (offer === undefined) return `Offer ${id} is no longer valid`;
     first ??= offer;
-    const fault = offerFault(framework, offer, first);
-    if (fault !== null) return fault;
+    const error = validateOffer(framework, offer, first);
+    if (error !== null) return error;
     offers.set(id, offer);
   }
   return [...offers.values()];
 }
 
-function offerFault(framework: Framework, offer: Offer, first: Offer): string | null {
+function validateOffer(framework: Framework, offer: Offer, first: Offer): string | null {
   if (offer.frameworkId !== framework.id) {
     return `Offer ${offer.id} has invalid framework ${offer.frameworkId} while framework ${framework.id} is expected`;
   }
@@ -150,109 +156,119 @@ function offerFault(framework: Framework, offer: Offer, first: Offer): string | 
 }
 
 /** Discards every listed offer and fails every operation. */
-function refuseAll(framework: Framework, command: Accept, fault: string, wall: WallMillis): readonly Event[] {
+function rejectOperations(
+  framework: Framework,
+  command: Accept,
+  error: string,
+  wall: WallMillis,
+): readonly Event[] {
   const offerIds = ownOffers(framework, command.offerIds);
   const events: Event[] =
     offerIds.length === 0 ? [] : [{ kind: "OffersDiscarded", frameworkId: framework.id, offerIds }];
   for (const operation of command.operations) {
-    const message = `Task launched with invalid offers: ${fault}`;
+    const message = `Task launched with invalid offers: ${error}`;
     for (const task of "tasks" in operation ? operation.tasks : []) {
       const status = masterStatus(
-        { ...whose(task), state: orLost(framework, "TASK_DROPPED"), reason: "INVALID_OFFERS", message },
+        {
+          ...taskIdentity(task),
+          state: orLost(framework, "TASK_DROPPED"),
+          reason: "INVALID_OFFERS",
+          message,
+        },
         wall,
       );
-      events.push({ kind: "TaskRefused", frameworkId: framework.id, ...whose(task), status });
+      events.push({ kind: "TaskRefused", frameworkId: framework.id, ...taskIdentity(task), status });
     }
     pushAll(
       events,
-      operationError(framework, operation, `Operation attempted with invalid offers: ${fault}`),
+      operationError(framework, operation, `Operation attempted with invalid offers: ${error}`),
     );
   }
   return events;
 }
 
-function carryOut(
-  launching: Launching,
+function applyOperation(
+  launch: LaunchContext,
   operation: Operation,
   uses: () => Iterable<Resources>,
 ): readonly Event[] {
-  const { framework, wall } = launching;
+  const { framework, wall } = launch;
   if (operation.kind === "unsupported") {
     return operationError(framework, operation, `${operation.type} is not supported`);
   }
-  if (operation.kind === "convert") return carryOutConversion(launching, operation, uses);
-  if (operation.kind === "launch-group") return carryOutGroup(launching, operation);
-  const fault = launchFault(operation);
-  if (fault !== null) return operation.tasks.map((task) => taskError(framework, task, fault, wall));
+  if (operation.kind === "convert") return applyConversion(launch, operation, uses);
+  if (operation.kind === "launch-group") return applyLaunchGroup(launch, operation);
+  const error = validateLaunch(operation);
+  if (error !== null) return operation.tasks.map((task) => taskError(framework, task, error, wall));
   return operation.tasks.map((task) => {
-    const outcome = launchTask(launching, task);
+    const outcome = launchTask(launch, task);
     const reason = task.isForbidden === true ? "TASK_UNAUTHORIZED" : "TASK_INVALID";
     return typeof outcome === "string" ? taskError(framework, task, outcome, wall, reason) : outcome;
   });
 }
 
 /** Ignores an empty group, like an empty LAUNCH. */
-function carryOutGroup(launching: Launching, group: LaunchGroup): readonly Event[] {
-  const { framework, wall } = launching;
+function applyLaunchGroup(launch: LaunchContext, group: LaunchGroup): readonly Event[] {
+  const { framework, wall } = launch;
   if (group.tasks.length === 0) return [];
-  const outcome = launchGroup(launching, group);
+  const outcome = launchGroup(launch, group);
   if (typeof outcome !== "string") return [outcome];
   const reason = group.isForbidden === true ? "TASK_GROUP_UNAUTHORIZED" : "TASK_GROUP_INVALID";
   return group.tasks.map((task) => taskError(framework, task, outcome, wall, reason));
 }
 
 /** Later operations in the call see the converted resources. A failed operation is skipped. */
-function carryOutConversion(
-  launching: Launching,
-  asked: Conversion,
+function applyConversion(
+  launch: LaunchContext,
+  requested: Conversion,
   uses: () => Iterable<Resources>,
 ): readonly Event[] {
-  const { framework, role, agentId, total } = launching;
-  const refused = (fault: string) => operationError(framework, asked, fault);
-  if (++launching.conversions > CONVERSIONS_PER_ACCEPT_MAX) {
+  const { framework, role, agentId, total } = launch;
+  const refused = (error: string) => operationError(framework, requested, error);
+  if (++launch.conversions > CONVERSIONS_PER_ACCEPT_MAX) {
     return refused(
       `More than ${CONVERSIONS_PER_ACCEPT_MAX} operations on resources in one call (CONVERSIONS_PER_ACCEPT_MAX)`,
     );
   }
-  const operation = withVolumesOf(asked, total);
-  const fault = conversionFault(operation, total, { framework, role }, uses);
-  if (fault !== null) return refused(fault);
-  const outcome = convert(launching.left, operation, role);
+  const operation = resolveVolumes(requested, total);
+  const error = validateConversion(operation, total, { framework, role }, uses);
+  if (error !== null) return refused(error);
+  const outcome = convert(launch.remaining, operation, role);
   if (typeof outcome === "string") return refused(outcome);
   const { left, consumed, converted } = outcome;
   if (consumed.length === 0) return [];
-  const by = initiator(launching, operation, outcome);
+  const by = initiator(launch, operation, outcome);
   if (typeof by === "string") return refused(by);
-  launching.left = left;
-  launching.untouched = without(launching.untouched, consumed);
-  launching.total = add(without(total, consumed), converted);
-  launching.converted = add(without(launching.converted, consumed), converted);
+  launch.remaining = left;
+  launch.untouched = without(launch.untouched, consumed);
+  launch.total = add(without(total, consumed), converted);
+  launch.converted = add(without(launch.converted, consumed), converted);
   return [{ kind: "AgentResourcesConverted", agentId, operation: operation.type, consumed, converted, by }];
 }
 
 /** Returns the operation's framework and feedback schedule, or an error message if a feedback limit is reached. */
 function initiator(
-  launching: Launching,
+  launch: LaunchContext,
   { operationId }: Conversion,
-  { consumed, converted }: Outcome,
+  { consumed, converted }: ConversionOutcome,
 ): EventOf<"AgentResourcesConverted">["by"] | string {
-  const { state, framework, role, now } = launching;
+  const { state, framework, role, now } = launch;
   const frameworkId = framework.id;
   if (operationId === null) return { frameworkId, operationId };
-  launching.unacknowledged ??= [...operationsOf(state, framework)].length;
-  const fault = feedbackFault(state, launching.unacknowledged, launching.told + 1);
-  if (fault !== null) return fault;
-  if (packedBytesAtMost([operationId, consumed, converted]) > OPERATION_BYTES_MAX) {
+  launch.unacknowledged ??= [...operationsOf(state, framework)].length;
+  const error = checkFeedbackLimits(state, launch.unacknowledged, launch.feedbackCount + 1);
+  if (error !== null) return error;
+  if (maxPackedBytes([operationId, consumed, converted]) > OPERATION_BYTES_MAX) {
     return `An operation with an id must not exceed ${OPERATION_BYTES_MAX} bytes (OPERATION_BYTES_MAX)`;
   }
   // The number is unique: at least one event of this entry precedes this operation, and each later operation adds
   // another.
-  const number = state.eventCount + launching.told++;
+  const number = state.eventCount + launch.feedbackCount++;
   return { frameworkId, operationId, feedback: { number, role, ...firstRetry(now) } };
 }
 
 /** Returns an error that invalidates all tasks of the LAUNCH, or null. */
-function launchFault(operation: Extract<Operation, { kind: "launch" }>): string | null {
+function validateLaunch(operation: Extract<Operation, { kind: "launch" }>): string | null {
   if (operation.operationId !== null) return "A LAUNCH operation must not have an id";
   return operation.tasks.find((task) => task.poisonsOperation)?.invalid ?? null;
 }
@@ -260,8 +276,8 @@ function launchFault(operation: Extract<Operation, { kind: "launch" }>): string 
 function operationError(framework: Framework, operation: Operation, message: string): readonly Event[] {
   const { operationId } = operation;
   if (operationId === null || "tasks" in operation) return [];
-  const cut = message.slice(0, MESSAGE_CHARACTERS_MAX);
-  return [{ kind: "OperationRefused", frameworkId: framework.id, operationId, message: cut }];
+  const truncated = message.slice(0, MESSAGE_CHARACTERS_MAX);
+  return [{ kind: "OperationRefused", frameworkId: framework.id, operationId, message: truncated }];
 }
 
 function taskError(
@@ -271,10 +287,10 @@ function taskError(
   wall: WallMillis,
   reason: MasterReason = "TASK_INVALID",
 ): Event {
-  const status = masterStatus({ ...whose(task), state: "TASK_ERROR", reason, message }, wall);
-  return { kind: "TaskRefused", frameworkId: framework.id, ...whose(task), status };
+  const status = masterStatus({ ...taskIdentity(task), state: "TASK_ERROR", reason, message }, wall);
+  return { kind: "TaskRefused", frameworkId: framework.id, ...taskIdentity(task), status };
 }
 
-function whose({ taskId, agentId }: Pick<TaskSpec, "taskId" | "agentId">) {
+function taskIdentity({ taskId, agentId }: Pick<TaskSpec, "taskId" | "agentId">) {
   return { taskId, agentId };
 }

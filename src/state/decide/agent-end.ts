@@ -7,7 +7,7 @@ import { TASKS_AT_ONCE_MAX } from "../limits.ts";
 import { after, frameworkOf } from "../lookups.ts";
 import type { Agent, ClusterState, Framework, Task } from "../model.ts";
 import { countPairs, pairsOf } from "../pairs.ts";
-import { isTerminal, type MasterStatus, orLost, refOf, sentState, statusOfTask } from "../statuses.ts";
+import { isTerminal, type MasterStatus, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
 
 export interface RemovalNotice {
   readonly cause: Exclude<AgentRemoved["cause"], "expired">;
@@ -15,54 +15,66 @@ export interface RemovalNotice {
   readonly message: string;
 }
 
-export interface AgentEnd {
+export interface AgentRemoval {
   /** In the order recorded from Mesos: status updates, rescinds, failure. */
   readonly events: readonly Event[];
   /**
    * False if the entry had no room for all of the agent's tasks. The agent then still exists and must not be offered.
    */
-  readonly isWhole: boolean;
+  readonly isComplete: boolean;
 }
 
 /**
  * @param connectionId the connection to send the shutdown to, if any
  * @param maxEvents the limit on task events; up to two more events may follow
  */
-export function endOf(
+export function planAgentRemoval(
   state: ClusterState,
   agent: Agent,
-  farewell: RemovalNotice,
+  notice: RemovalNotice,
   connectionId: string | null,
-  room: number,
+  maxEvents: number,
   wall: WallMillis,
-): AgentEnd {
+): AgentRemoval {
   const losses: Event[] = [];
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const framework = frameworkOf(state, frameworkId);
-    const task = taskToEnd(framework, taskId, farewell);
+    const task = findTaskToTerminate(framework, taskId, notice);
     if (task === undefined) continue;
-    if (losses.length >= room) return { events: losses, isWhole: false };
-    const status = statusOfTask(task, lossOf(framework, farewell), wall);
-    losses.push({ kind: "TaskStatusUpdated", ...refOf(framework, task), status, latestState: status.state });
+    if (losses.length >= maxEvents) return { events: losses, isComplete: false };
+    const status = statusOfTask(task, lostTaskStatus(framework, notice), wall);
+    losses.push({
+      kind: "TaskStatusUpdated",
+      ...taskRef(framework, task),
+      status,
+      latestState: status.state,
+    });
   }
-  if (heldBy(agent) - losses.length > TASKS_AT_ONCE_MAX) {
-    const some = losses.length > 0 ? losses : [historyForgotten(agent, TASKS_AT_ONCE_MAX)];
-    return { events: some, isWhole: false };
+  if (countTasksAndExecutors(agent) - losses.length > TASKS_AT_ONCE_MAX) {
+    const partial = losses.length > 0 ? losses : [pruneHistoryEvent(agent, TASKS_AT_ONCE_MAX)];
+    return { events: partial, isComplete: false };
   }
-  const told = connectionId === null ? {} : { connectionId };
-  const removed: Event = { kind: "AgentRemoved", agentId: agent.id, cause: farewell.cause, ...told };
-  return { events: [...losses, ...rescissionEvents(state, agent, "agent-removed"), removed], isWhole: true };
+  const connection = connectionId === null ? {} : { connectionId };
+  const removed: Event = { kind: "AgentRemoved", agentId: agent.id, cause: notice.cause, ...connection };
+  return {
+    events: [...losses, ...rescissionEvents(state, agent, "agent-removed"), removed],
+    isComplete: true,
+  };
 }
 
 /** When an agent unregisters, its unreachable tasks get no further status update. */
-function taskToEnd(framework: Framework, taskId: Task["id"], { cause }: RemovalNotice): Task | undefined {
+function findTaskToTerminate(
+  framework: Framework,
+  taskId: Task["id"],
+  { cause }: RemovalNotice,
+): Task | undefined {
   const task = framework.tasks.get(taskId);
   if (task !== undefined) return isTerminal(sentState(task)) ? undefined : task;
   return cause === "unregistered" ? undefined : framework.unreachableTasks.get(taskId);
 }
 
 /** If the agent unregistered, even partition-aware frameworks get TASK_LOST, as recorded from Mesos. */
-function lossOf(
+function lostTaskStatus(
   framework: Framework,
   { cause, message }: RemovalNotice,
 ): Pick<MasterStatus, "state" | "reason" | "message"> {
@@ -72,14 +84,14 @@ function lossOf(
 }
 
 /** Counts the agent's tasks and executors. */
-export function heldBy({ tasks, executors }: Agent): number {
+export function countTasksAndExecutors({ tasks, executors }: Agent): number {
   return countPairs(tasks) + countPairs(executors);
 }
 
-export function historyForgotten({ id, tasks, executors }: Agent, room: number): Event {
-  const some = Math.min(room, countPairs(tasks));
-  const others = Math.min(room - some, countPairs(executors));
-  return { kind: "AgentHistoryForgotten", agentId: id, tasks: some, executors: others };
+export function pruneHistoryEvent({ id, tasks, executors }: Agent, maxEvents: number): Event {
+  const taskCount = Math.min(maxEvents, countPairs(tasks));
+  const executorCount = Math.min(maxEvents - taskCount, countPairs(executors));
+  return { kind: "AgentHistoryForgotten", agentId: id, tasks: taskCount, executors: executorCount };
 }
 
 /** Rescinds the agent's offers and marks it disconnected, so that nothing more is launched on it. */
@@ -109,12 +121,14 @@ export function rescissionEvents(
     const offer = state.offers.get(offerId);
     if (offer !== undefined) offers.push({ frameworkId: offer.frameworkId, offerId });
   }
-  const asked = [];
+  const inverseOffers = [];
   for (const [frameworkId, { offerId }] of state.maintenance.inverse.get(agent.id) ?? []) {
-    if (offerId !== null) asked.push({ offerId, frameworkId, agentId: agent.id });
+    if (offerId !== null) inverseOffers.push({ offerId, frameworkId, agentId: agent.id });
   }
   return [
     ...(offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause, offers } as const]),
-    ...(asked.length === 0 ? [] : [{ kind: "InverseOffersRescinded", offers: asked } as const]),
+    ...(inverseOffers.length === 0
+      ? []
+      : [{ kind: "InverseOffersRescinded", offers: inverseOffers } as const]),
   ];
 }

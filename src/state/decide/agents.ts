@@ -1,7 +1,7 @@
 // Agent registration, disconnection, unregistration and timeouts.
-import { equal, format, hasRoomFor } from "../../allocator/index.ts";
+import { canAddToTotals, equal, formatResources } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import { totalWith } from "../agent-resources.ts";
+import { agentTotalWith } from "../agent-resources.ts";
 import type { Command, Context, RegisterAgent } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { AGENTS_MAX, ID_CHARACTERS_MAX, TASKS_AT_ONCE_MAX, UNREACHABLE_AGENT_MS_MAX } from "../limits.ts";
@@ -9,13 +9,19 @@ import { after, frameworkOf, taskOf } from "../lookups.ts";
 import { isDown } from "../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../model.ts";
 import { pairsOf, setPair } from "../pairs.ts";
-import { isTerminal, orLost, refOf, sentState, statusOfTask } from "../statuses.ts";
-import { leftOf, usesOf } from "../usage.ts";
-import { disconnectionEvents, endOf, heldBy, historyForgotten, rescissionEvents } from "./agent-end.ts";
-import { connectionOf } from "./availability.ts";
-import { claimOf, holderFault } from "./certificates.ts";
-import { firstPart, withRest } from "./corrections.ts";
-import { accepted, acceptedInPart, type Decision, dropped, rejected } from "./decision.ts";
+import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
+import { subtractUses, usesOf } from "../usage.ts";
+import {
+  countTasksAndExecutors,
+  disconnectionEvents,
+  planAgentRemoval,
+  pruneHistoryEvent,
+  rescissionEvents,
+} from "./agent-end.ts";
+import { connectionIdOf } from "./availability.ts";
+import { claimEvents, validateHolder } from "./certificates.ts";
+import { acceptWithCorrections, splitCorrections } from "./corrections.ts";
+import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "./decision.ts";
 import { reconcileAgent } from "./reconcile-agent.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
@@ -27,11 +33,11 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
     return rejected("agent-gone", `Agent ${agentId} has been removed and cannot register again`);
   }
   if (isDown(state, command.spec)) return rejected("machine-down", "Machine is `DOWN`");
-  const fault = domainFault(state, command, context);
-  if (fault !== null) return rejected("agent-not-admitted", fault);
+  const error = validateDomain(state, command, context);
+  if (error !== null) return rejected("agent-not-admitted", error);
   const known = agentId === null ? undefined : state.agents.get(agentId);
-  const foreigner = known === undefined ? null : holderFault(known, command);
-  if (foreigner !== null) return rejected("agent-not-admitted", foreigner);
+  const holderError = known === undefined ? null : validateHolder(known, command);
+  if (holderError !== null) return rejected("agent-not-admitted", holderError);
   if (known !== undefined && command.moved === true && known.connection.kind !== "unreachable") {
     const where = `Agent ${known.id} was registered on another machine (${known.spec.hostname}) and may still be running there`;
     return rejected(
@@ -40,21 +46,26 @@ export function decideRegister(state: ClusterState, command: RegisterAgent, cont
     );
   }
   if (known !== undefined) return reregister(state, command, known, context);
-  const foreign = foreignWork(state, command);
-  if (foreign !== null) return rejected("agent-not-admitted", foreign);
+  const foreignError = checkForeignTasks(state, command);
+  if (foreignError !== null) return rejected("agent-not-admitted", foreignError);
   const id = agentId ?? (`${state.clusterId}-S${state.minted.agents}` as AgentId);
-  const refusal = admissionFault(state, id, command);
-  if (refusal !== null) return rejected("agent-refused", refusal);
-  const { first, rest } = firstPart(reconcileAgent(state, null, command, context.wall));
+  const rejection = validateAdmission(state, id, command);
+  if (rejection !== null) return rejected("agent-refused", rejection);
+  const { first, rest } = splitCorrections(reconcileAgent(state, null, command, context.wall));
   const { spec, connectionId } = command;
   const { corrections } = first;
   const minted = agentId === null;
   const event: Event = { kind: "AgentRegistered", agentId: id, minted, spec, connectionId, corrections };
-  return withRest([event, ...claimOf(state, id, undefined, command)], id, connectionId, rest);
+  return acceptWithCorrections(
+    [event, ...claimEvents(state, id, undefined, command)],
+    id,
+    connectionId,
+    rest,
+  );
 }
 
 /** A leader without a fault domain cannot tell whether an agent with one is in a remote region. */
-function domainFault(
+function validateDomain(
   { leader }: ClusterState,
   { spec: { hostname, facts } }: RegisterAgent,
   { settings }: Context,
@@ -68,25 +79,25 @@ function domainFault(
 }
 
 /** Guards against a wrong master address: this cluster knows none of the agent's tasks and would kill them. */
-function foreignWork({ clusterId, frameworks }: ClusterState, command: RegisterAgent): string | null {
+function checkForeignTasks({ clusterId, frameworks }: ClusterState, command: RegisterAgent): string | null {
   const { agentId, tasks, executors } = command;
-  const home = /^(.+)-S\d+$/.exec(agentId ?? "")?.[1];
-  if (home === undefined || home === clusterId) return null;
+  const originCluster = /^(.+)-S\d+$/.exec(agentId ?? "")?.[1];
+  if (originCluster === undefined || originCluster === clusterId) return null;
   const live = [...tasks.filter(({ state: name }) => !isTerminal(name)), ...executors];
   if (!live.some(({ frameworkId }) => !frameworks.has(frameworkId))) return null;
   return (
-    `Agent ${agentId} runs tasks of another cluster, ${home}, which this cluster (${clusterId}) would kill. To move the agent ` +
+    `Agent ${agentId} runs tasks of another cluster, ${originCluster}, which this cluster (${clusterId}) would kill. To move the agent ` +
     "to this cluster, stop its tasks first by sending it SIGUSR1"
   );
 }
 
 /** Agents match on the first words of these messages, and of those in `validateResourceChange`. Keep them. */
-function admissionFault(state: ClusterState, id: AgentId, { spec }: RegisterAgent): string | null {
+function validateAdmission(state: ClusterState, id: AgentId, { spec }: RegisterAgent): string | null {
   if (id.length === 0 || id.length > ID_CHARACTERS_MAX)
     return `An agent id must have 1 to ${ID_CHARACTERS_MAX} characters`;
   if (state.agents.size >= AGENTS_MAX)
     return `The cluster has ${AGENTS_MAX} agents, which is the limit (AGENTS_MAX)`;
-  return hasRoomFor(state.allocator, spec.resources)
+  return canAddToTotals(state.allocator, spec.resources)
     ? null
     : "The cluster cannot count that many resources: the total would exceed the supported maximum";
 }
@@ -98,17 +109,17 @@ function admissionFault(state: ClusterState, id: AgentId, { spec }: RegisterAgen
 function reregister(state: ClusterState, command: RegisterAgent, agent: Agent, context: Context): Decision {
   const { spec, connectionId } = command;
   if (!equal(spec.resources, agent.spec.resources)) {
-    const fault = changeFault(state, agent, command);
-    if (fault !== null) return rejected("agent-refused", fault);
+    const error = validateResourceChange(state, agent, command);
+    if (error !== null) return rejected("agent-refused", error);
   }
-  const { events, ...aftermath } = reconcileAgent(state, agent, command, context.wall);
+  const { events, ...allCorrections } = reconcileAgent(state, agent, command, context.wall);
   const { connection } = agent;
   const { wasUnreachable, replacedConnectionId } = command.begun ?? {
     wasUnreachable: connection.kind === "unreachable",
     replacedConnectionId: connection.kind === "connected" ? connection.connectionId : null,
   };
   if (events.length > TASKS_AT_ONCE_MAX) {
-    return acceptedInPart(
+    return partiallyAccepted(
       [
         ...disconnectionEvents(state, agent, connectionId, "agent-changed", context),
         ...events.slice(0, TASKS_AT_ONCE_MAX),
@@ -116,8 +127,8 @@ function reregister(state: ClusterState, command: RegisterAgent, agent: Agent, c
       { ...command, begun: { wasUnreachable, replacedConnectionId } },
     );
   }
-  const { first, rest } = firstPart(aftermath);
-  const back: Event = {
+  const { first, rest } = splitCorrections(allCorrections);
+  const reregistered: Event = {
     kind: "AgentReregistered",
     agentId: agent.id,
     spec,
@@ -127,11 +138,11 @@ function reregister(state: ClusterState, command: RegisterAgent, agent: Agent, c
     ...(hasSameAttributes(agent.spec, spec) ? {} : { attributesChanged: true }),
     ...first,
   };
-  return withRest(
+  return acceptWithCorrections(
     [
       ...rescissionEvents(state, agent, "agent-changed"),
-      back,
-      ...claimOf(state, agent.id, agent, command),
+      reregistered,
+      ...claimEvents(state, agent.id, agent, command),
       ...events,
     ],
     agent.id,
@@ -147,24 +158,24 @@ function hasSameAttributes(before: AgentSpec, after: AgentSpec): boolean {
 }
 
 /** An agent may reregister with different resources if they still cover its tasks and reservations. */
-function changeFault(
+function validateResourceChange(
   state: ClusterState,
   agent: Agent,
   { spec: { resources }, tasks }: RegisterAgent,
 ): string | null {
-  const total = totalWith(agent, resources);
+  const total = agentTotalWith(agent, resources);
   if (total === null) {
-    return `Agent ${agent.id} came back with ${format(resources)}, which is less than its reserved resources`;
+    return `Agent ${agent.id} came back with ${formatResources(resources)}, which is less than its reserved resources`;
   }
   const running = new Map<FrameworkId, Map<TaskId, true>>();
   for (const { frameworkId, taskId, state: name } of tasks) {
     if (!isTerminal(name)) setPair(running, frameworkId, taskId, true);
   }
   const runs = (frameworkId: FrameworkId, taskId: TaskId) => running.get(frameworkId)?.has(taskId) === true;
-  if (leftOf(total, usesOf(state, agent, runs)) === null) {
-    return `Agent ${agent.id} came back with ${format(resources)}, which is less than its tasks use`;
+  if (subtractUses(total, usesOf(state, agent, runs)) === null) {
+    return `Agent ${agent.id} came back with ${formatResources(resources)}, which is less than its tasks use`;
   }
-  return hasRoomFor(state.allocator, total)
+  return canAddToTotals(state.allocator, total)
     ? null
     : "The cluster cannot count that many resources: the total would exceed the supported maximum";
 }
@@ -193,11 +204,18 @@ export function decideUnregister(
   const agent = state.agents.get(command.agentId);
   if (agent === undefined) return dropped();
   const message = `Agent ${agent.spec.hostname} removed: the agent unregistered`;
-  const farewell = { cause: "unregistered", message } as const;
-  const { events, isWhole } = endOf(state, agent, farewell, null, TASKS_AT_ONCE_MAX, context.wall);
+  const notice = { cause: "unregistered", message } as const;
+  const { events, isComplete: isWhole } = planAgentRemoval(
+    state,
+    agent,
+    notice,
+    null,
+    TASKS_AT_ONCE_MAX,
+    context.wall,
+  );
   if (isWhole) return accepted(events);
-  const connectionId = connectionOf(agent) ?? "";
-  return acceptedInPart(
+  const connectionId = connectionIdOf(agent) ?? "";
+  return partiallyAccepted(
     [...disconnectionEvents(state, agent, connectionId, "agent-removed", context), ...events],
     command,
   );
@@ -214,12 +232,12 @@ export function agentExpiryEvents(
   agent: Agent,
   removedFrameworks: ReadonlySet<FrameworkId>,
   { now, wall }: Context,
-  room: number,
+  maxEvents: number,
 ): readonly Event[] {
   if (agent.connection.kind === "unreachable") {
-    return heldBy(agent) <= room
+    return countTasksAndExecutors(agent) <= maxEvents
       ? [{ kind: "AgentRemoved", agentId: agent.id, cause: "expired" }]
-      : [historyForgotten(agent, room)];
+      : [pruneHistoryEvent(agent, maxEvents)];
   }
   const events: Event[] = [];
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
@@ -227,7 +245,7 @@ export function agentExpiryEvents(
     const framework = frameworkOf(state, frameworkId);
     const task = taskOf(state, frameworkId, taskId);
     if (framework.unreachableTasks.has(taskId) || isTerminal(sentState(task))) continue;
-    if (events.length >= room) return events;
+    if (events.length >= maxEvents) return events;
     const parts = {
       state: orLost(framework, "TASK_UNREACHABLE"),
       reason: "AGENT_REMOVED",
@@ -236,7 +254,7 @@ export function agentExpiryEvents(
     } as const;
     events.push({
       kind: "TaskUnreachable",
-      ...refOf(framework, task),
+      ...taskRef(framework, task),
       status: statusOfTask(task, parts, wall),
     });
   }

@@ -5,10 +5,10 @@ import type { Command, Context, MarkAgentGone } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { TASKS_AT_ONCE_MAX } from "../limits.ts";
 import { agentOf } from "../lookups.ts";
-import { machineText, plannedFor } from "../machines.ts";
+import { findMaintenance, machineText } from "../machines.ts";
 import type { Agent, ClusterState, DrainConfig } from "../model.ts";
-import { disconnectionEvents, endOf, type RemovalNotice, rescissionEvents } from "./agent-end.ts";
-import { accepted, acceptedInPart, type Decision, dropped, rejected } from "./decision.ts";
+import { disconnectionEvents, planAgentRemoval, type RemovalNotice, rescissionEvents } from "./agent-end.ts";
+import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "./decision.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
@@ -45,18 +45,18 @@ export function decideDrain(
 ): Decision {
   const agent = state.agents.get(agentId);
   if (agent === undefined) return rejected("agent-unknown", "Unknown agent");
-  const fault = drainFault(state, agent);
-  if (fault !== null) return rejected("agent-state-conflict", fault);
+  const error = validateDrain(state, agent);
+  if (error !== null) return rejected("agent-state-conflict", error);
   return accepted([
     ...rescissionEvents(state, agent, "agent-deactivated"),
     { kind: "AgentDrainStarted", agentId, config },
-    ...(isDrained(state, agent) ? endOfDrain(state, agent, config, wall) : []),
+    ...(isDrained(state, agent) ? finishDrain(state, agent, config, wall) : []),
   ]);
 }
 
-function drainFault(state: ClusterState, { id, spec, connection }: Agent): string | null {
+function validateDrain(state: ClusterState, { id, spec, connection }: Agent): string | null {
   if (connection.kind === "unreachable") return null;
-  const machine = plannedFor(state, spec);
+  const machine = findMaintenance(state, spec);
   if (machine !== undefined) {
     return `Agent ${id} is part of a maintenance schedule under Machine ${machineText(machine.id)}`;
   }
@@ -67,27 +67,27 @@ function drainFault(state: ClusterState, { id, spec, connection }: Agent): strin
  * Returns the events for drains that have finished. An unreachable agent never counts as drained, because it may have
  * unknown tasks.
  */
-export function drainedEvents(state: ClusterState, wall: WallMillis, room: number): readonly Event[] {
+export function drainedEvents(state: ClusterState, wall: WallMillis, maxEvents: number): readonly Event[] {
   const events: Event[] = [];
   for (const agentId of state.draining.keys()) {
     const agent = agentOf(state, agentId);
     if (!isDrained(state, agent)) continue;
-    if (events.length >= room) break;
+    if (events.length >= maxEvents) break;
     const drain = agent.deactivation?.drain ?? null;
-    if (drain !== null) pushAll(events, endOfDrain(state, agent, drain, wall));
+    if (drain !== null) pushAll(events, finishDrain(state, agent, drain, wall));
   }
   return events;
 }
 
 /** The agent's offers have already been rescinded. */
-function endOfDrain(
+function finishDrain(
   state: ClusterState,
   agent: Agent,
   { markGone }: DrainConfig,
   wall: WallMillis,
 ): readonly Event[] {
   if (!markGone) return [{ kind: "AgentDrained", agentId: agent.id }];
-  const { events } = endOf(state, agent, GONE, connectionOf(agent), 0, wall);
+  const { events } = planAgentRemoval(state, agent, GONE, connectionIdOf(agent), 0, wall);
   return events.filter(({ kind }) => kind !== "OffersRescinded" && kind !== "InverseOffersRescinded");
 }
 
@@ -112,14 +112,21 @@ export function decideMarkGone(state: ClusterState, command: MarkAgentGone, cont
   if (state.goneAgents.get(agentId)?.cause === "gone") return dropped();
   const agent = state.agents.get(agentId);
   if (agent === undefined) return rejected("agent-not-found", `Agent '${agentId}' not found`);
-  const connectionId = begun === undefined ? connectionOf(agent) : begun.connectionId;
-  const { events, isWhole } = endOf(state, agent, GONE, connectionId, TASKS_AT_ONCE_MAX, context.wall);
+  const connectionId = begun === undefined ? connectionIdOf(agent) : begun.connectionId;
+  const { events, isComplete: isWhole } = planAgentRemoval(
+    state,
+    agent,
+    GONE,
+    connectionId,
+    TASKS_AT_ONCE_MAX,
+    context.wall,
+  );
   if (isWhole) return accepted(events);
-  const away = disconnectionEvents(state, agent, connectionId ?? "", "agent-removed", context);
-  return acceptedInPart([...away, ...events], { ...command, begun: { connectionId } });
+  const disconnection = disconnectionEvents(state, agent, connectionId ?? "", "agent-removed", context);
+  return partiallyAccepted([...disconnection, ...events], { ...command, begun: { connectionId } });
 }
 
 /** Returns null if the agent is not connected. */
-export function connectionOf(agent: Agent): string | null {
+export function connectionIdOf(agent: Agent): string | null {
   return agent.connection.kind === "connected" ? agent.connection.connectionId : null;
 }

@@ -2,15 +2,15 @@
 import type { AgentId } from "../../kernel/ids.ts";
 import type { Context, RegisterAgent } from "../commands.ts";
 import type { Event } from "../events.ts";
-import { firstToEnd, hasEnded } from "../evolve/certificates.ts";
+import { firstToExpire, isLongExpired } from "../evolve/certificates.ts";
 import { CERTIFICATES_REVOKED_MAX } from "../limits.ts";
 import { CERTIFICATES_SINCE } from "../migrations/index.ts";
-import type { Agent, CertificateFacts, ClusterState } from "../model.ts";
+import type { Agent, CertificateInfo, ClusterState } from "../model.ts";
 import { accepted, type Decision, dropped, rejected } from "./decision.ts";
 
 export function decideNoteCertificate(
   { certificates, revokedCertificates, format }: ClusterState,
-  certificate: CertificateFacts,
+  certificate: CertificateInfo,
 ): Decision {
   const { id } = certificate;
   const isKnown = certificates.has(id) || revokedCertificates.has(id);
@@ -20,16 +20,16 @@ export function decideNoteCertificate(
 
 export function decideRevokeCertificate(
   { revokedCertificates }: ClusterState,
-  certificate: CertificateFacts,
+  certificate: CertificateInfo,
   { wall }: Context,
 ): Decision {
   if (revokedCertificates.has(certificate.id)) return dropped();
   const isFull = revokedCertificates.size >= CERTIFICATES_REVOKED_MAX;
-  if (isFull && !hasEnded(firstToEnd(revokedCertificates), wall)) {
-    const most = `The limit of ${CERTIFICATES_REVOKED_MAX} revoked certificates is reached (CERTIFICATES_REVOKED_MAX)`;
+  if (isFull && !isLongExpired(firstToExpire(revokedCertificates), wall)) {
+    const limitMessage = `The limit of ${CERTIFICATES_REVOKED_MAX} revoked certificates is reached (CERTIFICATES_REVOKED_MAX)`;
     return rejected(
       "certificate-refused",
-      `${most}: replace the certificate authority (--tls-ca) to invalidate them all`,
+      `${limitMessage}: replace the certificate authority (--tls-ca) to invalidate them all`,
     );
   }
   return accepted([{ kind: "CertificateRevoked", certificate }]);
@@ -42,17 +42,18 @@ export function decideReleaseAgent({ agents }: ClusterState, agentId: AgentId): 
 }
 
 /** Returns an error if the agent id is bound to a different certificate, or null. */
-export function holderFault({ id, holder }: Agent, { holder: comes }: RegisterAgent): string | null {
-  if (holder === undefined || holder === comes) return null;
-  const who = comes === undefined ? "without a certificate" : `with the certificate of ${comes}`;
+export function validateHolder({ id, holder }: Agent, { holder: presented }: RegisterAgent): string | null {
+  if (holder === undefined || holder === presented) return null;
+  const credential =
+    presented === undefined ? "without a certificate" : `with the certificate of ${presented}`;
   return (
-    `Agent ${id} belongs to ${holder}, but an agent tried to register with this id ${who}. If the machine was rebuilt, ` +
+    `Agent ${id} belongs to ${holder}, but an agent tried to register with this id ${credential}. If the machine was rebuilt, ` +
     `release the id: tepui agents release ${id}`
   );
 }
 
 /** Binds the agent id to the first certificate that registers with it. */
-export function claimOf(
+export function claimEvents(
   { format }: ClusterState,
   agentId: AgentId,
   before: Agent | undefined,

@@ -5,7 +5,7 @@ import {
   availableOn,
   contains,
   exclusiveOf,
-  has,
+  hasResource,
   NO_RESOURCES,
   type Resources,
   sharedOf,
@@ -21,22 +21,22 @@ import type { Agent, ClusterState, Offer } from "../model.ts";
  * @param before the unused resources that the command uses or converts
  * @param after what remains of them, or what they are converted to
  */
-export function rescindedForUse(
+export function rescindConflictingOffers(
   state: ClusterState,
   agent: Agent,
   ended: readonly OfferId[],
   before: Resources,
   after: Resources,
 ): readonly Event[] {
-  const gone = sharedOf(before).filter((resource) => !has(after, resource));
+  const gone = sharedOf(before).filter((resource) => !hasResource(after, resource));
   if (gone.length === 0 && !hasOptimistic(state, agent)) return [];
   const offers = [...offersOn(state, agent)].filter(({ id }) => !ended.includes(id));
   const left = add(without(unusedOn(state, agent), exclusiveOf(before)), exclusiveOf(after));
-  const kept = keptOf(
-    offers.filter(({ resources }) => !gone.some((resource) => has(resources, resource))),
+  const surviving = selectSurvivingOffers(
+    offers.filter(({ resources }) => !gone.some((resource) => hasResource(resources, resource))),
     left,
   );
-  const lost = offers.filter((offer) => !kept.has(offer.id));
+  const lost = offers.filter((offer) => !surviving.has(offer.id));
   if (lost.length === 0) return [];
   const refs = lost.map(({ frameworkId, id }) => ({ frameworkId, offerId: id }));
   return [{ kind: "OffersRescinded", cause: "taken", offers: refs }];
@@ -62,8 +62,8 @@ function unusedOn(state: ClusterState, agent: Agent): Resources {
  * Chooses the offers that still fit, newest first. Exclusive offers must fit together across frameworks. An optimistic
  * offer must fit together with its framework's other offers, because the framework may accept them in one call.
  */
-function keptOf(offers: readonly Offer[], left: Resources): ReadonlySet<OfferId> {
-  const kept = new Set<OfferId>();
+function selectSurvivingOffers(offers: readonly Offer[], left: Resources): ReadonlySet<OfferId> {
+  const surviving = new Set<OfferId>();
   const own = new Map<FrameworkId, Resources>();
   let rest = left;
   const newestFirst = [...offers].reverse();
@@ -72,16 +72,16 @@ function keptOf(offers: readonly Offer[], left: Resources): ReadonlySet<OfferId>
     if (optimistic === true || !contains(rest, needed)) continue;
     rest = without(rest, needed);
     own.set(frameworkId, add(own.get(frameworkId) ?? NO_RESOURCES, needed));
-    kept.add(id);
+    surviving.add(id);
   }
   for (const { id, frameworkId, resources, optimistic } of newestFirst) {
     const needed = exclusiveOf(resources);
     const before = own.get(frameworkId) ?? NO_RESOURCES;
     if (optimistic !== true || !contains(without(left, before), needed)) continue;
     own.set(frameworkId, add(before, needed));
-    kept.add(id);
+    surviving.add(id);
   }
-  return kept;
+  return surviving;
 }
 
 function* offersOn(state: ClusterState, agent: Agent): Generator<Offer> {

@@ -1,16 +1,16 @@
 // Validates and applies RESERVE, UNRESERVE, CREATE and DESTROY, for both frameworks and operators.
 import {
   add,
-  type Converted,
   containsWhole,
   conversionsOf,
-  format,
-  formatUpTo,
+  formatResources,
+  formatResourcesTruncated,
+  type ResourceConversion,
   type Resources,
   sum,
   without,
 } from "../../allocator/index.ts";
-import { isWithin, type Meta, metaOf, type Reservation } from "../../allocator/meta.ts";
+import { isInRoleSubtree, type Meta, parseMeta, type Reservation } from "../../allocator/meta.ts";
 import type { Resource } from "../../allocator/resources.ts";
 import type { RoleName } from "../../kernel/ids.ts";
 import type { Conversion } from "../commands.ts";
@@ -23,12 +23,12 @@ import {
 import type { Framework } from "../model.ts";
 import { isInUse } from "../usage.ts";
 import { withKnownVolumes } from "../volumes.ts";
-import { isResize, resizeFault } from "./resize.ts";
+import { isResize, validateResize } from "./resize.ts";
 
 /** The framework and the role of its offers, or null for an operator. */
 export type Initiator = { readonly framework: Framework; readonly role: RoleName } | null;
 
-export interface Outcome {
+export interface ConversionOutcome {
   readonly left: Resources;
   readonly consumed: Resources;
   readonly converted: Resources;
@@ -39,7 +39,7 @@ export interface Outcome {
  * @param total the agent's total resources
  * @param uses the resources of the agent's tasks and executors
  */
-export function conversionFault(
+export function validateConversion(
   operation: Conversion,
   total: Resources,
   by: Initiator,
@@ -49,7 +49,7 @@ export function conversionFault(
   if (operation.invalid !== null) return operation.invalid;
   if (!isResize(type) && source !== null) {
     if (by !== null) return "Only operators may specify a source";
-    if (!sameButReserved(source, resources))
+    if (!equalIgnoringReservations(source, resources))
       return "The source must differ from the resources only in its reservations";
   }
   const large = resources.find(({ meta }) => meta.length > META_CHARACTERS_MAX);
@@ -58,16 +58,17 @@ export function conversionFault(
   if (total.length + resources.length > AGENT_RESOURCES_MAX) {
     return `The agent would have more than ${AGENT_RESOURCES_MAX} different resources (AGENT_RESOURCES_MAX)`;
   }
-  if (isResize(type)) return resizeFault(type, resources, source);
-  if (type === "RESERVE") return firstFault(resources, (resource, meta) => reserveFault(resource, meta, by));
-  if (type === "UNRESERVE") return firstFault(resources, unreserveFault);
-  if (type === "CREATE") return createFault(resources, total, by);
-  const fault = firstFault(resources, (resource, meta) => destroyFault(resource, meta, total));
-  return fault ?? (isInUse(uses(), resources) ? "Persistent volumes in use" : null);
+  if (isResize(type)) return validateResize(type, resources, source);
+  if (type === "RESERVE")
+    return firstError(resources, (resource, meta) => validateReserve(resource, meta, by));
+  if (type === "UNRESERVE") return firstError(resources, validateUnreserve);
+  if (type === "CREATE") return validateCreate(resources, total, by);
+  const error = firstError(resources, (resource, meta) => validateDestroy(resource, meta, total));
+  return error ?? (isInUse(uses(), resources) ? "Persistent volumes in use" : null);
 }
 
 /** Matches the volumes to destroy or resize by role and id, ignoring their mount settings. */
-export function withVolumesOf(operation: Conversion, total: Resources): Conversion {
+export function resolveVolumes(operation: Conversion, total: Resources): Conversion {
   const { type, resources, source } = operation;
   if (type !== "DESTROY" && !isResize(type)) return operation;
   const known = source === null ? null : withKnownVolumes(source, total);
@@ -82,11 +83,12 @@ export function convert(
   available: Resources,
   operation: Conversion,
   role: RoleName | null,
-): Outcome | string {
+): ConversionOutcome | string {
   let left = available;
   const steps = stepsOf(operation);
   for (const { from, to } of steps) {
-    if (!containsWhole(left, from)) return `${textOf(left, role)} does not contain ${textOf(from, role)}`;
+    if (!containsWhole(left, from))
+      return `${describeResources(left, role)} does not contain ${describeResources(from, role)}`;
     left = add(without(left, from), to);
   }
   return { left, consumed: sum(steps.map(({ from }) => from)), converted: sum(steps.map(({ to }) => to)) };
@@ -107,16 +109,16 @@ function stepsOf({ type, resources, source }: Conversion): readonly Step[] {
   return isResize(type) ? [] : conversionsOf(type, resources).map(single);
 }
 
-function single({ from, to }: Converted): Step {
+function single({ from, to }: ResourceConversion): Step {
   return { from: [from], to: [to] };
 }
 
-function textOf(resources: Resources, role: RoleName | null): string {
+function describeResources(resources: Resources, role: RoleName | null): string {
   if (resources.length === 0) return "{}";
-  return formatUpTo(MESSAGE_CHARACTERS_MAX, resources, role);
+  return formatResourcesTruncated(MESSAGE_CHARACTERS_MAX, resources, role);
 }
 
-function sameButReserved(source: Resources, resources: Resources): boolean {
+function equalIgnoringReservations(source: Resources, resources: Resources): boolean {
   const plain = (all: Resources) =>
     sum(all.map((each) => [{ ...each, meta: withoutReservations(each.meta) }]));
   const [a, b] = [plain(source), plain(resources)];
@@ -124,55 +126,58 @@ function sameButReserved(source: Resources, resources: Resources): boolean {
 }
 
 function withoutReservations(meta: string): string {
-  const { reservations: _reservations, ...rest } = metaOf(meta);
+  const { reservations: _reservations, ...rest } = parseMeta(meta);
   return JSON.stringify(rest);
 }
 
-function firstFault(
+function firstError(
   resources: Resources,
-  faultOf: (resource: Resource, meta: Meta) => string | null,
+  validate: (resource: Resource, meta: Meta) => string | null,
 ): string | null {
   for (const resource of resources) {
-    const fault = faultOf(resource, metaOf(resource.meta));
-    if (fault !== null) return fault;
+    const error = validate(resource, parseMeta(resource.meta));
+    if (error !== null) return error;
   }
   return null;
 }
 
-function reserveFault(resource: Resource, meta: Meta, by: Initiator): string | null {
-  const fault = dynamicFault(resource, meta);
-  if (fault !== null) return fault;
-  if (meta.revocable !== undefined) return `Resource ${format([resource])} is revocable`;
-  if (meta.disk?.persistence !== undefined) return `Resource ${format([resource])} is a persistent volume`;
-  return stackFault(resource, meta.reservations ?? []) ?? initiatorFault(meta.reservations ?? [], by);
+function validateReserve(resource: Resource, meta: Meta, by: Initiator): string | null {
+  const error = validateDynamic(resource, meta);
+  if (error !== null) return error;
+  if (meta.revocable !== undefined) return `Resource ${formatResources([resource])} is revocable`;
+  if (meta.disk?.persistence !== undefined)
+    return `Resource ${formatResources([resource])} is a persistent volume`;
+  return (
+    validateRefinements(resource, meta.reservations ?? []) ?? validateInitiator(meta.reservations ?? [], by)
+  );
 }
 
-function unreserveFault(resource: Resource, meta: Meta): string | null {
-  const fault = dynamicFault(resource, meta);
-  if (fault !== null) return fault;
+function validateUnreserve(resource: Resource, meta: Meta): string | null {
+  const error = validateDynamic(resource, meta);
+  if (error !== null) return error;
   if (meta.disk?.persistence === undefined) return null;
-  return `A dynamically reserved persistent volume ${format([resource])} cannot be unreserved directly`;
+  return `A dynamically reserved persistent volume ${formatResources([resource])} cannot be unreserved directly`;
 }
 
-function dynamicFault(resource: Resource, { reservations = [] }: Meta): string | null {
+function validateDynamic(resource: Resource, { reservations = [] }: Meta): string | null {
   if (reservations.at(-1)?.type === "DYNAMIC") return null;
-  return `Resource ${format([resource])} is not dynamically reserved`;
+  return `Resource ${formatResources([resource])} is not dynamically reserved`;
 }
 
 /** A refined reservation must be for a descendant of the outer reservation's role. */
-function stackFault(resource: Resource, stack: readonly Reservation[]): string | null {
+function validateRefinements(resource: Resource, stack: readonly Reservation[]): string | null {
   for (const [index, { role, type }] of stack.entries()) {
     if (index === 0) continue;
     const outer = stack[index - 1]?.role ?? "";
-    const isRefined = role !== outer && isWithin(role as RoleName, outer as RoleName);
+    const isRefined = role !== outer && isInRoleSubtree(role as RoleName, outer as RoleName);
     if (type !== "DYNAMIC" || !isRefined) {
-      return `Resource ${format([resource])} is reserved for ${role} within a reservation for ${outer}`;
+      return `Resource ${formatResources([resource])} is reserved for ${role} within a reservation for ${outer}`;
     }
   }
   return null;
 }
 
-function initiatorFault(stack: readonly Reservation[], by: Initiator): string | null {
+function validateInitiator(stack: readonly Reservation[], by: Initiator): string | null {
   const innermost = stack.at(-1);
   if (by === null || innermost === undefined) return null;
   const { framework, role } = by;
@@ -182,22 +187,26 @@ function initiatorFault(stack: readonly Reservation[], by: Initiator): string | 
   if (stack.length > 1 && !framework.spec.capabilities.includes("RESERVATION_REFINEMENT")) {
     return "The framework lacks the RESERVATION_REFINEMENT capability";
   }
-  return principalFault("reservation", innermost.principal, framework);
+  return validatePrincipal("reservation", innermost.principal, framework);
 }
 
-function principalFault(what: string, named: string | undefined, { spec }: Framework): string | null {
-  if (spec.principal === null || spec.principal === named) return null;
-  return named === undefined
-    ? `The ${what} has no principal, but the framework's principal is '${spec.principal}'`
-    : `The ${what} has the principal '${named}', but the framework's principal is '${spec.principal}'`;
+function validatePrincipal(
+  subject: string,
+  principal: string | undefined,
+  { spec }: Framework,
+): string | null {
+  if (spec.principal === null || spec.principal === principal) return null;
+  return principal === undefined
+    ? `The ${subject} has no principal, but the framework's principal is '${spec.principal}'`
+    : `The ${subject} has the principal '${principal}', but the framework's principal is '${spec.principal}'`;
 }
 
-function createFault(volumes: Resources, total: Resources, by: Initiator): string | null {
+function validateCreate(volumes: Resources, total: Resources, by: Initiator): string | null {
   const taken = new Set(total.flatMap(keyOfVolume));
   for (const volume of volumes) {
-    const meta = metaOf(volume.meta);
-    const fault = volumeFault(volume, meta, by);
-    if (fault !== null) return fault;
+    const meta = parseMeta(volume.meta);
+    const error = validateVolume(volume, meta, by);
+    if (error !== null) return error;
     for (const key of keyOfVolume(volume)) {
       if (taken.has(key)) return `Persistence ID '${meta.disk?.persistence?.id}' is not unique`;
       taken.add(key);
@@ -208,14 +217,14 @@ function createFault(volumes: Resources, total: Resources, by: Initiator): strin
 
 /** Persistence ids are unique per role and agent. */
 function keyOfVolume({ meta }: Resource): readonly string[] {
-  const { disk, reservations = [] } = metaOf(meta);
+  const { disk, reservations = [] } = parseMeta(meta);
   const id = disk?.persistence?.id;
   return id === undefined ? [] : [JSON.stringify([reservations.at(-1)?.role, id])];
 }
 
-function volumeFault(resource: Resource, meta: Meta, by: Initiator): string | null {
+function validateVolume(resource: Resource, meta: Meta, by: Initiator): string | null {
   const { disk, reservations = [] } = meta;
-  const text = format([resource]);
+  const text = formatResources([resource]);
   if (disk?.persistence === undefined) return `Resource ${text} is not a persistent volume`;
   if (resource.name !== "disk") return `Resource ${text} is not a disk`;
   if (reservations.length === 0)
@@ -225,31 +234,31 @@ function volumeFault(resource: Resource, meta: Meta, by: Initiator): string | nu
   if (volume === undefined) return `Persistent volume ${text} has no 'volume'`;
   if (volume.host_path !== undefined) return `Persistent volume ${text} must not have a 'host_path'`;
   if (volume.mode !== "RW") return `Persistent volume ${text} must be created in mode RW`;
-  const fault = idFault(disk.persistence.id) ?? pathFault(volume.container_path);
-  if (fault !== null || by === null) return fault;
+  const error = validatePersistenceId(disk.persistence.id) ?? validateContainerPath(volume.container_path);
+  if (error !== null || by === null) return error;
   if (meta.shared !== undefined && !by.framework.spec.capabilities.includes("SHARED_RESOURCES")) {
     return "The framework lacks the SHARED_RESOURCES capability";
   }
-  return principalFault("persistent volume", disk.persistence.principal, by.framework);
+  return validatePrincipal("persistent volume", disk.persistence.principal, by.framework);
 }
 
 /** The id becomes a directory name on the agent. */
-function idFault(id: string): string | null {
+function validatePersistenceId(id: string): string | null {
   const isName = id !== "" && id !== "." && id !== ".." && !/[/\\\p{Cc}]/u.test(id);
   return isName && id.length <= ID_CHARACTERS_MAX
     ? null
     : `Persistence ID '${id}' is not a valid directory name`;
 }
 
-function pathFault(path: string): string | null {
+function validateContainerPath(path: string): string | null {
   const isInside = path !== "" && !path.split("/").includes("..") && !/\p{Cc}/u.test(path);
   return isInside
     ? null
     : `The container_path '${path}' of a persistent volume must not point outside the container`;
 }
 
-function destroyFault(resource: Resource, meta: Meta, total: Resources): string | null {
+function validateDestroy(resource: Resource, meta: Meta, total: Resources): string | null {
   if (meta.disk?.persistence === undefined)
-    return `Resource ${format([resource])} is not a persistent volume`;
+    return `Resource ${formatResources([resource])} is not a persistent volume`;
   return containsWhole(total, [resource]) ? null : "Persistent volumes not found";
 }

@@ -13,27 +13,29 @@ import {
 } from "../limits.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
-import { heldBy } from "./agent-end.ts";
+import { countTasksAndExecutors } from "./agent-end.ts";
 import { agentExpiryEvents } from "./agents.ts";
 import { drainedEvents, hasDrained } from "./availability.ts";
-import { type Accepted, accepted, acceptedInPart } from "./decision.ts";
-import { hasQuestions, inverseOffersDue } from "./inverse-offers.ts";
+import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
+import { hasDueInverseOffers, inverseOffersDue } from "./inverse-offers.ts";
 import { operationsDue } from "./operations.ts";
-import { removalOf, remove, taskCount } from "./removal.ts";
+import { decideFrameworkRemoval, frameworkRemovalEvents, taskCount } from "./removal.ts";
 
 /** Handles frameworks first. If their tasks do not fit in one entry, a follow-up `expire` continues. */
 export function decideExpire(state: ClusterState, context: Context): Accepted {
   const events: Event[] = [];
   let tasks = 0;
-  for (const id of due(state.absentFrameworks, context.now)) {
+  for (const id of dueIds(state.absentFrameworks, context.now)) {
     const framework = frameworkOf(state, id);
     tasks += taskCount(framework);
     if (tasks > TASKS_AT_ONCE_MAX) {
-      const { events: ends, effects } =
-        events.length === 0 ? remove(state, framework, "failover-timeout", context) : accepted([]);
-      return acceptedInPart([...events, ...ends], { kind: "expire" }, effects);
+      const { events: removalEvents, effects } =
+        events.length === 0
+          ? decideFrameworkRemoval(state, framework, "failover-timeout", context)
+          : accepted([]);
+      return partiallyAccepted([...events, ...removalEvents], { kind: "expire" }, effects);
     }
-    pushAll(events, removalOf(state, framework, "failover-timeout"));
+    pushAll(events, frameworkRemovalEvents(state, framework, "failover-timeout"));
   }
   return accepted([...events, ...otherExpiries(state, context)]);
 }
@@ -41,18 +43,19 @@ export function decideExpire(state: ClusterState, context: Context): Accepted {
 function otherExpiries(state: ClusterState, context: Context): readonly Event[] {
   const { now } = context;
   const events: Event[] = [];
-  const removed = new Set(due(state.absentFrameworks, now));
-  let room = EXPIRY_EVENTS_MAX - removed.size;
-  for (const id of due(state.absentAgents, now)) {
-    if (room <= 0) break;
+  const removed = new Set(dueIds(state.absentFrameworks, now));
+  let budget = EXPIRY_EVENTS_MAX - removed.size;
+  for (const id of dueIds(state.absentAgents, now)) {
+    if (budget <= 0) break;
     const agent = agentOf(state, id);
-    const made = agentExpiryEvents(state, agent, removed, context, room);
-    room -= made.length + (agent.connection.kind === "unreachable" ? heldBy(agent) : 0);
-    pushAll(events, made);
+    const agentEvents = agentExpiryEvents(state, agent, removed, context, budget);
+    budget -=
+      agentEvents.length + (agent.connection.kind === "unreachable" ? countTasksAndExecutors(agent) : 0);
+    pushAll(events, agentEvents);
   }
   pushAll(events, drainedEvents(state, context.wall, EXPIRIES_PER_COMMAND_MAX));
   pushAll(events, inverseOffersDue(state, now));
-  pushAll(events, oldOffers(state, now));
+  pushAll(events, expiredOffers(state, now));
   pushAll(
     events,
     operationsDue(state, now).filter(() => removed.size === 0),
@@ -65,10 +68,10 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
 /** A cheap check that returns false if `expire` would produce no events. */
 export function hasExpired(state: ClusterState, now: Millis): boolean {
   if (isDue(state.absentFrameworks, now) || isDue(state.absentAgents, now)) return true;
-  if (hasDrained(state) || hasQuestions(state, now)) return true;
+  if (hasDrained(state) || hasDueInverseOffers(state, now)) return true;
   const filters = nextFilterExpiry(state.allocator);
   if (filters !== null && filters <= now) return true;
-  return oldOffers(state, now).length > 0 || operationsDue(state, now).length > 0;
+  return expiredOffers(state, now).length > 0 || operationsDue(state, now).length > 0;
 }
 
 function isDue(deadlines: ReadonlyMap<unknown, Millis>, now: Millis): boolean {
@@ -76,7 +79,7 @@ function isDue(deadlines: ReadonlyMap<unknown, Millis>, now: Millis): boolean {
   return false;
 }
 
-function due<Id>(deadlines: ReadonlyMap<Id, Millis>, now: Millis): readonly Id[] {
+function dueIds<Id>(deadlines: ReadonlyMap<Id, Millis>, now: Millis): readonly Id[] {
   const ids: Id[] = [];
   for (const [id, deadline] of deadlines) {
     if (deadline <= now) ids.push(id);
@@ -88,7 +91,7 @@ function due<Id>(deadlines: ReadonlyMap<Id, Millis>, now: Millis): readonly Id[]
 /**
  * Frameworks and agents that expire in the same command are disconnected and have no offers, so there is no overlap.
  */
-function oldOffers(state: ClusterState, now: Millis): readonly Event[] {
+function expiredOffers(state: ClusterState, now: Millis): readonly Event[] {
   const { offerTimeoutMs: timeoutMs } = state.policy;
   if (timeoutMs === null) return [];
   const offers = [];

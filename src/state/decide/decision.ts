@@ -33,7 +33,7 @@ export function accepted(events: readonly Event[], reply: Reply | null = null): 
 }
 
 /** Accepts a bounded part of the command's work and leaves the rest to `next`. */
-export function acceptedInPart(
+export function partiallyAccepted(
   events: readonly Event[],
   next: Command,
   effects: readonly Effect[] = [],
@@ -46,7 +46,7 @@ export function dropped(): Accepted {
   return accepted([]);
 }
 
-export function answered(effects: readonly Effect[]): Accepted {
+export function responded(effects: readonly Effect[]): Accepted {
   return { kind: "accepted", events: [], reply: null, effects };
 }
 

@@ -15,17 +15,17 @@ export function decideRaiseFormat(state: ClusterState, format: number): Decision
 }
 
 /** Rejects a decision with events that are newer than the active format. */
-export function refusedUnlessReadable({ format }: ClusterState, decision: Decision): Decision {
+export function enforceFormat({ format }: ClusterState, decision: Decision): Decision {
   if (format === FORMAT_VERSION || decision.kind === "rejected") return decision;
   let readable = format;
   for (const event of decision.events) {
     if (event.kind === "FormatRaised") readable = event.format;
-    if (EVENT_KINDS[event.kind].since > readable) return tooOld();
+    if (EVENT_KINDS[event.kind].since > readable) return mastersTooOld();
   }
   return decision;
 }
 
-export function tooOld(): Decision {
+export function mastersTooOld(): Decision {
   return rejected("masters-too-old", TOO_OLD);
 }
 

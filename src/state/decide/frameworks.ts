@@ -7,7 +7,7 @@ import { after } from "../lookups.ts";
 import type { ClusterState, Framework, FrameworkSpec, Offer } from "../model.ts";
 import { unlistedRoles } from "../policy.ts";
 import { accepted, type Decision, dropped, rejected } from "./decision.ts";
-import { remove } from "./removal.ts";
+import { decideFrameworkRemoval } from "./removal.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
@@ -15,11 +15,12 @@ type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 export function connectedFramework(
   state: ClusterState,
   frameworkId: FrameworkId,
-): { readonly framework: Framework } | { readonly refusal: Decision } {
+): { readonly framework: Framework } | { readonly rejection: Decision } {
   const framework = state.frameworks.get(frameworkId);
-  if (framework === undefined) return { refusal: rejected("framework-unknown", "Framework cannot be found") };
+  if (framework === undefined)
+    return { rejection: rejected("framework-unknown", "Framework cannot be found") };
   if (framework.connection.kind === "connected") return { framework };
-  return { refusal: rejected("framework-not-connected", "Framework is not subscribed") };
+  return { rejection: rejected("framework-not-connected", "Framework is not subscribed") };
 }
 
 export function decideSubscribe(
@@ -28,8 +29,8 @@ export function decideSubscribe(
 ): Decision {
   const { frameworkId, spec, suppressedRoles, streamId } = command;
   const known = frameworkId === null ? undefined : state.frameworks.get(frameworkId);
-  const fault = subscriptionFault(state, command, known);
-  if (fault !== null) return fault;
+  const error = validateSubscription(state, command, known);
+  if (error !== null) return error;
   const id = frameworkId ?? newFrameworkId(state);
   const event: Event = {
     kind: "FrameworkSubscribed",
@@ -44,7 +45,7 @@ export function decideSubscribe(
   return accepted([event], { kind: "subscribed", frameworkId: id });
 }
 
-function subscriptionFault(
+function validateSubscription(
   state: ClusterState,
   { frameworkId, spec, suppressedRoles, askedBy }: Subscribe & Pick<Command, "askedBy">,
   known: Framework | undefined,
@@ -56,9 +57,9 @@ function subscriptionFault(
   if (frameworkId !== null && (frameworkId.length === 0 || frameworkId.length > ID_CHARACTERS_MAX)) {
     return invalid(`A framework id must have 1 to ${ID_CHARACTERS_MAX} characters`);
   }
-  const foreign = foreignRoles(spec, suppressedRoles);
+  const foreign = validateSuppressedRoles(spec, suppressedRoles);
   if (foreign !== null) return invalid(foreign);
-  const unlisted = unlistedOf(state, spec);
+  const unlisted = validateListedRoles(state, spec);
   if (unlisted !== null) return invalid(unlisted);
   if (known === undefined) {
     return state.frameworks.size < FRAMEWORKS_MAX
@@ -66,24 +67,24 @@ function subscriptionFault(
       : invalid(`The cluster has reached the limit of ${FRAMEWORKS_MAX} frameworks (FRAMEWORKS_MAX)`);
   }
   // A framework without a principal adopts the authenticated one.
-  const isTaken = known.spec.principal === null && spec.principal === askedBy;
-  const change = isTaken ? null : changeOf("principal", known.spec, spec);
+  const adoptsPrincipal = known.spec.principal === null && spec.principal === askedBy;
+  const change = adoptsPrincipal ? null : validateUnchanged("principal", known.spec, spec);
   return change === null ? null : invalid(change);
 }
 
 /** Rescinds offers in the roles that the framework leaves. Other offers stay, including those in suppressed roles. */
 export function decideUpdateFramework(state: ClusterState, command: UpdateFramework): Decision {
   const found = connectedFramework(state, command.frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const { framework } = found;
   const { frameworkId, spec, suppressedRoles } = command;
-  const foreign = foreignRoles(spec, suppressedRoles);
+  const foreign = validateSuppressedRoles(spec, suppressedRoles);
   if (foreign !== null) return invalidUpdate(`'UpdateFramework' call is not valid: ${foreign}`);
   const change =
-    unlistedOf(state, spec) ??
-    changeOf("user", framework.spec, spec) ??
-    changeOf("principal", framework.spec, spec) ??
-    changeOf("checkpoint", framework.spec, spec);
+    validateListedRoles(state, spec) ??
+    validateUnchanged("user", framework.spec, spec) ??
+    validateUnchanged("principal", framework.spec, spec) ??
+    validateUnchanged("checkpoint", framework.spec, spec);
   if (change !== null) return invalidUpdate(`FrameworkInfo update is not valid: ${change}`);
   const offers = offersIn(state, framework, ({ role }) => !spec.roles.includes(role));
   const rescission: readonly Event[] =
@@ -101,12 +102,12 @@ function invalidUpdate(message: string): Decision {
 function offersIn(
   state: ClusterState,
   { id, offers }: Framework,
-  isMeant: (offer: Offer) => boolean,
+  matches: (offer: Offer) => boolean,
 ): { readonly frameworkId: FrameworkId; readonly offerId: OfferId }[] {
   return [...offers.keys()]
     .filter((offerId) => {
       const offer = state.offers.get(offerId);
-      return offer !== undefined && isMeant(offer);
+      return offer !== undefined && matches(offer);
     })
     .map((offerId) => ({ frameworkId: id, offerId }));
 }
@@ -117,18 +118,18 @@ function constraintsOf({
   return offerConstraints === undefined ? {} : { offerConstraints };
 }
 
-function foreignRoles({ roles }: FrameworkSpec, suppressed: readonly RoleName[]): string | null {
+function validateSuppressedRoles({ roles }: FrameworkSpec, suppressed: readonly RoleName[]): string | null {
   const foreign = suppressed.filter((role) => !roles.includes(role));
   if (foreign.length === 0) return null;
   return `Suppressed roles { ${foreign.join(", ")} } are not contained in the set of roles`;
 }
 
-function unlistedOf({ policy }: ClusterState, { roles }: FrameworkSpec): string | null {
+function validateListedRoles({ policy }: ClusterState, { roles }: FrameworkSpec): string | null {
   const unlisted = unlistedRoles(policy, roles);
   return unlisted.length === 0 ? null : `Roles { ${unlisted.join(", ")} } are not in the masters' --roles`;
 }
 
-function changeOf(
+function validateUnchanged(
   field: "user" | "principal" | "checkpoint",
   before: FrameworkSpec,
   after: FrameworkSpec,
@@ -161,7 +162,7 @@ export function decideDisconnect(
     return dropped();
   }
   const { failoverTimeoutMs } = framework.spec;
-  if (failoverTimeoutMs <= 0) return remove(state, framework, "failover-timeout", context);
+  if (failoverTimeoutMs <= 0) return decideFrameworkRemoval(state, framework, "failover-timeout", context);
   const deadline = after(context.now, failoverTimeoutMs);
   return accepted([{ kind: "FrameworkDisconnected", frameworkId, streamId, deadline }]);
 }
@@ -173,14 +174,14 @@ export function decideTeardown(
 ): Decision {
   const framework = state.frameworks.get(frameworkId);
   if (framework === undefined) return rejected("framework-unknown", "Framework cannot be found");
-  return remove(state, framework, cause, context);
+  return decideFrameworkRemoval(state, framework, cause, context);
 }
 
 /** Drops the whole call if it names a role that the framework does not have. */
 export function decideRevive(state: ClusterState, command: CommandOf<"revive">): Decision {
   const found = connectedFramework(state, command.frameworkId);
-  if ("refusal" in found) return found.refusal;
-  const roles = rolesMeant(found.framework, command.roles);
+  if ("rejection" in found) return found.rejection;
+  const roles = resolveRoles(found.framework, command.roles);
   if (roles.length === 0) return dropped();
   return accepted([{ kind: "FrameworkRevived", frameworkId: command.frameworkId, roles }]);
 }
@@ -188,15 +189,15 @@ export function decideRevive(state: ClusterState, command: CommandOf<"revive">):
 /** Outstanding offers are not rescinded. */
 export function decideSuppress(state: ClusterState, command: CommandOf<"suppress">): Decision {
   const found = connectedFramework(state, command.frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const { suppressedRoles } = found.framework;
-  const roles = rolesMeant(found.framework, command.roles);
+  const roles = resolveRoles(found.framework, command.roles);
   const fresh = roles.filter((role) => !suppressedRoles.includes(role));
   if (fresh.length === 0) return dropped();
   return accepted([{ kind: "FrameworkSuppressed", frameworkId: command.frameworkId, roles: fresh }]);
 }
 
-function rolesMeant(framework: Framework, roles: readonly RoleName[]): readonly RoleName[] {
+function resolveRoles(framework: Framework, roles: readonly RoleName[]): readonly RoleName[] {
   const { roles: own } = framework.spec;
   if (roles.length === 0) return own;
   return roles.every((role) => own.includes(role)) ? [...new Set(roles)] : [];

@@ -3,8 +3,8 @@ import {
   add,
   containsWhole,
   copiesIn,
-  format,
-  formatUpTo,
+  formatResources,
+  formatResourcesTruncated,
   isEmpty,
   type Resources,
   SHARED_COPIES_MAX,
@@ -17,24 +17,24 @@ import type { StartedExecutor, TaskLaunched } from "../events.ts";
 import { MESSAGE_CHARACTERS_MAX, TASKS_PER_ACCEPT_MAX, TASKS_PER_FRAMEWORK_MAX } from "../limits.ts";
 import { findExecutor } from "../lookups.ts";
 import type { ClusterState, Framework, Opaque } from "../model.ts";
-import { filledExecutor, filledTask, sameOpaque } from "../opaque.ts";
+import { filledExecutor, filledTask, opaqueEqual } from "../opaque.ts";
 import { withKnownVolumes } from "../volumes.ts";
 
 /** Mutable state of an ACCEPT while its operations are decided. */
-export interface Launching {
+export interface LaunchContext {
   readonly state: ClusterState;
   readonly framework: Framework;
   readonly agentId: AgentId;
   readonly role: RoleName;
   /** Offered resources not yet used by a task. */
-  left: Resources;
+  remaining: Resources;
   /** Copies of shared resources on the agent: across all holders, and used by this call's tasks. */
   heldCopies: Resources;
   usedCopies: Resources;
   /** Number of conversion operations so far. */
   conversions: number;
   /** Number of operations so far that requested feedback. */
-  told: number;
+  feedbackCount: number;
   /**
    * The framework's unacknowledged operations before this call. Cached, because counting scans all operations in the
    * cluster.
@@ -57,26 +57,26 @@ export interface Launching {
 }
 
 /** Subtracts the task's resources from the remaining ones, or returns an error message. */
-export function launchTask(launching: Launching, task: TaskSpec): TaskLaunched | string {
-  const { framework, role } = launching;
-  const fault = taskFault(launching, task);
-  if (fault !== null) return fault;
+export function launchTask(launch: LaunchContext, task: TaskSpec): TaskLaunched | string {
+  const { framework, role } = launch;
+  const error = validateTask(launch, task);
+  if (error !== null) return error;
   const executor = task.executor === null ? null : filledExecutor(task.executor.wire, framework.id, role);
   const starts =
-    task.executor === null || executor === null ? null : startsOf(launching, task.executor, executor);
+    task.executor === null || executor === null ? null : resolveExecutor(launch, task.executor, executor);
   if (typeof starts === "string") return starts;
-  const resources = withKnownVolumes(task.resources, launching.left);
-  const lacking = use(launching, [resources, starts?.resources ?? []], () =>
-    tooMuch(launching, task.resources, starts?.resources ?? []),
+  const resources = withKnownVolumes(task.resources, launch.remaining);
+  const shortage = consumeResources(launch, [resources, starts?.resources ?? []], () =>
+    insufficientResourcesMessage(launch, task.resources, starts?.resources ?? []),
   );
-  if (lacking !== null) return lacking;
-  launching.taskIds.add(task.taskId);
-  if (task.executor !== null && starts !== null) launching.executors.set(task.executor.executorId, starts);
+  if (shortage !== null) return shortage;
+  launch.taskIds.add(task.taskId);
+  if (task.executor !== null && starts !== null) launch.executors.set(task.executor.executorId, starts);
   return {
     kind: "TaskLaunched",
     frameworkId: framework.id,
     taskId: task.taskId,
-    agentId: launching.agentId,
+    agentId: launch.agentId,
     role,
     resources,
     wire: filledTask(task.wire, executor, role),
@@ -84,17 +84,17 @@ export function launchTask(launching: Launching, task: TaskSpec): TaskLaunched |
   };
 }
 
-function taskFault(launching: Launching, task: TaskSpec): string | null {
+function validateTask(launch: LaunchContext, task: TaskSpec): string | null {
   if (task.invalid !== null) return task.invalid;
   if (task.hasCommand === (task.executor !== null)) {
     return "Task should have at least one (but not both) of CommandInfo or ExecutorInfo present";
   }
-  return taskFaultHere(launching, task);
+  return validateTaskInState(launch, task);
 }
 
 /** Validates the task against the current state, apart from resource availability and its executor. */
-export function taskFaultHere(
-  { framework, agentId, taskIds }: Launching,
+export function validateTaskInState(
+  { framework, agentId, taskIds }: LaunchContext,
   task: Pick<TaskSpec, "taskId" | "agentId" | "resources">,
 ): string | null {
   const { tasks, unreachableTasks } = framework;
@@ -117,25 +117,29 @@ export function taskFaultHere(
  * Returns the executor to start, null if it is running or an earlier task starts it, or an error message.
  * @param wire the ExecutorInfo with allocation_info and framework_id filled in
  */
-export function startsOf(
-  launching: Launching,
-  { executorId, resources, wire: given }: NonNullable<TaskSpec["executor"]>,
+export function resolveExecutor(
+  launch: LaunchContext,
+  { executorId, resources, wire: requested }: NonNullable<TaskSpec["executor"]>,
   wire: Opaque,
 ): StartedExecutor | null | string {
-  const { framework, agentId, executors } = launching;
-  const named = given.framework_id;
-  if (named !== undefined && named !== null && !sameOpaque(named, { value: framework.id })) {
+  const { framework, agentId, executors } = launch;
+  const frameworkIdField = requested.framework_id;
+  if (
+    frameworkIdField !== undefined &&
+    frameworkIdField !== null &&
+    !opaqueEqual(frameworkIdField, { value: framework.id })
+  ) {
     return "ExecutorInfo has an invalid framework_id";
   }
   const existing = (executors.get(executorId) ?? findExecutor(framework, agentId, executorId))?.wire;
-  if (existing === undefined) return { resources: withKnownVolumes(resources, launching.left), wire };
-  if (sameOpaque(existing, wire)) return null;
-  return `ExecutorInfo is not compatible with existing ExecutorInfo with same ExecutorID. ${differences(existing, wire)}`;
+  if (existing === undefined) return { resources: withKnownVolumes(resources, launch.remaining), wire };
+  if (opaqueEqual(existing, wire)) return null;
+  return `ExecutorInfo is not compatible with existing ExecutorInfo with same ExecutorID. ${describeDifferences(existing, wire)}`;
 }
 
-function differences(existing: Opaque, wire: Opaque): string {
+function describeDifferences(existing: Opaque, wire: Opaque): string {
   const names = new Set([...Object.keys(existing), ...Object.keys(wire)]);
-  const changed = [...names].filter((name) => !sameOpaque(existing[name], wire[name]));
+  const changed = [...names].filter((name) => !opaqueEqual(existing[name], wire[name]));
   return `Fields that differ: ${changed.join(", ")}`;
 }
 
@@ -144,33 +148,41 @@ function differences(existing: Opaque, wire: Opaque): string {
  * available. Subtracts nothing unless all parts fit.
  * @returns an error message, or null on success
  */
-export function use(launching: Launching, parts: readonly Resources[], tooMuch: () => string): string | null {
-  let { left, heldCopies, usedCopies } = launching;
+export function consumeResources(
+  launch: LaunchContext,
+  parts: readonly Resources[],
+  insufficientResourcesMessage: () => string,
+): string | null {
+  let { remaining: left, heldCopies, usedCopies } = launch;
   for (const part of parts) {
-    if (!containsWhole(left, part)) return tooMuch();
+    if (!containsWhole(left, part)) return insufficientResourcesMessage();
     left = withoutExclusive(left, part);
     for (const each of sharedOf(part)) {
       if (copiesIn(heldCopies, each) >= SHARED_COPIES_MAX)
-        return `${format([each])} has reached the limit of ${SHARED_COPIES_MAX} shared copies`;
+        return `${formatResources([each])} has reached the limit of ${SHARED_COPIES_MAX} shared copies`;
       heldCopies = add(heldCopies, [each]);
       usedCopies = add(usedCopies, [each]);
     }
   }
-  Object.assign(launching, { left, heldCopies, usedCopies });
+  Object.assign(launch, { remaining: left, heldCopies, usedCopies });
   return null;
 }
 
-function tooMuch({ left, role }: Launching, task: Resources, executor: Resources): string {
-  const asked =
+function insufficientResourcesMessage(
+  { remaining: left, role }: LaunchContext,
+  task: Resources,
+  executor: Resources,
+): string {
+  const required =
     executor.length > 0 && containsWhole(left, task) && containsWhole(left, executor)
-      ? allocatedText(add(task, executor), role)
+      ? formatAllocated(add(task, executor), role)
       : [task, executor]
           .filter((part) => part.length > 0)
-          .map((part) => allocatedText(part, role))
+          .map((part) => formatAllocated(part, role))
           .join("; ");
-  return `Total resources ${asked} required by task and its executor is more than available ${allocatedText(left, role)}`;
+  return `Total resources ${required} required by task and its executor is more than available ${formatAllocated(left, role)}`;
 }
 
-export function allocatedText(resources: Resources, role: RoleName): string {
-  return resources.length === 0 ? "{}" : formatUpTo(MESSAGE_CHARACTERS_MAX, resources, role);
+export function formatAllocated(resources: Resources, role: RoleName): string {
+  return resources.length === 0 ? "{}" : formatResourcesTruncated(MESSAGE_CHARACTERS_MAX, resources, role);
 }

@@ -13,10 +13,10 @@ export function decideLead(
   command: Extract<Command, { kind: "lead" }>,
   { now, newClusterId, settings }: Context,
 ): Decision {
-  const founded: Event[] =
+  const bootstrap: Event[] =
     state.clusterId === null ? [{ kind: "ClusterFounded", clusterId: newClusterId }] : [];
   return accepted([
-    ...founded,
+    ...bootstrap,
     {
       kind: "LeaderElected",
       memberId: command.memberId,

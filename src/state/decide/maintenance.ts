@@ -6,9 +6,9 @@ import type { Event } from "../events.ts";
 import { MACHINES_MAX, RESCINDED_OFFERS_MAX, TASKS_AT_ONCE_MAX } from "../limits.ts";
 import { agentsOn, machineJson, machineKey } from "../machines.ts";
 import type { ClusterState, MachineId, MaintenanceWindow, Unavailability } from "../model.ts";
-import { disconnectionEvents, endOf, type RemovalNotice, rescissionEvents } from "./agent-end.ts";
-import { connectionOf } from "./availability.ts";
-import { accepted, acceptedInPart, type Decision, rejected } from "./decision.ts";
+import { disconnectionEvents, planAgentRemoval, type RemovalNotice, rescissionEvents } from "./agent-end.ts";
+import { connectionIdOf } from "./availability.ts";
+import { accepted, type Decision, partiallyAccepted, rejected } from "./decision.ts";
 
 const DOWN: RemovalNotice = { cause: "maintenance", message: "Operator initiated 'Machine DOWN'" };
 
@@ -30,7 +30,7 @@ export function decideSchedule(state: ClusterState, windows: readonly Maintenanc
     return rejected("maintenance-refused", text);
   }
   const events: Event[] = [];
-  for (const agent of agentsOn(state, changed(state, planned), "registered")) {
+  for (const agent of agentsOn(state, changedMachines(state, planned), "registered")) {
     if (events.length >= RESCINDED_OFFERS_MAX) break;
     pushAll(events, rescissionEvents(state, agent, "maintenance-scheduled"));
   }
@@ -38,7 +38,10 @@ export function decideSchedule(state: ClusterState, windows: readonly Maintenanc
 }
 
 /** Returns the machines that are added, removed or rescheduled. */
-function changed(state: ClusterState, planned: ReadonlyMap<string, Unavailability>): ReadonlySet<string> {
+function changedMachines(
+  state: ClusterState,
+  planned: ReadonlyMap<string, Unavailability>,
+): ReadonlySet<string> {
   const { machines } = state.maintenance;
   return new Set(
     [...machines.keys(), ...planned.keys()].filter((key) => {
@@ -60,44 +63,53 @@ export function decideStartMaintenance(
 ): Decision {
   const { machines, begun } = command;
   if (begun === undefined) {
-    const fault = faultOf(state, machines, "draining", "is not in DRAINING mode and cannot be brought down");
-    if (fault !== null) return rejected("maintenance-refused", fault);
+    const error = validateMachines(
+      state,
+      machines,
+      "draining",
+      "is not in DRAINING mode and cannot be brought down",
+    );
+    if (error !== null) return rejected("maintenance-refused", error);
   }
   const events: Event[] = [];
   const keys = new Set(machines.map(machineKey));
-  let halfDone = begun?.connectionId ?? null;
+  let pendingConnectionId = begun?.connectionId ?? null;
   for (const agent of agentsOn(state, keys, "registered")) {
-    const room = TASKS_AT_ONCE_MAX - events.length;
-    if (room <= 0) return acceptedInPart(events, { ...command, begun: { connectionId: halfDone } });
-    const connectionId = halfDone ?? connectionOf(agent);
-    halfDone = null;
-    const end = endOf(state, agent, DOWN, connectionId, room, context.wall);
-    if (!end.isWhole) {
-      const away = disconnectionEvents(state, agent, connectionId ?? "", "agent-removed", context);
-      return acceptedInPart([...events, ...away, ...end.events], { ...command, begun: { connectionId } });
+    const maxEvents = TASKS_AT_ONCE_MAX - events.length;
+    if (maxEvents <= 0)
+      return partiallyAccepted(events, { ...command, begun: { connectionId: pendingConnectionId } });
+    const connectionId = pendingConnectionId ?? connectionIdOf(agent);
+    pendingConnectionId = null;
+    const removal = planAgentRemoval(state, agent, DOWN, connectionId, maxEvents, context.wall);
+    if (!removal.isComplete) {
+      const disconnection = disconnectionEvents(state, agent, connectionId ?? "", "agent-removed", context);
+      return partiallyAccepted([...events, ...disconnection, ...removal.events], {
+        ...command,
+        begun: { connectionId },
+      });
     }
-    pushAll(events, end.events);
+    pushAll(events, removal.events);
   }
   return accepted([...events, { kind: "MaintenanceStarted", machines }]);
 }
 
 export function decideStopMaintenance(state: ClusterState, machines: readonly MachineId[]): Decision {
-  const fault = faultOf(state, machines, "down", "is not in DOWN mode and cannot be brought up");
-  if (fault !== null) return rejected("maintenance-refused", fault);
+  const error = validateMachines(state, machines, "down", "is not in DOWN mode and cannot be brought up");
+  if (error !== null) return rejected("maintenance-refused", error);
   return accepted([{ kind: "MaintenanceStopped", machines }]);
 }
 
-function faultOf(
+function validateMachines(
   { maintenance }: ClusterState,
   machines: readonly MachineId[],
   mode: "draining" | "down",
-  otherwise: string,
+  wrongModeMessage: string,
 ): string | null {
   for (const id of machines) {
     const known = maintenance.machines.get(machineKey(id));
-    const about = `Machine '${machineJson(id)}'`;
-    if (known === undefined) return `${about} is not part of a maintenance schedule`;
-    if (known.mode !== mode) return `${about} ${otherwise}`;
+    const subject = `Machine '${machineJson(id)}'`;
+    if (known === undefined) return `${subject} is not part of a maintenance schedule`;
+    if (known.mode !== mode) return `${subject} ${wrongModeMessage}`;
   }
   return null;
 }

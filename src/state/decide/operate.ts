@@ -1,33 +1,39 @@
 // Operator operations on an agent's resources. Offers that hold the needed resources are rescinded, with a filter as if
 // they were declined. A rejected operation rescinds nothing.
-import { add, availableOn, equal, unite, without } from "../../allocator/index.ts";
+import { add, addSharedOnce, availableOn, equal, without } from "../../allocator/index.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { totalOf } from "../agent-resources.ts";
+import { agentTotal } from "../agent-resources.ts";
 import type { Context, Operate } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { RESCINDED_REFUSE_MS } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { Agent, ClusterState, Offer } from "../model.ts";
-import { leftOf, usesOf } from "../usage.ts";
-import { rescindedForUse } from "./conflicts.ts";
-import { conversionFault, convert, neededBy, type Outcome, withVolumesOf } from "./conversions.ts";
+import { subtractUses, usesOf } from "../usage.ts";
+import { rescindConflictingOffers } from "./conflicts.ts";
+import {
+  type ConversionOutcome,
+  convert,
+  neededBy,
+  resolveVolumes,
+  validateConversion,
+} from "./conversions.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
 export function decideOperate(
   state: ClusterState,
-  { agentId, operation: asked }: Operate,
+  { agentId, operation: requested }: Operate,
   { now }: Context,
 ): Decision {
   const agent = state.agents.get(agentId);
   if (agent === undefined || agent.connection.kind === "unreachable") {
     return rejected("agent-unknown", "No agent found with specified ID");
   }
-  const operation = withVolumesOf(asked, totalOf(agent));
-  const fault = conversionFault(operation, totalOf(agent), null, () => usesOf(state, agent));
-  if (fault !== null) return rejected("operation-invalid", fault);
-  const { offers, outcome } = makeRoom(state, agent, operation);
+  const operation = resolveVolumes(requested, agentTotal(agent));
+  const error = validateConversion(operation, agentTotal(agent), null, () => usesOf(state, agent));
+  if (error !== null) return rejected("operation-invalid", error);
+  const { offers, outcome } = selectOffersToRescind(state, agent, operation);
   if (typeof outcome === "string") return rejected("operation-conflict", outcome);
-  if (!leavesUses(state, agent, outcome)) {
+  if (!leavesRoomForTasks(state, agent, outcome)) {
     return rejected("operation-conflict", "The resources are in use by unreachable tasks on the agent");
   }
   const events: Event[] = [];
@@ -39,7 +45,7 @@ export function decideOperate(
   const { consumed, converted } = outcome;
   if (consumed.length > 0) {
     const ended = offers.map(({ id }) => id);
-    pushAll(events, rescindedForUse(state, agent, ended, consumed, converted));
+    pushAll(events, rescindConflictingOffers(state, agent, ended, consumed, converted));
     const { type } = operation;
     events.push({ kind: "AgentResourcesConverted", agentId, operation: type, consumed, converted, by: null });
   }
@@ -50,18 +56,22 @@ export function decideOperate(
  * Checks that an agent that is not connected still has room for its unreachable tasks, which reclaim their resources
  * when it returns.
  */
-function leavesUses(state: ClusterState, agent: Agent, { consumed, converted }: Outcome): boolean {
+function leavesRoomForTasks(
+  state: ClusterState,
+  agent: Agent,
+  { consumed, converted }: ConversionOutcome,
+): boolean {
   if (agent.connection.kind === "connected") return true;
-  const total = add(without(totalOf(agent), consumed), converted);
-  return leftOf(total, usesOf(state, agent)) !== null;
+  const total = add(without(agentTotal(agent), consumed), converted);
+  return subtractUses(total, usesOf(state, agent)) !== null;
 }
 
 /** Picks the oldest offers that contain missing resources, until the operation fits. */
-function makeRoom(
+function selectOffersToRescind(
   state: ClusterState,
   agent: Agent,
   operation: Operate["operation"],
-): { readonly offers: readonly Offer[]; readonly outcome: Outcome | string } {
+): { readonly offers: readonly Offer[]; readonly outcome: ConversionOutcome | string } {
   const free = availableOn(state.allocator, agent.id);
   const offers: Offer[] = [];
   let available = free;
@@ -75,7 +85,7 @@ function makeRoom(
     if (equal(rest, missing)) continue;
     missing = rest;
     offers.push(offer);
-    available = unite(available, offer.resources);
+    available = addSharedOnce(available, offer.resources);
     outcome = convert(available, operation, null);
   }
   return { offers, outcome };

@@ -5,17 +5,17 @@ import type { Command } from "../commands.ts";
 import type { Effect, FrameworkEvent } from "../effects.ts";
 import type { Event } from "../events.ts";
 import {
+  OPERATION_RETRIES_MAX,
   OPERATION_RETRY_MS_MAX,
   OPERATION_RETRY_MS_MIN,
   OPERATIONS_MAX,
   OPERATIONS_PER_FRAMEWORK_MAX,
-  OPERATIONS_TOLD_MAX,
   RECONCILED_OPERATIONS_MAX,
 } from "../limits.ts";
 import { after, isConnected } from "../lookups.ts";
 import type { ClusterState, FinishedOperation, Framework } from "../model.ts";
 import { numberOfStatus } from "../operation-uuids.ts";
-import { accepted, answered, type Decision, dropped } from "./decision.ts";
+import { accepted, type Decision, dropped, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
@@ -26,7 +26,7 @@ export function decideAcknowledgeOperation(
   { frameworkId, operationId, uuid }: CommandOf<"acknowledge-operation">,
 ): Decision {
   const found = connectedFramework(state, frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const number = numberOfStatus(uuid);
   const known = number === null ? undefined : state.operations.get(number);
   if (number === null || known?.frameworkId !== frameworkId || known.operationId !== operationId) {
@@ -40,18 +40,18 @@ export function decideReconcileOperations(
   { frameworkId, operations }: CommandOf<"reconcile-operations">,
 ): Decision {
   const found = connectedFramework(state, frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const { framework } = found;
   const own = [...operationsOf(state, framework)];
-  if (operations.length === 0) return answered(own.map((operation) => finished(framework, operation)));
+  if (operations.length === 0) return responded(own.map((operation) => finishedEffect(framework, operation)));
   const byId = new Map(own.map((operation) => [operation.operationId, operation]));
-  const asked = operations.slice(0, RECONCILED_OPERATIONS_MAX);
-  return answered(
-    asked.map(({ operationId, agentId }) => {
+  const requested = operations.slice(0, RECONCILED_OPERATIONS_MAX);
+  return responded(
+    requested.map(({ operationId, agentId }) => {
       const known = byId.get(operationId);
       return known === undefined
-        ? unknown(state, framework, operationId, agentId)
-        : finished(framework, known);
+        ? unknownEffect(state, framework, operationId, agentId)
+        : finishedEffect(framework, known);
     }),
   );
 }
@@ -60,7 +60,11 @@ export function decideReconcileOperations(
  * Returns an error if `more` operations would exceed a feedback limit, or null.
  * @param unacknowledged the framework's current number of unacknowledged operations
  */
-export function feedbackFault(state: ClusterState, unacknowledged: number, more: number): string | null {
+export function checkFeedbackLimits(
+  state: ClusterState,
+  unacknowledged: number,
+  more: number,
+): string | null {
   if (state.operations.size + more > OPERATIONS_MAX)
     return `${OPERATIONS_MAX} operations are unacknowledged (OPERATIONS_MAX)`;
   return unacknowledged + more > OPERATIONS_PER_FRAMEWORK_MAX
@@ -75,7 +79,7 @@ export function operationsDue(state: ClusterState, now: Millis): readonly Event[
     if (told.againAt > now || !isConnected(state.frameworks.get(frameworkId))) continue;
     const waitMs = Math.min(told.waitMs * 2, OPERATION_RETRY_MS_MAX);
     operations.push({ number, againAt: after(now, waitMs), waitMs });
-    if (operations.length === OPERATIONS_TOLD_MAX) break;
+    if (operations.length === OPERATION_RETRIES_MAX) break;
   }
   return operations.length === 0 ? [] : [{ kind: "OperationsTold", operations }];
 }
@@ -93,11 +97,11 @@ export function* operationsOf(
 }
 
 /** Reconciliation responses have no uuid and are not acknowledged. */
-function finished({ id }: Framework, { operationId, agentId }: FinishedOperation): Effect {
+function finishedEffect({ id }: Framework, { operationId, agentId }: FinishedOperation): Effect {
   return toFramework(id, { kind: "operation-finished", operationId, agentId, uuid: null });
 }
 
-function unknown(
+function unknownEffect(
   state: ClusterState,
   { id }: Framework,
   operationId: string,
@@ -107,9 +111,9 @@ function unknown(
   return toFramework(id, { kind: "operation-unknown", operationId, agentId, state: name, message });
 }
 
-type Unknown = readonly [Extract<FrameworkEvent, { kind: "operation-unknown" }>["state"], string];
+type UnknownOperation = readonly [Extract<FrameworkEvent, { kind: "operation-unknown" }>["state"], string];
 
-function unknownOn(state: ClusterState, agentId: AgentId | null): Unknown {
+function unknownOn(state: ClusterState, agentId: AgentId | null): UnknownOperation {
   if (agentId === null) {
     return ["OPERATION_UNKNOWN", "Reconciliation: Operation is unknown and no 'agent_id' was provided"];
   }

@@ -1,7 +1,7 @@
 // Chooses the offers to rescind when quotas change: first those that put a role over its new limit, then as many as
 // needed to free the new guarantees. Offers are rescinded whole, oldest first.
-import { chargesOf, exclusiveOf, type Quota, type QuotaPlan } from "../../allocator/index.ts";
-import { countsAgainstQuota, factsOf } from "../../allocator/meta.ts";
+import { exclusiveOf, type Quota, type QuotaPlan, quotaCharges } from "../../allocator/index.ts";
+import { countsAgainstQuota, traitsOf } from "../../allocator/meta.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import type { FrameworkId, OfferId, RoleName } from "../../kernel/ids.ts";
 import { RESCINDED_OFFERS_MAX } from "../limits.ts";
@@ -19,17 +19,17 @@ interface RescindedOffer {
  * Returns at most RESCINDED_OFFERS_MAX offers, plus all optimistic ones.
  * @param plan already includes the changes
  */
-export function rescindedForQuotas(
+export function selectQuotaRescinds(
   state: ClusterState,
   plan: QuotaPlan,
   changes: Changes,
 ): readonly RescindedOffer[] {
-  const rescinding = new Rescinding(plan, changes);
+  const planner = new RescindPlanner(plan, changes);
   const counted = [...state.offers.values()].filter(({ optimistic }) => optimistic !== true);
-  for (const offer of counted) if (rescinding.exceedsLimit(offer)) rescinding.rescind(offer);
-  rescinding.findShortfall();
-  for (const offer of counted) if (rescinding.helps(offer)) rescinding.rescind(offer);
-  return [...rescinding.offers, ...optimisticOffers(state)];
+  for (const offer of counted) if (planner.exceedsLimit(offer)) planner.rescind(offer);
+  planner.findShortfall();
+  for (const offer of counted) if (planner.reducesShortfall(offer)) planner.rescind(offer);
+  return [...planner.offers, ...optimisticOffers(state)];
 }
 
 /** Optimistic offers were made under the old quota headroom, so all are rescinded. The next cycle makes new ones. */
@@ -47,7 +47,7 @@ export function offeredAmounts(
   const offered = new Map<RoleName, Amounts>([...roles].map((role) => [role, new Map()]));
   for (const offer of state.offers.values()) {
     if (offer.optimistic === true) continue;
-    for (const { role, name, millis } of chargesOf(offer.role, offer.resources)) {
+    for (const { role, name, millis } of quotaCharges(offer.role, offer.resources)) {
       const amounts = offered.get(role);
       amounts?.set(name, (amounts.get(name) ?? 0) + millis);
     }
@@ -55,7 +55,7 @@ export function offeredAmounts(
   return offered;
 }
 
-class Rescinding {
+class RescindPlanner {
   readonly offers: RescindedOffer[] = [];
   readonly #plan: QuotaPlan;
   readonly #changes: Changes;
@@ -73,7 +73,7 @@ class Rescinding {
   }
 
   exceedsLimit({ role, resources }: Offer): boolean {
-    for (const charge of chargesOf(role, resources)) {
+    for (const charge of quotaCharges(role, resources)) {
       const limit = this.#changes.get(charge.role)?.limits.get(charge.name);
       if (limit !== undefined && (this.#consumedOf(charge.role).get(charge.name) ?? 0) > limit) return true;
     }
@@ -86,7 +86,7 @@ class Rescinding {
     this.#rescinded.add(id);
     for (const [name, gain] of this.#gains(role, resources)) addTo(this.#shortfall, name, -gain);
     // A shared resource counts once for all holders, so rescinding one offer may not free it.
-    for (const charge of chargesOf(role, exclusiveOf(resources))) {
+    for (const charge of quotaCharges(role, exclusiveOf(resources))) {
       addTo(this.#consumedOf(charge.role), charge.name, -charge.millis);
     }
     for (const [name, millis] of unreserved(resources)) addTo(this.#freed, name, millis);
@@ -104,7 +104,7 @@ class Rescinding {
     );
   }
 
-  helps({ id, role, resources }: Offer): boolean {
+  reducesShortfall({ id, role, resources }: Offer): boolean {
     if (this.#rescinded.has(id)) return false;
     for (const [name, gain] of this.#gains(role, resources)) {
       if (gain > 0 && (this.#shortfall.get(name) ?? 0) > 0) return true;
@@ -141,7 +141,7 @@ class Rescinding {
 
 function* unreserved(resources: Offer["resources"]): Generator<readonly [string, number]> {
   for (const { name, meta, value } of resources) {
-    if (value.kind === "scalar" && countsAgainstQuota(factsOf(meta))) yield [name, value.millis];
+    if (value.kind === "scalar" && countsAgainstQuota(traitsOf(meta))) yield [name, value.millis];
   }
 }
 

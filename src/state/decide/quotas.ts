@@ -7,7 +7,7 @@ import { QUOTAS_MAX } from "../limits.ts";
 import type { ClusterState } from "../model.ts";
 import { unlistedRoles } from "../policy.ts";
 import { accepted, type Decision, dropped, rejected } from "./decision.ts";
-import { offeredAmounts, rescindedForQuotas } from "./quota-rescinds.ts";
+import { offeredAmounts, selectQuotaRescinds } from "./quota-rescinds.ts";
 
 type Amounts = ReadonlyMap<string, number>;
 type Planned = ReadonlyMap<RoleName, Quota>;
@@ -15,36 +15,37 @@ type Planned = ReadonlyMap<RoleName, Quota>;
 /** Sets the quotas and rescinds conflicting offers. */
 export function decideUpdateQuotas(state: ClusterState, { quotas, force }: UpdateQuotas): Decision {
   if (quotas.length === 0) return dropped();
-  const unlisted = problemOfUnlisted(
+  const unlisted = validateListedRoles(
     state,
     quotas.map(({ role }) => role),
   );
   if (unlisted !== null) return rejected("quota-refused", unlisted);
   const changes = changesOf(quotas);
   const plan = new QuotaPlan(state.allocator, changes);
-  const problem = problemOfPlan(plan) ?? (force ? null : problemOfConsumption(state, plan, changes));
-  if (problem !== null) return rejected("quota-refused", problem);
-  const beyond = force ? null : problemOfCapacity(state, plan);
-  if (beyond !== null) return rejected("quota-beyond-capacity", beyond);
-  return accepted(updated(state, plan, changes, quotas));
+  const error = validatePlan(plan) ?? (force ? null : validateConsumption(state, plan, changes));
+  if (error !== null) return rejected("quota-refused", error);
+  const capacityError = force ? null : validateCapacity(state, plan);
+  if (capacityError !== null) return rejected("quota-beyond-capacity", capacityError);
+  return accepted(updateEvents(state, plan, changes, quotas));
 }
 
 export function decideSetQuota(state: ClusterState, { role, guarantees, force }: SetQuota): Decision {
   if (isLimitedOrGuaranteed(state, role)) {
     return rejected("quota-refused", `Cannot set quota for role '${role}' which already has quota`);
   }
-  const unlisted = problemOfUnlisted(state, [role]);
+  const unlisted = validateListedRoles(state, [role]);
   if (unlisted !== null) return rejected("quota-refused", unlisted);
   const quotas = [{ role, quota: { guarantees, limits: guarantees } }];
   const changes = changesOf(quotas);
   const plan = new QuotaPlan(state.allocator, changes);
-  const problem = problemOfPlan(plan);
-  if (problem !== null) return rejected("quota-refused", problem);
-  if (!force && problemOfCapacity(state, plan) !== null) return rejected("quota-beyond-capacity", TOO_LITTLE);
-  return accepted(updated(state, plan, changes, quotas));
+  const error = validatePlan(plan);
+  if (error !== null) return rejected("quota-refused", error);
+  if (!force && validateCapacity(state, plan) !== null)
+    return rejected("quota-beyond-capacity", INSUFFICIENT_CAPACITY);
+  return accepted(updateEvents(state, plan, changes, quotas));
 }
 
-const TOO_LITTLE =
+const INSUFFICIENT_CAPACITY =
   "Not enough available cluster capacity to reasonably satisfy quota request; the force flag can be used to override this check";
 
 export function decideRemoveQuota(state: ClusterState, role: RoleName): Decision {
@@ -63,13 +64,13 @@ function changesOf(quotas: UpdateQuotas["quotas"]): Planned {
   );
 }
 
-function updated(
+function updateEvents(
   state: ClusterState,
   plan: QuotaPlan,
   changes: Planned,
   quotas: readonly RoleQuota[],
 ): readonly Event[] {
-  const offers = rescindedForQuotas(state, plan, changes);
+  const offers = selectQuotaRescinds(state, plan, changes);
   const rescinded: readonly Event[] =
     offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "quotas-updated", offers }];
   return [{ kind: "QuotasUpdated", quotas }, ...rescinded];
@@ -80,19 +81,19 @@ function isLimitedOrGuaranteed({ allocator }: ClusterState, role: RoleName): boo
   return quota !== null && quota.guarantees.size + quota.limits.size > 0;
 }
 
-function problemOfPlan(plan: QuotaPlan): string | null {
+function validatePlan(plan: QuotaPlan): string | null {
   return plan.size > QUOTAS_MAX
     ? `At most ${QUOTAS_MAX} roles can have a quota (QUOTAS_MAX)`
-    : plan.problem();
+    : plan.validate();
 }
 
-function problemOfUnlisted({ policy }: ClusterState, roles: readonly RoleName[]): string | null {
+function validateListedRoles({ policy }: ClusterState, roles: readonly RoleName[]): string | null {
   const [unlisted] = unlistedRoles(policy, roles);
   return unlisted === undefined ? null : `Unknown role '${unlisted}'`;
 }
 
 /** Offers do not count as consumption, because conflicting offers are rescinded. */
-function problemOfConsumption(state: ClusterState, plan: QuotaPlan, changes: Planned): string | null {
+function validateConsumption(state: ClusterState, plan: QuotaPlan, changes: Planned): string | null {
   const offered = offeredAmounts(state, new Set(changes.keys()));
   for (const [role, { limits }] of changes) {
     const consumed = plan.consumed(role);
@@ -100,26 +101,26 @@ function problemOfConsumption(state: ClusterState, plan: QuotaPlan, changes: Pla
       consumed.set(name, (consumed.get(name) ?? 0) - millis);
     }
     if (![...limits].some(([name, limit]) => (consumed.get(name) ?? 0) > limit)) continue;
-    const about = `Role '${role}' is already consuming '${amountsText(consumed)}'`;
-    return `${about}; this exceeds the requested limits '${amountsText(limits)}' (use 'force' flag to bypass this check)`;
+    const about = `Role '${role}' is already consuming '${formatAmounts(consumed)}'`;
+    return `${about}; this exceeds the requested limits '${formatAmounts(limits)}' (use 'force' flag to bypass this check)`;
   }
   return null;
 }
 
 /** Returns an error if the change raises a resource's total guarantees above the cluster's capacity. */
-function problemOfCapacity({ allocator }: ClusterState, plan: QuotaPlan): string | null {
+function validateCapacity({ allocator }: ClusterState, plan: QuotaPlan): string | null {
   const before = new QuotaPlan(allocator, new Map()).guaranteed();
   const guaranteed = plan.guaranteed();
-  const isBeyond = [...guaranteed].some(
+  const exceedsCapacity = [...guaranteed].some(
     ([name, millis]) => millis > (allocator.totals.get(name) ?? 0) && millis > (before.get(name) ?? 0),
   );
-  if (!isBeyond) return null;
-  const sums = `total quota guarantees '${amountsText(guaranteed)}'`;
-  const capacity = `cluster capacity '${amountsText(allocator.totals)}'`;
+  if (!exceedsCapacity) return null;
+  const sums = `total quota guarantees '${formatAmounts(guaranteed)}'`;
+  const capacity = `cluster capacity '${formatAmounts(allocator.totals)}'`;
   return `${sums} exceed ${capacity} (use 'force' flag to bypass this check)`;
 }
 
-function amountsText(amounts: Amounts): string {
+function formatAmounts(amounts: Amounts): string {
   return [...amounts]
     .filter(([, millis]) => millis > 0)
     .sort(([a], [b]) => compareText(a, b))

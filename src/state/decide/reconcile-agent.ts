@@ -3,15 +3,15 @@
 // is not on the agent.
 import { contains, NO_RESOURCES, type Resources, withoutExclusive } from "../../allocator/index.ts";
 import type { ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
-import { totalOf, totalWith } from "../agent-resources.ts";
+import { agentTotal, agentTotalWith } from "../agent-resources.ts";
 import type { RegisterAgent } from "../commands.ts";
 import type { AgentCorrections, Event, ExecutorRef, TaskRef } from "../events.ts";
 import { executorsOn } from "../evolve/executors.ts";
 import { frameworkOf, taskOf } from "../lookups.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStateName } from "../model.ts";
 import { pairsOf, setPair } from "../pairs.ts";
-import { isTerminal, type MasterReason, orLost, refOf, sentState, statusOfTask } from "../statuses.ts";
-import { leftOf } from "../usage.ts";
+import { isTerminal, type MasterReason, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
+import { subtractUses } from "../usage.ts";
 import { type UndeliveredGroup, undeliveredGroups } from "./undelivered-groups.ts";
 
 export interface AgentReconciliation extends AgentCorrections {
@@ -54,16 +54,16 @@ export function reconcileAgent(
     needed: new Map(),
     groups: agent === null ? new Map() : undeliveredGroups(state, agent, reported, command.spec),
   };
-  if (agent !== null) reuniteKnown(state, agent, reported, draft, wall);
+  if (agent !== null) reconcileKnownTasks(state, agent, reported, draft, wall);
   for (const [frameworkId, taskId, name] of pairsOf(reported)) {
     if (agent?.tasks.get(frameworkId)?.has(taskId) === true) continue;
     if (!state.frameworks.has(frameworkId)) draft.shutdownFrameworks.add(frameworkId);
     else if (!isTerminal(name)) draft.kill.push({ frameworkId, taskId });
   }
-  const shutdownExecutors = strangers(state, agent, command, draft);
+  const shutdownExecutors = findUnknownExecutors(state, agent, command, draft);
   const lost = agent === null ? [] : lostExecutors(agent, command, draft);
   const { run, kill, shutdownFrameworks } = draft;
-  const events = agent === null ? [] : recoverable(state, agent, command, lost, draft, wall);
+  const events = agent === null ? [] : dropUnrecoverable(state, agent, command, lost, draft, wall);
   return {
     lostExecutors: lost,
     corrections: { run, kill, shutdownExecutors, shutdownFrameworks: [...shutdownFrameworks] },
@@ -71,7 +71,7 @@ export function reconcileAgent(
   };
 }
 
-function reuniteKnown(
+function reconcileKnownTasks(
   state: ClusterState,
   agent: Agent,
   reported: Reported,
@@ -82,12 +82,12 @@ function reuniteKnown(
     const framework = frameworkOf(state, frameworkId);
     const task = taskOf(state, frameworkId, taskId);
     const name = reported.get(frameworkId)?.get(taskId);
-    if (name === undefined) reuniteMissing(framework, task, draft, wall);
-    else reunitePresent(framework, task, name, draft, wall);
+    if (name === undefined) reconcileMissingTask(framework, task, draft, wall);
+    else reconcilePresentTask(framework, task, name, draft, wall);
   }
 }
 
-function reunitePresent(
+function reconcilePresentTask(
   framework: Framework,
   task: Task,
   name: TaskStateName,
@@ -101,10 +101,10 @@ function reunitePresent(
       message: "Unreachable agent re-registered",
     } as const;
     const status = statusOfTask(task, parts, wall);
-    draft.events.push({ kind: "TaskRecovered", ...refOf(framework, task), status });
+    draft.events.push({ kind: "TaskRecovered", ...taskRef(framework, task), status });
   }
   if (isTerminal(name)) return;
-  need(draft, framework, task);
+  requireExecutor(draft, framework, task);
   if (task.kill !== null) draft.kill.push({ frameworkId: framework.id, taskId: task.id });
 }
 
@@ -112,7 +112,7 @@ function reunitePresent(
  * Returns the draft's events, but kills recovered tasks whose resources are no longer free. This happens when an agent
  * reports a task as running after it reported it terminal and the resources were reallocated.
  */
-function recoverable(
+function dropUnrecoverable(
   state: ClusterState,
   agent: Agent,
   { spec }: RegisterAgent,
@@ -122,9 +122,11 @@ function recoverable(
 ): readonly Event[] {
   if (!draft.events.some(({ kind }) => kind === "TaskRecovered")) return draft.events;
   // Some events may be applied before the agent's new resources are, so the tasks must fit both totals.
-  const totals = [totalOf(agent), totalWith(agent, spec.resources) ?? NO_RESOURCES];
-  let left = totals.map((total) => leftOf(total, heldAgain(state, agent, lost)) ?? NO_RESOURCES);
-  const ends: Event[] = [];
+  const totals = [agentTotal(agent), agentTotalWith(agent, spec.resources) ?? NO_RESOURCES];
+  let left = totals.map(
+    (total) => subtractUses(total, heldAfterReregistration(state, agent, lost)) ?? NO_RESOURCES,
+  );
+  const terminations: Event[] = [];
   const events = draft.events.filter((event) => {
     if (event.kind !== "TaskRecovered" || isTerminal(event.status.state)) return true;
     const { frameworkId, taskId } = event;
@@ -134,21 +136,25 @@ function recoverable(
       return true;
     }
     draft.kill.push({ frameworkId, taskId });
-    ends.push(endOfTask(frameworkOf(state, frameworkId), task, wall));
+    terminations.push(taskGoneEvent(frameworkOf(state, frameworkId), task, wall));
     return false;
   });
-  return [...events, ...ends];
+  return [...events, ...terminations];
 }
 
-function endOfTask(framework: Framework, task: Task, wall: WallMillis): Event {
+function taskGoneEvent(framework: Framework, task: Task, wall: WallMillis): Event {
   const name = orLost(framework, "TASK_GONE");
   const message = "Task was reported as terminated, and its resources are now in use by other tasks";
   const status = statusOfTask(task, { state: name, reason: "AGENT_REREGISTERED", message }, wall);
-  return { kind: "TaskStatusUpdated", ...refOf(framework, task), status, latestState: name };
+  return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: name };
 }
 
 /** Yields the resources already held on the agent, and those its executors will hold once it has reregistered. */
-function* heldAgain(state: ClusterState, agent: Agent, lost: readonly ExecutorRef[]): Generator<Resources> {
+function* heldAfterReregistration(
+  state: ClusterState,
+  agent: Agent,
+  lost: readonly ExecutorRef[],
+): Generator<Resources> {
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const task = taskOf(state, frameworkId, taskId);
     if (task.holdsResources) yield task.resources;
@@ -161,23 +167,23 @@ function* heldAgain(state: ClusterState, agent: Agent, lost: readonly ExecutorRe
 }
 
 /** A terminal state already sent to the framework stands; its acknowledgement completes the task. */
-function reuniteMissing(framework: Framework, task: Task, draft: Draft, wall: WallMillis): void {
+function reconcileMissingTask(framework: Framework, task: Task, draft: Draft, wall: WallMillis): void {
   const unreachable = framework.unreachableTasks.has(task.id);
   if (!unreachable && isTerminal(sentState(task))) return;
   const group = task.group === undefined ? null : draft.groups.get(task.group.number);
   if (!unreachable && task.state === "TASK_STAGING" && group !== undefined) {
-    reuniteUndelivered(framework, task, group, draft, wall);
+    reconcileUndeliveredTask(framework, task, group, draft, wall);
     return;
   }
   const message = "Task is unknown to the agent that re-registered";
-  end(framework, task, orLost(framework, "TASK_GONE"), "AGENT_REREGISTERED", message, draft, wall);
+  terminateTask(framework, task, orLost(framework, "TASK_GONE"), "AGENT_REREGISTERED", message, draft, wall);
 }
 
 /**
  * Handles a task that never reached the agent.
  * @param group null if the task is not in a group
  */
-function reuniteUndelivered(
+function reconcileUndeliveredTask(
   framework: Framework,
   task: Task,
   group: UndeliveredGroup | null,
@@ -186,21 +192,21 @@ function reuniteUndelivered(
 ): void {
   if (task.kill !== null || group?.isKilled === true) {
     const message = "Killed before delivery to the agent";
-    end(framework, task, "TASK_KILLED", "TASK_KILLED_DURING_LAUNCH", message, draft, wall);
+    terminateTask(framework, task, "TASK_KILLED", "TASK_KILLED_DURING_LAUNCH", message, draft, wall);
   } else if (draft.isDraining) {
     const message = "Task was received while agent was already draining";
-    end(framework, task, orLost(framework, "TASK_DROPPED"), "AGENT_DRAINING", message, draft, wall);
-  } else if (group !== null && group.fault !== null) {
-    const { reason, message } = group.fault;
-    end(framework, task, orLost(framework, "TASK_DROPPED"), reason, message, draft, wall);
+    terminateTask(framework, task, orLost(framework, "TASK_DROPPED"), "AGENT_DRAINING", message, draft, wall);
+  } else if (group !== null && group.error !== null) {
+    const { reason, message } = group.error;
+    terminateTask(framework, task, orLost(framework, "TASK_DROPPED"), reason, message, draft, wall);
   } else {
-    need(draft, framework, task);
+    requireExecutor(draft, framework, task);
     if (group === null || group.first === task.id)
       draft.run.push({ frameworkId: framework.id, taskId: task.id });
   }
 }
 
-function end(
+function terminateTask(
   framework: Framework,
   task: Task,
   name: TaskStateName,
@@ -210,10 +216,10 @@ function end(
   wall: WallMillis,
 ): void {
   const status = statusOfTask(task, { state: name, reason, message }, wall);
-  draft.events.push({ kind: "TaskStatusUpdated", ...refOf(framework, task), status, latestState: name });
+  draft.events.push({ kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: name });
 }
 
-function need(draft: Draft, framework: Framework, task: Task): void {
+function requireExecutor(draft: Draft, framework: Framework, task: Task): void {
   if (task.executorId !== null) setPair(draft.needed, framework.id, task.executorId, true);
 }
 
@@ -233,7 +239,7 @@ function lostExecutors(agent: Agent, command: RegisterAgent, { needed }: Draft):
  * Returns the reported executors that the cluster does not know. Executors of removed frameworks are shut down with
  * their framework.
  */
-function strangers(
+function findUnknownExecutors(
   state: ClusterState,
   agent: Agent | null,
   command: RegisterAgent,

@@ -6,7 +6,7 @@ import type { Effect } from "../effects.ts";
 import { RECONCILED_AT_ONCE_MAX } from "../limits.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../model.ts";
 import { masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
-import { acceptedInPart, answered, type Decision } from "./decision.ts";
+import { type Decision, partiallyAccepted, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
 
 export function decideReconcile(
@@ -15,17 +15,17 @@ export function decideReconcile(
   { wall }: Context,
 ): Decision {
   const found = connectedFramework(state, command.frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const { framework } = found;
   const implicit = command.implicit === true || command.tasks.length === 0;
   const tasks = command.tasks.length === 0 ? allTasks(framework) : command.tasks;
   const effects = tasks
     .slice(0, RECONCILED_AT_ONCE_MAX)
     .filter(({ taskId }) => !implicit || framework.tasks.has(taskId))
-    .map(({ taskId, agentId }) => answer(state, framework, taskId, agentId, wall));
+    .map(({ taskId, agentId }) => reconcileTask(state, framework, taskId, agentId, wall));
   const rest = tasks.slice(RECONCILED_AT_ONCE_MAX);
-  if (rest.length === 0) return answered(effects);
-  return acceptedInPart([], { ...command, tasks: rest, ...(implicit ? { implicit } : {}) }, effects);
+  if (rest.length === 0) return responded(effects);
+  return partiallyAccepted([], { ...command, tasks: rest, ...(implicit ? { implicit } : {}) }, effects);
 }
 
 function allTasks(framework: Framework): Extract<Command, { kind: "reconcile" }>["tasks"] {
@@ -33,7 +33,7 @@ function allTasks(framework: Framework): Extract<Command, { kind: "reconcile" }>
 }
 
 /** Returns the reconciliation update for one task, which may be unknown. */
-export function answer(
+export function reconcileTask(
   state: ClusterState,
   framework: Framework,
   taskId: TaskId,
@@ -41,15 +41,17 @@ export function answer(
   wall: WallMillis,
 ): Effect {
   const task = framework.tasks.get(taskId);
-  if (task !== undefined) return latest(framework, task, wall);
-  const away = framework.unreachableTasks.get(taskId);
-  const where = away?.agentId ?? agentId;
+  if (task !== undefined) return latestUpdate(framework, task, wall);
+  const unreachableTask = framework.unreachableTasks.get(taskId);
+  const taskAgentId = unreachableTask?.agentId ?? agentId;
   const [name, message, unreachableSince] =
-    away === undefined ? unknownOn(state, where) : unreachable(state, away);
+    unreachableTask === undefined
+      ? unknownStatus(state, taskAgentId)
+      : unreachableStatus(state, unreachableTask);
   const status = masterStatus(
     {
       taskId,
-      agentId: where,
+      agentId: taskAgentId,
       state: orLost(framework, name),
       reason: "RECONCILIATION",
       message,
@@ -57,31 +59,31 @@ export function answer(
     },
     wall,
   );
-  return update(framework, { id: taskId, agentId: where }, status);
+  return updateEffect(framework, { id: taskId, agentId: taskAgentId }, status);
 }
 
 /** Reports the last state sent to the framework, not the latest state known. */
-function latest(framework: Framework, task: Task, wall: WallMillis): Effect {
+function latestUpdate(framework: Framework, task: Task, wall: WallMillis): Effect {
   const message = "Reconciliation: Latest task state";
   const status = statusOfTask(task, { state: sentState(task), reason: "RECONCILIATION", message }, wall);
-  return update(framework, task, status, task.statuses.at(-1));
+  return updateEffect(framework, task, status, task.statuses.at(-1));
 }
 
 /** The agent may not be marked unreachable yet, because that takes several commands if it has many tasks. */
-function unreachable(state: ClusterState, task: Task): Unknown {
+function unreachableStatus(state: ClusterState, task: Task): InferredStatus {
   const connection = state.agents.get(task.agentId)?.connection;
   const since = connection?.kind === "unreachable" ? connection.since : (task.statuses.at(-1)?.at ?? null);
   return ["TASK_UNREACHABLE", "Reconciliation: Task is unreachable", since];
 }
 
-type Unknown = readonly [
+type InferredStatus = readonly [
   "TASK_UNKNOWN" | "TASK_GONE" | "TASK_UNREACHABLE" | "TASK_GONE_BY_OPERATOR",
   string,
   Millis | null,
 ];
 
-function unknownOn(state: ClusterState, agentId: AgentId | null): Unknown {
-  const unknown: Unknown = ["TASK_UNKNOWN", "Reconciliation: Task is unknown", null];
+function unknownStatus(state: ClusterState, agentId: AgentId | null): InferredStatus {
+  const unknown: InferredStatus = ["TASK_UNKNOWN", "Reconciliation: Task is unknown", null];
   if (agentId === null) return unknown;
   const agent = state.agents.get(agentId);
   if (agent?.connection.kind === "unreachable") {
@@ -92,7 +94,7 @@ function unknownOn(state: ClusterState, agentId: AgentId | null): Unknown {
   return ["TASK_GONE_BY_OPERATOR", "Reconciliation: Task is gone", null];
 }
 
-function update(
+function updateEffect(
   framework: Framework,
   task: { readonly id: TaskId; readonly agentId: AgentId | null },
   status: TaskStatus,

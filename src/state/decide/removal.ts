@@ -3,26 +3,32 @@
 // leadership is lost midway, the framework is left disconnected with some tasks terminated, and agents kill those when
 // they reregister.
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
-import { eventsBytesAtMost } from "../codec.ts";
+import { maxEventBytes } from "../codec.ts";
 import type { Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
 import type { Event, FrameworkRemoved } from "../events.ts";
-import { ENDS_BYTES_MAX, TASKS_AT_ONCE_MAX } from "../limits.ts";
+import { TASKS_AT_ONCE_MAX, TERMINATIONS_BYTES_MAX } from "../limits.ts";
 import { after, isConnected } from "../lookups.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { statusInBytes } from "../own-bytes.ts";
-import { isTerminal, refOf, statusOfTask } from "../statuses.ts";
-import { type Accepted, accepted, acceptedInPart } from "./decision.ts";
+import { isTerminal, statusOfTask, taskRef } from "../statuses.ts";
+import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
 import { storeRemovals } from "./stores.ts";
 
 type Cause = FrameworkRemoved["cause"];
 
-export function remove(state: ClusterState, framework: Framework, cause: Cause, context: Context): Accepted {
-  if (taskCount(framework) <= TASKS_AT_ONCE_MAX) return accepted(removalOf(state, framework, cause));
-  return acceptedInPart(
-    [...disconnection(framework, context.now), ...someEnds(framework, context.wall)],
+export function decideFrameworkRemoval(
+  state: ClusterState,
+  framework: Framework,
+  cause: Cause,
+  context: Context,
+): Accepted {
+  if (taskCount(framework) <= TASKS_AT_ONCE_MAX)
+    return accepted(frameworkRemovalEvents(state, framework, cause));
+  return partiallyAccepted(
+    [...disconnection(framework, context.now), ...terminationBatch(framework, context.wall)],
     { kind: "teardown", frameworkId: framework.id, cause },
-    [...streamEnd(framework), ...shutdowns(state, framework)],
+    [...closeStream(framework), ...shutdowns(state, framework)],
   );
 }
 
@@ -31,7 +37,11 @@ export function taskCount({ tasks, unreachableTasks }: Framework): number {
   return tasks.size + unreachableTasks.size;
 }
 
-export function removalOf(state: ClusterState, framework: Framework, cause: Cause): readonly Event[] {
+export function frameworkRemovalEvents(
+  state: ClusterState,
+  framework: Framework,
+  cause: Cause,
+): readonly Event[] {
   const agentIds = new Set(framework.executors.keys());
   for (const task of framework.tasks.values()) agentIds.add(task.agentId);
   for (const task of framework.unreachableTasks.values()) agentIds.add(task.agentId);
@@ -54,7 +64,7 @@ function disconnection({ id, connection, spec }: Framework, now: Millis): readon
   return [{ kind: "FrameworkDisconnected", frameworkId: id, streamId, deadline }];
 }
 
-function streamEnd({ connection }: Framework): readonly Effect[] {
+function closeStream({ connection }: Framework): readonly Effect[] {
   return connection.kind === "connected"
     ? [{ to: "stream", streamId: connection.streamId, error: null }]
     : [];
@@ -70,33 +80,33 @@ function shutdowns(state: ClusterState, framework: Framework): readonly Effect[]
 }
 
 /** Terminates as many tasks as fit in one entry, but at least one. A task that is already terminal keeps its state. */
-function someEnds(framework: Framework, wall: WallMillis): readonly Event[] {
+function terminationBatch(framework: Framework, wall: WallMillis): readonly Event[] {
   const events: Event[] = [];
   let bytes = 0;
   for (const task of firstTasks(framework)) {
-    const event = endOf(framework, task, wall);
-    bytes += eventsBytesAtMost([event]);
-    if (bytes > ENDS_BYTES_MAX && events.length > 0) break;
+    const event = terminationEvent(framework, task, wall);
+    bytes += maxEventBytes([event]);
+    if (bytes > TERMINATIONS_BYTES_MAX && events.length > 0) break;
     events.push(event);
   }
   return events;
 }
 
-function endOf(framework: Framework, task: Task, wall: WallMillis): Event {
+function terminationEvent(framework: Framework, task: Task, wall: WallMillis): Event {
   const message = "Framework has been removed";
   const state = isTerminal(task.state) ? task.state : "TASK_KILLED";
-  const told = task.unacknowledged ?? task.statuses.at(-1);
+  const lastSent = task.unacknowledged ?? task.statuses.at(-1);
   const status =
-    told?.state === state
-      ? { ...statusInBytes(told), uuid: null }
+    lastSent?.state === state
+      ? { ...statusInBytes(lastSent), uuid: null }
       : statusOfTask(task, { state, reason: "FRAMEWORK_REMOVED", message }, wall);
-  return { kind: "TaskStatusUpdated", ...refOf(framework, task), status, latestState: state };
+  return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: state };
 }
 
 function firstTasks({ tasks, unreachableTasks }: Framework): readonly Task[] {
   const first: Task[] = [];
-  for (const some of [tasks, unreachableTasks]) {
-    for (const task of some.values()) {
+  for (const group of [tasks, unreachableTasks]) {
+    for (const task of group.values()) {
       if (first.length === TASKS_AT_ONCE_MAX) return first;
       first.push(task);
     }

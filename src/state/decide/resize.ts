@@ -1,6 +1,6 @@
 // Validates GROW_VOLUME and SHRINK_VOLUME. A resized volume keeps its id and data. The agent decides how to resize it.
-import { format, type Resources } from "../../allocator/index.ts";
-import { metaOf } from "../../allocator/meta.ts";
+import { formatResources, type Resources } from "../../allocator/index.ts";
+import { parseMeta } from "../../allocator/meta.ts";
 import type { Resource } from "../../allocator/resources.ts";
 import type { Conversion, ResizeType } from "../commands.ts";
 
@@ -9,23 +9,27 @@ export function isResize(type: Conversion["type"]): type is ResizeType {
 }
 
 /** @param source the current volume, plus the disk to add */
-export function resizeFault(type: ResizeType, resources: Resources, source: Resources | null): string | null {
+export function validateResize(
+  type: ResizeType,
+  resources: Resources,
+  source: Resources | null,
+): string | null {
   const volume = (source ?? []).find(isVolume);
   const resized = resources.find(isVolume);
   if (volume === undefined || resized === undefined) return "The volume is not a persistent volume";
-  if (metaOf(volume.meta).shared !== undefined) {
-    return `${type} of the shared persistent volume ${format([volume])} is not supported`;
+  if (parseMeta(volume.meta).shared !== undefined) {
+    return `${type} of the shared persistent volume ${formatResources([volume])} is not supported`;
   }
-  const kind = metaOf(volume.meta).disk?.source?.type;
+  const kind = parseMeta(volume.meta).disk?.source?.type;
   if (kind !== undefined && kind !== "PATH") {
-    return `Persistent volume ${format([volume])} is on a disk of type ${kind}, which cannot be resized`;
+    return `Persistent volume ${formatResources([volume])} is on a disk of type ${kind}, which cannot be resized`;
   }
-  if (sameSize(volume, resized)) return `${type} would not change the size of ${format([volume])}`;
+  if (sameSize(volume, resized)) return `${type} would not change the size of ${formatResources([volume])}`;
   return null;
 }
 
 function isVolume({ meta }: Resource): boolean {
-  return metaOf(meta).disk?.persistence !== undefined;
+  return parseMeta(meta).disk?.persistence !== undefined;
 }
 
 function sameSize({ value: a }: Resource, { value: b }: Resource): boolean {

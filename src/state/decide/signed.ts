@@ -1,11 +1,15 @@
 // Records the requesting principal in a command's events.
-import { SIGNED_SINCE } from "../migrations/index.ts";
+import { PRINCIPAL_SINCE } from "../migrations/index.ts";
 import type { ClusterState } from "../model.ts";
 import type { Decision } from "./decision.ts";
 
 /** @param askedBy undefined for internal commands and anonymous clients */
-export function signed({ format }: ClusterState, askedBy: string | undefined, decision: Decision): Decision {
-  if (askedBy === undefined || format < SIGNED_SINCE || decision.kind === "rejected") return decision;
+export function withPrincipal(
+  { format }: ClusterState,
+  askedBy: string | undefined,
+  decision: Decision,
+): Decision {
+  if (askedBy === undefined || format < PRINCIPAL_SINCE || decision.kind === "rejected") return decision;
   const { events, next } = decision;
   return {
     ...decision,

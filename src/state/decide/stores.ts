@@ -3,7 +3,7 @@ import type { ChangeStore } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
 import type { ClusterState, Framework } from "../model.ts";
-import { changeIdOf, charactersOf, findStore, type Store, type StoreName, storeIdOf } from "../stores.ts";
+import { changeIdOf, entrySize, findStore, type Store, type StoreName, storeIdOf } from "../stores.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
 /** The first format in which StoreChanged has `onBehalfOf`. */
@@ -12,11 +12,11 @@ const ON_BEHALF_SINCE = 7;
 /** A change without effect returns the current revision. */
 export function decideChangeStore(state: ClusterState, command: ChangeStore): Decision {
   const { store: name, changeId, frameworkId, onBehalfOf } = command;
-  const done = changeId === undefined ? undefined : doneBefore(state, name, changeId);
+  const done = changeId === undefined ? undefined : findAppliedRevision(state, name, changeId);
   if (done !== undefined) return changed([], done);
   const store = findStore(state.stores, name);
-  const refusal = conflict(store, command) ?? full(state, store, command);
-  if (refusal !== null) return refusal;
+  const rejection = checkVersions(store, command) ?? checkLimits(state, store, command);
+  if (rejection !== null) return rejection;
   if (frameworkId !== undefined && !state.frameworks.has(frameworkId))
     return rejected("framework-unknown", "Framework cannot be found");
   const deleted = command.deleted.filter((key) => store?.entries.has(key) === true);
@@ -38,8 +38,8 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
 }
 
 function adoptionOf(store: Store | undefined, { store: name, adopts }: ChangeStore): readonly Event[] {
-  const isOthers = store !== undefined && store.owner !== name.owner;
-  return isOthers && adopts === true ? [{ kind: "StoreAdopted", store: name }] : [];
+  const hasOtherOwner = store !== undefined && store.owner !== name.owner;
+  return hasOtherOwner && adopts === true ? [{ kind: "StoreAdopted", store: name }] : [];
 }
 
 export function decideRemoveStore({ stores }: ClusterState, name: StoreName): Decision {
@@ -61,7 +61,7 @@ function changed(events: readonly Event[], revision: number): Decision {
 }
 
 /** Returns the revision of a change that was already applied, if this is a retry. */
-function doneBefore(
+function findAppliedRevision(
   { stores: { recent } }: ClusterState,
   { owner, name }: StoreName,
   changeId: string,
@@ -73,7 +73,7 @@ function doneBefore(
   return undefined;
 }
 
-function conflict(store: Store | undefined, { expect }: ChangeStore): Decision | null {
+function checkVersions(store: Store | undefined, { expect }: ChangeStore): Decision | null {
   const keys: string[] = [];
   for (const [key, version] of expect) {
     if ((store?.entries.get(key)?.version ?? 0) !== version) keys.push(key);
@@ -85,29 +85,33 @@ function conflict(store: Store | undefined, { expect }: ChangeStore): Decision |
   };
 }
 
-function full({ stores }: ClusterState, store: Store | undefined, command: ChangeStore): Decision | null {
+function checkLimits(
+  { stores }: ClusterState,
+  store: Store | undefined,
+  command: ChangeStore,
+): Decision | null {
   const { put, deleted } = command;
-  let more = 0;
-  for (const value of put) more += charactersOf(value) - sizeNow(store, value.key);
-  if (put.length === 0 || more <= 0) return null;
-  for (const key of deleted) more -= sizeNow(store, key);
+  let growth = 0;
+  for (const value of put) growth += entrySize(value) - currentSize(store, value.key);
+  if (put.length === 0 || growth <= 0) return null;
+  for (const key of deleted) growth -= currentSize(store, key);
   if (store === undefined && stores.all.size >= STORES_MAX)
     return rejected(
       "store-full",
       `The limit of ${STORES_MAX} stores is reached (STORES_MAX): remove unused stores`,
     );
   const { owner } = store ?? command.store;
-  let kept = more;
-  for (const each of stores.all.values()) if (each.owner === owner) kept += each.characters;
-  if (kept <= STORE_OWNER_CHARACTERS_MAX) return null;
+  let total = growth;
+  for (const each of stores.all.values()) if (each.owner === owner) total += each.characters;
+  if (total <= STORE_OWNER_CHARACTERS_MAX) return null;
   return rejected(
     "store-full",
-    `The stores of ${owner === "" ? "anonymous clients" : owner} would hold ${kept} characters, ` +
+    `The stores of ${owner === "" ? "anonymous clients" : owner} would hold ${total} characters, ` +
       `but the limit is ${STORE_OWNER_CHARACTERS_MAX} (STORE_OWNER_CHARACTERS_MAX)`,
   );
 }
 
-function sizeNow(store: Store | undefined, key: string): number {
+function currentSize(store: Store | undefined, key: string): number {
   const entry = store?.entries.get(key);
-  return entry === undefined ? 0 : charactersOf(entry);
+  return entry === undefined ? 0 : entrySize(entry);
 }

@@ -7,9 +7,9 @@ import type { Event } from "../events.ts";
 import { findExecutor, findTask, isConnected } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { isTerminal } from "../statuses.ts";
-import { accepted, answered, type Decision, dropped, rejected } from "./decision.ts";
+import { accepted, type Decision, dropped, rejected, responded } from "./decision.ts";
 import { connectedFramework } from "./frameworks.ts";
-import { answer } from "./reconcile.ts";
+import { reconcileTask } from "./reconcile.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
@@ -23,15 +23,15 @@ export function decideKill(
   { wall }: Context,
 ): Decision {
   const found = connectedFramework(state, frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const { framework } = found;
   const task = findTask(state, frameworkId, taskId);
-  if (task === undefined) return answered([answer(state, framework, taskId, agentId, wall)]);
+  if (task === undefined) return responded([reconcileTask(state, framework, taskId, agentId, wall)]);
   if (agentId !== null && agentId !== task.agentId) return dropped();
   const unreachable = framework.unreachableTasks.has(taskId);
   if (!unreachable && isTerminal(task.state)) return dropped();
   const event = { kind: "TaskKillRequested", frameworkId, taskId, agentId: task.agentId, policy } as const;
-  const effects = unreachable ? [answer(state, framework, taskId, agentId, wall)] : [];
+  const effects = unreachable ? [reconcileTask(state, framework, taskId, agentId, wall)] : [];
   return { ...accepted([event]), effects };
 }
 
@@ -44,7 +44,7 @@ export function decideAcknowledge(
   { frameworkId, agentId, taskId, uuid }: CommandOf<"acknowledge">,
 ): Decision {
   const found = connectedFramework(state, frameworkId);
-  if ("refusal" in found) return found.refusal;
+  if ("rejection" in found) return found.rejection;
   const task = findTask(state, frameworkId, taskId);
   if (task === undefined || task.agentId !== agentId || task.unacknowledged?.uuid !== uuid) return dropped();
   return accepted([{ kind: "TaskStatusAcknowledged", frameworkId, taskId, agentId, uuid }]);
@@ -58,21 +58,27 @@ export function decideUpdateStatus(state: ClusterState, command: CommandOf<"upda
   }
   const framework = state.frameworks.get(frameworkId);
   if (framework === undefined) {
-    return answered([{ to: "agent", agentId, message: { kind: "shutdown-framework", frameworkId } }]);
+    return responded([{ to: "agent", agentId, message: { kind: "shutdown-framework", frameworkId } }]);
   }
   if (framework.unreachableTasks.has(taskId)) {
     return rejected("agent-unknown", "The task is unreachable until its agent registers again");
   }
   const task = findTask(state, frameworkId, taskId);
   if (task === undefined || task.agentId !== agentId || isRepeated(task, status.uuid)) {
-    return answered(acknowledgement(command));
+    return responded(acknowledgement(command));
   }
   const { unacknowledged } = task;
   const hasEnded = isTerminal(latestState) && !isTerminal(task.state);
   if (status.uuid !== null && unacknowledged?.uuid === status.uuid && !hasEnded) {
-    const again = { kind: "update", status: unacknowledged, taskId, agentId, repeated: true } as const;
+    const repeatedUpdate = {
+      kind: "update",
+      status: unacknowledged,
+      taskId,
+      agentId,
+      repeated: true,
+    } as const;
     if (!isConnected(state.frameworks.get(frameworkId))) return dropped();
-    return answered([{ to: "framework", frameworkId, event: again }]);
+    return responded([{ to: "framework", frameworkId, event: repeatedUpdate }]);
   }
   return accepted([{ kind: "TaskStatusUpdated", frameworkId, taskId, agentId, status, latestState }]);
 }

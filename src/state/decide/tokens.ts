@@ -6,7 +6,7 @@ import { after } from "../lookups.ts";
 import { CERTIFICATES_SINCE } from "../migrations/index.ts";
 import type { ClusterState } from "../model.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
-import { tooOld } from "./format.ts";
+import { mastersTooOld } from "./format.ts";
 
 export function decideCreateToken(
   { tokens, format }: ClusterState,
@@ -14,7 +14,7 @@ export function decideCreateToken(
   { now, wall }: Context,
 ): Decision {
   if (tokens.has(token.id)) return rejected("token-refused", `Token ${token.id} already exists`);
-  if (token.onlyAt !== undefined && format < CERTIFICATES_SINCE) return tooOld();
+  if (token.onlyAt !== undefined && format < CERTIFICATES_SINCE) return mastersTooOld();
   const inUse = [...tokens.values()].filter((each) => !isExpired(each, now));
   if (inUse.length >= TOKENS_MAX) {
     return rejected(
@@ -28,14 +28,14 @@ export function decideCreateToken(
     ({ principal, onlyAt }) => principal === token.principal && (onlyAt !== undefined) === isTicket,
   ).length;
   // Format 5 had no per-principal limit. A principal that is over it after an upgrade must still be able to log in.
-  const isRoomy = !isTicket && TOKENS_MAX - inUse.length > TOKENS_PER_PRINCIPAL_MAX;
-  if (own >= TOKENS_PER_PRINCIPAL_MAX && !isRoomy) {
-    const [what, help] = isTicket
+  const hasHeadroom = !isTicket && TOKENS_MAX - inUse.length > TOKENS_PER_PRINCIPAL_MAX;
+  if (own >= TOKENS_PER_PRINCIPAL_MAX && !hasHeadroom) {
+    const [kindName, advice] = isTicket
       ? ["agent tickets", "they expire within minutes"]
       : ["tokens", "revoke unused tokens"];
     return rejected(
       "token-refused",
-      `${token.principal} has ${own} ${what} (TOKENS_PER_PRINCIPAL_MAX): ${help}`,
+      `${token.principal} has ${own} ${kindName} (TOKENS_PER_PRINCIPAL_MAX): ${advice}`,
     );
   }
   const expiry = lifeMs === null ? null : after(now, lifeMs);

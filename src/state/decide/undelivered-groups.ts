@@ -9,7 +9,7 @@ export interface UndeliveredGroup {
   /** The task that represents the group when it is resent. */
   readonly first: TaskId;
   /** The reason why the group cannot run, or null. */
-  readonly fault: { readonly reason: MasterReason; readonly message: string } | null;
+  readonly error: { readonly reason: MasterReason; readonly message: string } | null;
   /** One of its tasks was killed, which kills the whole group. */
   readonly isKilled: boolean;
 }
@@ -29,17 +29,21 @@ export function undeliveredGroups(
     if (first?.group === undefined || tasks.some(isKnown)) continue;
     // If the agent has very many tasks, an earlier entry may have terminated the rest of the group.
     const isKilled = tasks.length < first.group.size || tasks.some(({ kill }) => kill !== null);
-    undelivered.set(number, { first: first.id, fault: faultOf(state, agent, first, spec), isKilled });
+    undelivered.set(number, {
+      first: first.id,
+      error: validateRedelivery(state, agent, first, spec),
+      isKilled,
+    });
   }
   return undelivered;
 }
 
-function faultOf(
+function validateRedelivery(
   state: ClusterState,
   agent: Agent,
   { frameworkId, executorId }: Task,
   { takesGroups }: AgentSpec,
-): UndeliveredGroup["fault"] {
+): UndeliveredGroup["error"] {
   if (takesGroups !== true) {
     return {
       reason: "AGENT_REREGISTERED",

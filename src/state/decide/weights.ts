@@ -22,8 +22,8 @@ export function decideUpdateWeights(state: ClusterState, { weights }: UpdateWeig
     weights.map(({ role }) => role),
   );
   if (unlisted !== undefined) return rejected("weights-refused", `Unknown role '${unlisted}'`);
-  const matters = weights.some(({ role }) => hasFrameworks(state.allocator, role));
-  return accepted([{ kind: "WeightsUpdated", weights }, ...(matters ? rescindAll(state) : [])]);
+  const affectsFrameworks = weights.some(({ role }) => hasFrameworks(state.allocator, role));
+  return accepted([{ kind: "WeightsUpdated", weights }, ...(affectsFrameworks ? rescindAll(state) : [])]);
 }
 
 /** The flag's weights apply only if no weight was ever set. */

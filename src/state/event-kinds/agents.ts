@@ -1,9 +1,9 @@
 // Agent and executor events: registration, removal, deactivation and draining.
-import { format } from "../../allocator/index.ts";
-import { addressText } from "../../kernel/address.ts";
+import { formatResources } from "../../allocator/index.ts";
+import { formatAddress } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import type { Keeper } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/keeper.ts";
 import type { AgentMessage, Effect } from "../effects.ts";
 import type {
   AgentCorrections,
@@ -35,61 +35,61 @@ import { firstPairs } from "../pairs.ts";
 import { groupsOn } from "../task-groups.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { NO_EFFECTS, noEffects, toAgent, toFramework } from "./receivers.ts";
-import { runGroupOf, runOf } from "./tasks.ts";
+import { toRunGroupMessages, toRunMessage } from "./tasks.ts";
 import { timeText } from "./texts.ts";
 
 export const AGENT_EVENTS = {
   AgentRegistered: {
     since: 1,
     evolve: agentRegistered,
-    keep: (keep, { agentId, spec }) => {
-      keep.agents();
-      keep.allocator.agents();
-      keep.allocator.reserved(spec.resources);
-      keep.allocator.agent(agentId);
+    preserve: (cow, { agentId, spec }) => {
+      cow.agents();
+      cow.allocator.agents();
+      cow.allocator.reserved(spec.resources);
+      cow.allocator.agent(agentId);
     },
     effects: registeredEffects,
-    text: (e) => `${e.agentId} ${placeOf(e.spec)} ${format(e.spec.resources)}`,
+    text: (e) => `${e.agentId} ${agentAddress(e.spec)} ${formatResources(e.spec.resources)}`,
   },
   AgentReregistered: {
     since: 1,
     evolve: agentReregistered,
-    keep: (keep, event) => {
+    preserve: (cow, event) => {
       for (const { frameworkId, executorId } of event.lostExecutors) {
-        keepExecutorRemoved(keep, frameworkId, event.agentId, executorId);
+        preserveExecutorRemoved(cow, frameworkId, event.agentId, executorId);
       }
-      keepAgent(keep, event.agentId);
-      keepExecutors(keep, event.agentId);
-      if (event.attributesChanged === true) keep.allocator.filtersOnAgent(event.agentId);
-      keep.allocator.agents();
-      keep.allocator.reserved(event.spec.resources);
+      preserveAgent(cow, event.agentId);
+      preserveExecutors(cow, event.agentId);
+      if (event.attributesChanged === true) cow.allocator.filtersOnAgent(event.agentId);
+      cow.allocator.agents();
+      cow.allocator.reserved(event.spec.resources);
     },
     effects: reregisteredEffects,
-    text: (e) => `${e.agentId} ${placeOf(e.spec)}${correctionsText(e)}`,
+    text: (e) => `${e.agentId} ${agentAddress(e.spec)}${correctionsText(e)}`,
   },
   AgentDisconnected: {
     since: 1,
     evolve: agentDisconnected,
-    keep: (keep, { agentId }) => keepAgent(keep, agentId),
+    preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     effects: noEffects,
     text: (e) => `${e.agentId}, reconnect deadline ${timeText(e.deadline)}`,
-    onWallClock: (event, shown) => ({ ...event, deadline: shown(event.deadline) }),
+    onWallClock: (event, toWall) => ({ ...event, deadline: toWall(event.deadline) }),
   },
   AgentUnreachable: {
     since: 1,
     evolve: agentUnreachable,
-    keep: (keep, { agentId }) => {
-      keepExecutors(keep, agentId);
-      keepAgent(keep, agentId);
+    preserve: (cow, { agentId }) => {
+      preserveExecutors(cow, agentId);
+      preserveAgent(cow, agentId);
     },
     effects: unreachableEffects,
     text: (e) => e.agentId,
-    onWallClock: (event, shown) => ({ ...event, expiry: shown(event.expiry) }),
+    onWallClock: (event, toWall) => ({ ...event, expiry: toWall(event.expiry) }),
   },
   AgentRemoved: {
     since: 1,
     evolve: agentRemoved,
-    keep: (keep, { agentId }) => keepAgentRemoved(keep, agentId),
+    preserve: (cow, { agentId }) => preserveAgentRemoved(cow, agentId),
     effects: removedEffects,
     text: (e) => `${e.agentId}: ${e.cause}`,
     subjects: ({ agentId }) => [agentId],
@@ -97,9 +97,9 @@ export const AGENT_EVENTS = {
   AgentCorrected: {
     since: 3,
     evolve: agentCorrected,
-    keep: (keep, { agentId, lostExecutors }) => {
+    preserve: (cow, { agentId, lostExecutors }) => {
       for (const { frameworkId, executorId } of lostExecutors)
-        keepExecutorRemoved(keep, frameworkId, agentId, executorId);
+        preserveExecutorRemoved(cow, frameworkId, agentId, executorId);
     },
     effects: (event, state) => corrections(state, event.agentId, event.corrections),
     text: (e) => `${e.agentId}${correctionsText(e)}`,
@@ -107,14 +107,14 @@ export const AGENT_EVENTS = {
   AgentHistoryForgotten: {
     since: 3,
     evolve: agentHistoryForgotten,
-    keep: (keep, { agentId, tasks, executors }) => keepHistory(keep, agentId, tasks, executors),
+    preserve: (cow, { agentId, tasks, executors }) => preserveHistory(cow, agentId, tasks, executors),
     effects: noEffects,
     text: (e) => `${e.agentId}: ${e.tasks} tasks, ${e.executors} executors`,
   },
   AgentDeactivated: {
     since: 3,
     evolve: agentDeactivated,
-    keep: (keep, { agentId }) => keepAgent(keep, agentId),
+    preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     effects: noEffects,
     text: (e) => e.agentId,
     subjects: ({ agentId }) => [agentId],
@@ -122,31 +122,31 @@ export const AGENT_EVENTS = {
   AgentReactivated: {
     since: 3,
     evolve: agentReactivated,
-    keep: (keep, { agentId }) => keepAgent(keep, agentId),
-    effects: ({ agentId }, state) => drainOrder(state, agentId, null),
+    preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
+    effects: ({ agentId }, state) => drainEffects(state, agentId, null),
     text: (e) => e.agentId,
     subjects: ({ agentId }) => [agentId],
   },
   AgentDrainStarted: {
     since: 3,
     evolve: agentDrainStarted,
-    keep: (keep, { agentId }) => keepAgent(keep, agentId),
-    effects: ({ agentId, config }, state) => drainOrder(state, agentId, config),
+    preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
+    effects: ({ agentId, config }, state) => drainEffects(state, agentId, config),
     text: (e) => `${e.agentId}${drainText(e.config)}`,
     subjects: ({ agentId }) => [agentId],
   },
   AgentDrained: {
     since: 3,
     evolve: agentDrained,
-    keep: (keep, { agentId }) => keepAgent(keep, agentId),
+    preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     effects: noEffects,
     text: (e) => e.agentId,
   },
   ExecutorExited: {
     since: 1,
     evolve: executorExited,
-    keep: (keep, { frameworkId, agentId, executorId }) =>
-      keepExecutorRemoved(keep, frameworkId, agentId, executorId),
+    preserve: (cow, { frameworkId, agentId, executorId }) =>
+      preserveExecutorRemoved(cow, frameworkId, agentId, executorId),
     effects: executorExitedEffects,
     text: (e) => `${e.executorId} of ${e.frameworkId} on ${e.agentId}, wait status ${e.waitStatus}`,
   },
@@ -165,8 +165,8 @@ function registeredMessage(
 ): Effect {
   const drain = agentOf(state, agentId).deactivation?.drain ?? null;
   const { maxGraceNanos = null, markGone = false } = drain ?? {};
-  const order = drain === null ? {} : { drain: { maxGraceNanos, markGone } };
-  return { to: "connection", connectionId, message: { kind: "registered", agentId, ...order } };
+  const drainField = drain === null ? {} : { drain: { maxGraceNanos, markGone } };
+  return { to: "connection", connectionId, message: { kind: "registered", agentId, ...drainField } };
 }
 
 function reregisteredEffects(event: AgentReregistered, state: ClusterState): readonly Effect[] {
@@ -177,27 +177,28 @@ function reregisteredEffects(event: AgentReregistered, state: ClusterState): rea
   }
   effects.push(registeredMessage(event, state));
   if (event.wasUnreachable) effects.push({ to: "operators", event: { kind: "agent-added", agentId } });
-  pushAll(effects, [...volumesOn(state, agentId), ...corrections(state, agentId, event.corrections)]);
+  pushAll(effects, [...volumesEffects(state, agentId), ...corrections(state, agentId, event.corrections)]);
   return effects;
 }
 
-function corrections(state: ClusterState, agentId: AgentId, told: Corrections): readonly Effect[] {
+function corrections(state: ClusterState, agentId: AgentId, required: Corrections): readonly Effect[] {
   const messages: AgentMessage[] = [];
-  for (const frameworkId of told.shutdownFrameworks)
+  for (const frameworkId of required.shutdownFrameworks)
     messages.push({ kind: "shutdown-framework", frameworkId });
-  for (const executor of told.shutdownExecutors) messages.push({ kind: "shutdown-executor", ...executor });
+  for (const executor of required.shutdownExecutors)
+    messages.push({ kind: "shutdown-executor", ...executor });
   let groups: ReturnType<typeof groupsOn> | null = null;
-  for (const { frameworkId, taskId } of told.run) {
+  for (const { frameworkId, taskId } of required.run) {
     const task = findTask(state, frameworkId, taskId);
     if (task === undefined) continue;
     const framework = frameworkOf(state, frameworkId);
-    if (task.group === undefined) messages.push(runOf(framework, task));
+    if (task.group === undefined) messages.push(toRunMessage(framework, task));
     else {
       groups ??= groupsOn(state, agentOf(state, agentId));
-      pushAll(messages, runGroupOf(framework, groups.get(task.group.number) ?? []));
+      pushAll(messages, toRunGroupMessages(framework, groups.get(task.group.number) ?? []));
     }
   }
-  for (const { frameworkId, taskId } of told.kill) {
+  for (const { frameworkId, taskId } of required.kill) {
     const task = findTask(state, frameworkId, taskId);
     const policy = task?.agentId === agentId ? (task.kill?.policy ?? null) : null;
     messages.push({ kind: "kill", frameworkId, taskId, policy });
@@ -206,13 +207,13 @@ function corrections(state: ClusterState, agentId: AgentId, told: Corrections): 
 }
 
 /** Sent even if the list is empty, because the agent may have volumes that the cluster no longer knows. */
-export function volumesOn(state: ClusterState, agentId: AgentId): readonly Effect[] {
+export function volumesEffects(state: ClusterState, agentId: AgentId): readonly Effect[] {
   const { registeredAt, volumes = [], volumesAt: asOf = 0 } = agentOf(state, agentId);
   return toAgent(state, agentId, { kind: "volumes", agentId, registeredAt, asOf, volumes });
 }
 
 /** An agent without drain support would close the connection on this message. */
-function drainOrder(state: ClusterState, agentId: AgentId, config: DrainConfig | null): readonly Effect[] {
+function drainEffects(state: ClusterState, agentId: AgentId, config: DrainConfig | null): readonly Effect[] {
   const { spec } = agentOf(state, agentId);
   return spec.drains === true ? toAgent(state, agentId, { kind: "drain", config }) : NO_EFFECTS;
 }
@@ -222,7 +223,7 @@ function unreachableEffects(
   state: ClusterState,
 ): readonly Effect[] {
   const removed: Effect = { to: "operators", event: { kind: "agent-removed", agentId } };
-  return [...failures(agentId, state), removed];
+  return [...agentFailureEffects(agentId, state), removed];
 }
 
 /** As recorded from Mesos, operators get no AGENT_REMOVED event for an agent that is marked gone. */
@@ -235,13 +236,13 @@ function removedEffects(event: AgentRemoved, state: ClusterState): readonly Effe
       cause === "maintenance" ? "Operator initiated 'Machine DOWN'" : "Agent has been marked gone";
     effects.push({ to: "connection", connectionId, message: { kind: "shutdown", message } });
   }
-  pushAll(effects, failures(agentId, state));
+  pushAll(effects, agentFailureEffects(agentId, state));
   if (cause !== "gone") effects.push({ to: "operators", event: { kind: "agent-removed", agentId } });
   return effects;
 }
 
 /** Notifies every connected framework, whether or not it has tasks on the agent. */
-function failures(agentId: AgentId, state: ClusterState): readonly Effect[] {
+function agentFailureEffects(agentId: AgentId, state: ClusterState): readonly Effect[] {
   const failure = { kind: "failure", agentId, executorId: null, waitStatus: null } as const;
   return [...state.frameworks.keys()].flatMap((frameworkId) => toFramework(state, frameworkId, failure));
 }
@@ -251,52 +252,52 @@ function executorExitedEffects(event: ExecutorExited, state: ClusterState): read
   return toFramework(state, event.frameworkId, { kind: "failure", agentId, executorId, waitStatus });
 }
 
-export function keepAgent(keep: Keeper, agentId: AgentId): void {
-  const agent = keep.state.agents.get(agentId);
-  if (agent !== undefined) keep.agent(agent);
-  keep.absentAgents();
-  keep.allocator.agent(agentId);
+export function preserveAgent(cow: CopyOnWrite, agentId: AgentId): void {
+  const agent = cow.state.agents.get(agentId);
+  if (agent !== undefined) cow.agent(agent);
+  cow.absentAgents();
+  cow.allocator.agent(agentId);
 }
 
 /** Call before the agent's executors release or reacquire their resources. */
-function keepExecutors(keep: Keeper, agentId: AgentId): void {
-  const agent = keep.state.agents.get(agentId);
+function preserveExecutors(cow: CopyOnWrite, agentId: AgentId): void {
+  const agent = cow.state.agents.get(agentId);
   if (agent === undefined) return;
-  for (const [framework, executor] of executorsOn(keep.state, agent)) keep.executor(framework, executor);
+  for (const [framework, executor] of executorsOn(cow.state, agent)) cow.executor(framework, executor);
 }
 
-function keepAgentRemoved(keep: Keeper, agentId: AgentId): void {
-  keep.agents();
-  keepAgent(keep, agentId);
-  if (!keep.state.agents.has(agentId)) return;
-  keepHistory(keep, agentId, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
-  keep.operations();
-  keep.allocator.agentRemoved(agentId);
+function preserveAgentRemoved(cow: CopyOnWrite, agentId: AgentId): void {
+  cow.agents();
+  preserveAgent(cow, agentId);
+  if (!cow.state.agents.has(agentId)) return;
+  preserveHistory(cow, agentId, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+  cow.operations();
+  cow.allocator.agentRemoved(agentId);
 }
 
-function keepHistory(keep: Keeper, agentId: AgentId, tasks: number, executors: number): void {
-  const agent = keep.state.agents.get(agentId);
+function preserveHistory(cow: CopyOnWrite, agentId: AgentId, tasks: number, executors: number): void {
+  const agent = cow.state.agents.get(agentId);
   if (agent === undefined) return;
   for (const [frameworkId, taskId] of firstPairs(agent.tasks, tasks)) {
-    const framework = keep.state.frameworks.get(frameworkId);
-    const task = findTask(keep.state, frameworkId, taskId);
-    if (framework !== undefined && task !== undefined) keep.completed(framework, task);
+    const framework = cow.state.frameworks.get(frameworkId);
+    const task = findTask(cow.state, frameworkId, taskId);
+    if (framework !== undefined && task !== undefined) cow.completed(framework, task);
   }
   for (const [frameworkId, executorId] of firstPairs(agent.executors, executors))
-    keepExecutorRemoved(keep, frameworkId, agentId, executorId);
+    preserveExecutorRemoved(cow, frameworkId, agentId, executorId);
 }
 
-function keepExecutorRemoved(
-  keep: Keeper,
+function preserveExecutorRemoved(
+  cow: CopyOnWrite,
   frameworkId: FrameworkId,
   agentId: AgentId,
   executorId: EventOf<"ExecutorExited">["executorId"],
 ): void {
-  const framework = keep.state.frameworks.get(frameworkId);
+  const framework = cow.state.frameworks.get(frameworkId);
   if (framework === undefined) return;
   const executor = findExecutor(framework, agentId, executorId);
-  if (executor !== undefined) keep.executor(framework, executor);
-  keep.executors(framework, keep.state.agents.get(agentId));
+  if (executor !== undefined) cow.executor(framework, executor);
+  cow.executors(framework, cow.state.agents.get(agentId));
 }
 
 function correctionsText({ corrections }: AgentCorrections): string {
@@ -307,8 +308,8 @@ function correctionsText({ corrections }: AgentCorrections): string {
     ["executors to shut down", shutdownExecutors.length],
     ["frameworks to shut down", shutdownFrameworks.length],
   ];
-  const said = counts.filter(([, count]) => count > 0).map(([what, count]) => `${count} ${what}`);
-  return said.length === 0 ? "" : `: ${said.join(", ")}`;
+  const parts = counts.filter(([, count]) => count > 0).map(([label, count]) => `${count} ${label}`);
+  return parts.length === 0 ? "" : `: ${parts.join(", ")}`;
 }
 
 function drainText({ maxGraceNanos, markGone }: DrainConfig): string {
@@ -316,6 +317,6 @@ function drainText({ maxGraceNanos, markGone }: DrainConfig): string {
   return `${grace}${markGone ? ", then mark gone" : ""}`;
 }
 
-function placeOf({ hostname: host, port }: AgentSpec): string {
-  return addressText({ host, port });
+function agentAddress({ hostname: host, port }: AgentSpec): string {
+  return formatAddress({ host, port });
 }

@@ -1,7 +1,7 @@
 // Certificate events: first use, revocation, and the binding of agent ids to certificates.
 import type { EventOf } from "../events.ts";
 import { agentClaimed, agentReleased, certificateRevoked, certificateSeen } from "../evolve/certificates.ts";
-import { keepAgent } from "./agents.ts";
+import { preserveAgent } from "./agents.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects } from "./receivers.ts";
 
@@ -9,14 +9,14 @@ export const CERTIFICATE_EVENTS = {
   CertificateSeen: {
     since: 6,
     evolve: certificateSeen,
-    keep: (keep) => keep.certificates(),
+    preserve: (cow) => cow.certificates(),
     effects: noEffects,
     text: certificateText,
   },
   CertificateRevoked: {
     since: 6,
     evolve: certificateRevoked,
-    keep: (keep) => keep.certificates(),
+    preserve: (cow) => cow.certificates(),
     effects: ({ certificate }) => [{ to: "agents", revoked: certificate.id }],
     text: certificateText,
     subjects: ({ certificate }) => [certificate.id, certificate.name],
@@ -24,14 +24,14 @@ export const CERTIFICATE_EVENTS = {
   AgentClaimed: {
     since: 6,
     evolve: agentClaimed,
-    keep: (keep, { agentId }) => keepAgent(keep, agentId),
+    preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     effects: noEffects,
     text: (e) => `${e.agentId} by ${e.holder}`,
   },
   AgentReleased: {
     since: 6,
     evolve: agentReleased,
-    keep: (keep, { agentId }) => keepAgent(keep, agentId),
+    preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     effects: noEffects,
     text: (e) => e.agentId,
     subjects: ({ agentId }) => [agentId],

@@ -1,6 +1,6 @@
 // Cluster-wide events: leadership, log format, policy, role weights, quotas and access tokens.
 import { expireFilters, formatMillis } from "../../allocator/index.ts";
-import type { Keeper } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/keeper.ts";
 import type { EventOf, RoleQuota } from "../events.ts";
 import {
   clusterFounded,
@@ -12,9 +12,9 @@ import {
 import { quotasUpdated } from "../evolve/quotas.ts";
 import { tokenCreated, tokenRevoked } from "../evolve/tokens.ts";
 import { weightsUpdated } from "../evolve/weights.ts";
-import { keepAgent } from "./agents.ts";
-import { type EventKinds, keepNothing } from "./event-kind.ts";
-import { keepDisconnected } from "./frameworks.ts";
+import { preserveAgent } from "./agents.ts";
+import { type EventKinds, preserveNothing } from "./event-kind.ts";
+import { preserveDisconnected } from "./frameworks.ts";
 import { noEffects } from "./receivers.ts";
 import { settingsText, timeText } from "./texts.ts";
 
@@ -22,43 +22,43 @@ export const CLUSTER_EVENTS = {
   ClusterFounded: {
     since: 1,
     evolve: clusterFounded,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: noEffects,
     text: (e) => `cluster ${e.clusterId}`,
   },
   LeaderElected: {
     since: 1,
     evolve: leaderElected,
-    keep: keepLeaderElected,
+    preserve: preserveLeaderElected,
     effects: noEffects,
     text: (e) =>
       `${e.memberId} leads in term ${e.term}${e.domain === undefined ? "" : `, in region ${e.domain.region}`}`,
-    onWallClock: (event, shown) => ({
+    onWallClock: (event, toWall) => ({
       ...event,
-      frameworkDeadline: shown(event.frameworkDeadline),
-      agentDeadline: shown(event.agentDeadline),
+      frameworkDeadline: toWall(event.frameworkDeadline),
+      agentDeadline: toWall(event.agentDeadline),
     }),
   },
   FormatRaised: {
     since: 4,
     evolve: formatRaised,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: noEffects,
     text: (e) => `format ${e.format}`,
   },
   PolicyChanged: {
     since: 3,
     evolve: policyChanged,
-    keep: keepPolicyChanged,
+    preserve: preservePolicyChanged,
     effects: noEffects,
     text: (e) => settingsText(e.changes),
   },
   WeightsUpdated: {
     since: 3,
     evolve: weightsUpdated,
-    keep: (keep, { weights }) => {
-      keep.weights();
-      keep.allocator.policies(weights.map(({ role }) => role));
+    preserve: (cow, { weights }) => {
+      cow.weights();
+      cow.allocator.policies(weights.map(({ role }) => role));
     },
     effects: noEffects,
     text: (e) => e.weights.map(({ role, weightMillis }) => `${role} ${weightMillis / 1_000}`).join(", "),
@@ -67,7 +67,7 @@ export const CLUSTER_EVENTS = {
   QuotasUpdated: {
     since: 3,
     evolve: quotasUpdated,
-    keep: (keep, { quotas }) => keep.allocator.policies(quotas.map(({ role }) => role)),
+    preserve: (cow, { quotas }) => cow.allocator.policies(quotas.map(({ role }) => role)),
     effects: noEffects,
     text: (e) => e.quotas.map(quotaText).join(", "),
     subjects: ({ quotas }) => quotas.map(({ role }) => role),
@@ -75,20 +75,20 @@ export const CLUSTER_EVENTS = {
   TokenCreated: {
     since: 5,
     evolve: tokenCreated,
-    keep: (keep) => keep.tokens(),
+    preserve: (cow) => cow.tokens(),
     effects: noEffects,
     text: ({ token: { id, principal, role, onlyAt } }) =>
       `${id} for ${principal}${role === null ? "" : `, role ${role}`}${onlyAt === undefined ? "" : `, at ${onlyAt}`}`,
-    onWallClock: (event, shown) => {
+    onWallClock: (event, toWall) => {
       const { expiry } = event.token;
-      return { ...event, token: { ...event.token, expiry: expiry === null ? null : shown(expiry) } };
+      return { ...event, token: { ...event.token, expiry: expiry === null ? null : toWall(expiry) } };
     },
     subjects: ({ token }) => (token.onlyAt === undefined ? [token.id, token.principal] : undefined),
   },
   TokenRevoked: {
     since: 5,
     evolve: tokenRevoked,
-    keep: (keep) => keep.tokens(),
+    preserve: (cow) => cow.tokens(),
     effects: noEffects,
     text: (e) => e.tokenId,
     subjects: ({ tokenId }) => [tokenId],
@@ -96,32 +96,33 @@ export const CLUSTER_EVENTS = {
   FiltersExpired: {
     since: 1,
     evolve: (state, event) => expireFilters(state.allocator, event.until),
-    keep: (keep, { until }) => keep.allocator.expired(until),
+    preserve: (cow, { until }) => cow.allocator.expired(until),
     effects: noEffects,
     text: (e) => `until ${timeText(e.until)}`,
-    onWallClock: (event, shown) => ({ ...event, until: shown(event.until) }),
+    onWallClock: (event, toWall) => ({ ...event, until: toWall(event.until) }),
   },
   DigestRecorded: {
     since: 1,
     evolve: digestRecorded,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: noEffects,
     text: (e) => `entry ${e.index}: ${e.digest.slice(0, 16)}`,
   },
 } satisfies Partial<EventKinds>;
 
-function keepLeaderElected(keep: Keeper): void {
-  for (const frameworkId of keep.state.frameworks.keys()) keepDisconnected(keep, frameworkId);
-  for (const agentId of keep.state.agents.keys()) keepAgent(keep, agentId);
+function preserveLeaderElected(cow: CopyOnWrite): void {
+  for (const frameworkId of cow.state.frameworks.keys()) preserveDisconnected(cow, frameworkId);
+  for (const agentId of cow.state.agents.keys()) preserveAgent(cow, agentId);
 }
 
 /** Policy changes affect every allocator client or framework. */
-function keepPolicyChanged(keep: Keeper, { changes }: EventOf<"PolicyChanged">): void {
+function preservePolicyChanged(cow: CopyOnWrite, { changes }: EventOf<"PolicyChanged">): void {
   if (changes.optimisticAfterMs !== undefined) {
-    for (const number of keep.state.allocator.clients.keys()) keep.allocator.client(number);
+    for (const number of cow.state.allocator.clients.keys()) cow.allocator.client(number);
   }
   if (changes.filterGpuResources === undefined) return;
-  for (const [frameworkId, { spec }] of keep.state.frameworks) keep.allocator.terms(frameworkId, spec.roles);
+  for (const [frameworkId, { spec }] of cow.state.frameworks)
+    cow.allocator.frameworkSpec(frameworkId, spec.roles);
 }
 
 function quotaText({ role, quota }: RoleQuota): string {

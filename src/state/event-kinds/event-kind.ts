@@ -1,6 +1,6 @@
 // The definition of an event kind. To add one, declare its type in events.ts and add an entry of this shape.
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
-import type { Keeper } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/keeper.ts";
 import type { Effect } from "../effects.ts";
 import type { Event, EventOf } from "../events.ts";
 import type { ClusterState, TaskStatus } from "../model.ts";
@@ -17,7 +17,7 @@ export type EventKind<E extends Event> = {
    * safe; too little corrupts the snapshot. The state's head needs no preserving. Property tests check this for every
    * event kind.
    */
-  readonly keep: (keep: Keeper, event: E) => void;
+  readonly preserve: (cow: CopyOnWrite, event: E) => void;
   /** The messages that the leader sends, derived from the state right after `evolve`. Each must be idempotent. */
   readonly effects: (event: E, state: ClusterState) => readonly Effect[];
   /** A one-line description for users, printed after the event's name. */
@@ -27,28 +27,28 @@ export type EventKind<E extends Event> = {
    * action.
    */
   readonly subjects?: (event: E) => readonly string[] | undefined;
-} & (HoldsMoment<E> extends false
+} & (HasClusterTime<E> extends false
   ? { readonly onWallClock?: never }
   : {
       /** Returns the event with its cluster times converted to wall-clock times. */
-      readonly onWallClock: (event: E, shown: (moment: Millis) => Millis) => E;
+      readonly onWallClock: (event: E, toWall: (time: Millis) => Millis) => E;
     });
 
 /** True if the type contains a cluster time at any depth. Task statuses use wall-clock time. */
-type HoldsMoment<T> = T extends WallMillis | TaskStatus
+type HasClusterTime<T> = T extends WallMillis | TaskStatus
   ? false
   : T extends Millis
     ? true
     : T extends string | number | bigint | boolean | null | undefined | Uint8Array
       ? false
       : T extends readonly (infer Item)[]
-        ? HoldsMoment<Item>
+        ? HasClusterTime<Item>
         : T extends object
-          ? { [Key in keyof T]-?: HoldsMoment<T[Key]> }[keyof T]
+          ? { [Key in keyof T]-?: HasClusterTime<T[Key]> }[keyof T]
           : false;
 
 /** For events that change nothing, or only the state's head, which is read when a snapshot starts. */
-export function keepNothing(): void {}
+export function preserveNothing(): void {}
 
 /** For events that only record a message sent to a framework. */
 export function changesNothing(): void {}

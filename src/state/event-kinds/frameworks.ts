@@ -1,7 +1,7 @@
 // Framework events: subscription, updates, removal, suppress and revive.
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import type { Keeper } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/keeper.ts";
 import type { Effect, FrameworkView } from "../effects.ts";
 import type { FrameworkRemoved, FrameworkSubscribed, FrameworkUpdated } from "../events.ts";
 import {
@@ -16,17 +16,17 @@ import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { operationFinished } from "./operations.ts";
-import { noEffects, toAgent, updateOf } from "./receivers.ts";
+import { noEffects, toAgent, toUpdateEvent } from "./receivers.ts";
 import { timeText } from "./texts.ts";
 
 export const FRAMEWORK_EVENTS = {
   FrameworkSubscribed: {
     since: 1,
     evolve: frameworkSubscribed,
-    keep: (keep, { frameworkId, spec }) => {
-      keepSubscription(keep, frameworkId);
-      keep.allocator.terms(frameworkId, spec.roles);
-      keep.allocator.filtersOfFramework(frameworkId);
+    preserve: (cow, { frameworkId, spec }) => {
+      preserveSubscription(cow, frameworkId);
+      cow.allocator.frameworkSpec(frameworkId, spec.roles);
+      cow.allocator.filtersOfFramework(frameworkId);
     },
     effects: subscribedEffects,
     text: (e) =>
@@ -35,10 +35,10 @@ export const FRAMEWORK_EVENTS = {
   FrameworkUpdated: {
     since: 3,
     evolve: frameworkUpdated,
-    keep: (keep, { frameworkId, spec }) => {
-      keepSubscription(keep, frameworkId);
-      keep.allocator.terms(frameworkId, spec.roles);
-      keep.allocator.filtersOfFramework(frameworkId);
+    preserve: (cow, { frameworkId, spec }) => {
+      preserveSubscription(cow, frameworkId);
+      cow.allocator.frameworkSpec(frameworkId, spec.roles);
+      cow.allocator.filtersOfFramework(frameworkId);
     },
     effects: updatedEffects,
     text: (e) => `${e.frameworkId} in ${e.spec.roles.join(", ")}`,
@@ -46,18 +46,18 @@ export const FRAMEWORK_EVENTS = {
   FrameworkDisconnected: {
     since: 1,
     evolve: frameworkDisconnected,
-    keep: (keep, { frameworkId }) => {
-      keep.allocator.filtersOfFramework(frameworkId);
-      keepDisconnected(keep, frameworkId);
+    preserve: (cow, { frameworkId }) => {
+      cow.allocator.filtersOfFramework(frameworkId);
+      preserveDisconnected(cow, frameworkId);
     },
     effects: noEffects,
     text: (e) => `${e.frameworkId}, failover deadline ${timeText(e.deadline)}`,
-    onWallClock: (event, shown) => ({ ...event, deadline: shown(event.deadline) }),
+    onWallClock: (event, toWall) => ({ ...event, deadline: toWall(event.deadline) }),
   },
   FrameworkRemoved: {
     since: 1,
     evolve: frameworkRemoved,
-    keep: (keep, { frameworkId }) => keepFrameworkRemoved(keep, frameworkId),
+    preserve: (cow, { frameworkId }) => preserveFrameworkRemoved(cow, frameworkId),
     effects: removedEffects,
     text: (e) => `${e.frameworkId}: ${e.cause}`,
     subjects: ({ frameworkId }) => [frameworkId],
@@ -65,16 +65,16 @@ export const FRAMEWORK_EVENTS = {
   FrameworkSuppressed: {
     since: 1,
     evolve: frameworkSuppressed,
-    keep: (keep, { frameworkId }) => keepSuppression(keep, frameworkId),
+    preserve: (cow, { frameworkId }) => preserveSuppression(cow, frameworkId),
     effects: noEffects,
     text: (e) => `${e.frameworkId} in ${e.roles.join(", ")}`,
   },
   FrameworkRevived: {
     since: 1,
     evolve: frameworkRevived,
-    keep: (keep, { frameworkId }) => {
-      keepSuppression(keep, frameworkId);
-      keep.allocator.filtersOfFramework(frameworkId);
+    preserve: (cow, { frameworkId }) => {
+      preserveSuppression(cow, frameworkId);
+      cow.allocator.filtersOfFramework(frameworkId);
     },
     effects: noEffects,
     text: (e) => `${e.frameworkId} in ${e.roles.join(", ")}`,
@@ -95,8 +95,8 @@ function subscribedEffects(event: FrameworkSubscribed, state: ClusterState): rea
   effects.push({ to: "operators", event: { kind, frameworkId: framework.id, view: viewOf(framework) } });
   for (const task of [...framework.tasks.values(), ...framework.unreachableTasks.values()]) {
     if (task.unacknowledged === null) continue;
-    const again = updateOf({ taskId: task.id, agentId: task.agentId, status: task.unacknowledged });
-    effects.push({ to: "framework", frameworkId: framework.id, event: again });
+    const update = toUpdateEvent({ taskId: task.id, agentId: task.agentId, status: task.unacknowledged });
+    effects.push({ to: "framework", frameworkId: framework.id, event: update });
   }
   for (const { number, frameworkId } of state.operations.values()) {
     if (frameworkId === framework.id) pushAll(effects, operationFinished(state, number));
@@ -119,8 +119,8 @@ function removedEffects(event: FrameworkRemoved, state: ClusterState): readonly 
   }
   const framework = state.completedFrameworks.get(frameworkId);
   if (framework === undefined) return effects;
-  const gone = { kind: "framework-removed", frameworkId, view: viewOf(framework) } as const;
-  effects.push({ to: "operators", event: gone });
+  const removed = { kind: "framework-removed", frameworkId, view: viewOf(framework) } as const;
+  effects.push({ to: "operators", event: removed });
   return effects;
 }
 
@@ -130,40 +130,40 @@ function viewOf(framework: Framework): FrameworkView {
   return { spec, connection, registeredAt, reregisteredAt, unregisteredAt, suppressedRoles };
 }
 
-function keepSubscription(keep: Keeper, frameworkId: FrameworkId): void {
-  keep.frameworks();
-  keep.absentFrameworks();
-  keep.offersOf(frameworkId);
-  const framework = keep.state.frameworks.get(frameworkId);
-  if (framework !== undefined) keep.framework(framework);
+function preserveSubscription(cow: CopyOnWrite, frameworkId: FrameworkId): void {
+  cow.frameworks();
+  cow.absentFrameworks();
+  cow.offersOf(frameworkId);
+  const framework = cow.state.frameworks.get(frameworkId);
+  if (framework !== undefined) cow.framework(framework);
 }
 
-export function keepDisconnected(keep: Keeper, frameworkId: FrameworkId): void {
-  keep.offersOf(frameworkId);
-  keep.absentFrameworks();
-  keepSuppression(keep, frameworkId);
+export function preserveDisconnected(cow: CopyOnWrite, frameworkId: FrameworkId): void {
+  cow.offersOf(frameworkId);
+  cow.absentFrameworks();
+  preserveSuppression(cow, frameworkId);
 }
 
 /** Call before the roles in which the framework wants offers change. */
-function keepSuppression(keep: Keeper, frameworkId: FrameworkId): void {
-  const framework = keep.state.frameworks.get(frameworkId);
-  if (framework !== undefined) keep.framework(framework);
-  keep.allocator.terms(frameworkId, []);
+function preserveSuppression(cow: CopyOnWrite, frameworkId: FrameworkId): void {
+  const framework = cow.state.frameworks.get(frameworkId);
+  if (framework !== undefined) cow.framework(framework);
+  cow.allocator.frameworkSpec(frameworkId, []);
 }
 
-function keepFrameworkRemoved(keep: Keeper, frameworkId: FrameworkId): void {
-  keepSubscription(keep, frameworkId);
-  keep.allocator.terms(frameworkId, []);
-  keep.allocator.filtersOfFramework(frameworkId);
-  keep.operations();
-  const framework = keep.state.frameworks.get(frameworkId);
+function preserveFrameworkRemoved(cow: CopyOnWrite, frameworkId: FrameworkId): void {
+  preserveSubscription(cow, frameworkId);
+  cow.allocator.frameworkSpec(frameworkId, []);
+  cow.allocator.filtersOfFramework(frameworkId);
+  cow.operations();
+  const framework = cow.state.frameworks.get(frameworkId);
   if (framework === undefined) return;
-  for (const task of framework.tasks.values()) keep.completed(framework, task);
-  for (const task of framework.unreachableTasks.values()) keep.completed(framework, task);
+  for (const task of framework.tasks.values()) cow.completed(framework, task);
+  for (const task of framework.unreachableTasks.values()) cow.completed(framework, task);
   for (const executors of framework.executors.values()) {
     for (const executor of executors.values()) {
-      keep.executor(framework, executor);
-      keep.executors(framework, keep.state.agents.get(executor.agentId));
+      cow.executor(framework, executor);
+      cow.executors(framework, cow.state.agents.get(executor.agentId));
     }
   }
 }

@@ -9,17 +9,17 @@ import {
   inverseOffersRescinded,
 } from "../evolve/inverse-offers.ts";
 import { agentOf } from "../lookups.ts";
-import { machineText, plannedFor } from "../machines.ts";
+import { findMaintenance, machineText } from "../machines.ts";
 import type { ClusterState, MachineId, MaintenanceWindow } from "../model.ts";
-import { type EventKinds, keepNothing } from "./event-kind.ts";
+import { type EventKinds, preserveNothing } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
-import { refusalOnWall, untilText } from "./texts.ts";
+import { refuseUntilOnWallClock, untilText } from "./texts.ts";
 
 export const MAINTENANCE_EVENTS = {
   MaintenanceScheduled: {
     since: 3,
     evolve: maintenanceScheduled,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: noEffects,
     text: (e) => e.windows.map(windowText).join("; ") || "nothing",
     subjects: ({ windows }) => windows.flatMap(({ machines }) => machines.map(nameOf)),
@@ -27,7 +27,7 @@ export const MAINTENANCE_EVENTS = {
   MaintenanceStarted: {
     since: 3,
     evolve: maintenanceStarted,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: noEffects,
     text: (e) => machinesText(e.machines),
     subjects: ({ machines }) => machines.map(nameOf),
@@ -35,7 +35,7 @@ export const MAINTENANCE_EVENTS = {
   MaintenanceStopped: {
     since: 3,
     evolve: maintenanceStopped,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: noEffects,
     text: (e) => machinesText(e.machines),
     subjects: ({ machines }) => machines.map(nameOf),
@@ -43,23 +43,23 @@ export const MAINTENANCE_EVENTS = {
   InverseOffersMade: {
     since: 3,
     evolve: inverseOffersMade,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: inverseOffersEffects,
     text: (e) => e.offers.map((o) => `${o.offerId} for ${o.agentId} to ${o.frameworkId}`).join(", "),
   },
   InverseOffersAnswered: {
     since: 3,
     evolve: inverseOffersAnswered,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: noEffects,
     text: (e) =>
       `${e.frameworkId}: ${e.status} ${e.offers.map(({ offerId }) => offerId).join(", ")}${untilText(e.refuseUntil)}`,
-    onWallClock: refusalOnWall,
+    onWallClock: refuseUntilOnWallClock,
   },
   InverseOffersRescinded: {
     since: 3,
     evolve: inverseOffersRescinded,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: ({ offers }, state) =>
       offers.flatMap(({ frameworkId, offerId }) =>
         toFramework(state, frameworkId, { kind: "rescind-inverse", offerId }),
@@ -76,7 +76,7 @@ function inverseOffersEffects(
   const views = new Map<FrameworkId, InverseOfferView[]>();
   for (const offer of offers) {
     const { spec: agent } = agentOf(state, offer.agentId);
-    const unavailability = plannedFor(state, agent)?.unavailability;
+    const unavailability = findMaintenance(state, agent)?.unavailability;
     if (unavailability === undefined) continue;
     const others = views.get(offer.frameworkId) ?? [];
     others.push({ ...offer, agent, unavailability });

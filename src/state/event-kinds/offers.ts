@@ -1,7 +1,7 @@
 // Offer events.
-import { format, type Resources } from "../../allocator/index.ts";
+import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
-import type { Keeper } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/keeper.ts";
 import type { Effect, OfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
 import {
@@ -12,70 +12,70 @@ import {
   offersRescinded,
 } from "../evolve/offers.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
-import { plannedFor } from "../machines.ts";
+import { findMaintenance } from "../machines.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
-import { refusalOnWall, untilText } from "./texts.ts";
+import { refuseUntilOnWallClock, untilText } from "./texts.ts";
 
 export const OFFER_EVENTS = {
   OffersMade: {
     since: 1,
     evolve: offersMade,
-    keep: (keep, { offers }) => {
-      for (const offer of offers) keep.offer(offer);
+    preserve: (cow, { offers }) => {
+      for (const offer of offers) cow.offer(offer);
     },
     effects: offersMadeEffects,
     text: (e) => e.offers.map((o) => `${o.id} of ${o.agentId} to ${o.frameworkId} (${o.role})`).join(", "),
-    onWallClock: (event, shown) => ({
+    onWallClock: (event, toWall) => ({
       ...event,
-      offers: event.offers.map((offer) => ({ ...offer, madeAt: shown(offer.madeAt) })),
+      offers: event.offers.map((offer) => ({ ...offer, madeAt: toWall(offer.madeAt) })),
     }),
   },
   OffersAccepted: {
     since: 1,
     evolve: offersAccepted,
-    keep: (keep, event) => {
-      keepOffers(keep, event.offerIds);
+    preserve: (cow, event) => {
+      preserveOffers(cow, event.offerIds);
       const { frameworkId, role, agentId, refuseUntil } = event;
-      if (refuseUntil !== null) keep.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
+      if (refuseUntil !== null) cow.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
     },
     effects: noEffects,
     text: (e) => `${e.frameworkId}: ${e.offerIds.join(", ")}${unusedText(e.unused, e.refuseUntil)}`,
-    onWallClock: refusalOnWall,
+    onWallClock: refuseUntilOnWallClock,
   },
   OffersDeclined: {
     since: 1,
     evolve: offersDeclined,
-    keep: (keep, { offerIds, refuseUntil }) => {
-      for (const { frameworkId, role, agentId } of keepOffers(keep, offerIds)) {
-        if (refuseUntil !== null) keep.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
+    preserve: (cow, { offerIds, refuseUntil }) => {
+      for (const { frameworkId, role, agentId } of preserveOffers(cow, offerIds)) {
+        if (refuseUntil !== null) cow.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
       }
     },
     effects: noEffects,
     text: (e) => `${e.frameworkId}: ${e.offerIds.join(", ")}${untilText(e.refuseUntil)}`,
-    onWallClock: refusalOnWall,
+    onWallClock: refuseUntilOnWallClock,
   },
   OffersDiscarded: {
     since: 1,
     evolve: offersDiscarded,
-    keep: (keep, { offerIds }) => void keepOffers(keep, offerIds),
+    preserve: (cow, { offerIds }) => void preserveOffers(cow, offerIds),
     effects: noEffects,
     text: (e) => `${e.frameworkId}: ${e.offerIds.join(", ")}`,
   },
   OffersRescinded: {
     since: 1,
     evolve: offersRescinded,
-    keep: (keep, { offers, refuseUntil }) => {
+    preserve: (cow, { offers, refuseUntil }) => {
       const offerIds = offers.map(({ offerId }) => offerId);
-      for (const { frameworkId, role, agentId } of keepOffers(keep, offerIds)) {
-        if (refuseUntil !== undefined) keep.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
+      for (const { frameworkId, role, agentId } of preserveOffers(cow, offerIds)) {
+        if (refuseUntil !== undefined) cow.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
       }
     },
     effects: offersRescindedEffects,
     text: (e) => `${e.cause}: ${e.offers.map(({ offerId }) => offerId).join(", ")}`,
-    onWallClock: (event, shown) =>
-      event.refuseUntil === undefined ? event : { ...event, refuseUntil: shown(event.refuseUntil) },
+    onWallClock: (event, toWall) =>
+      event.refuseUntil === undefined ? event : { ...event, refuseUntil: toWall(event.refuseUntil) },
   },
 } satisfies Partial<EventKinds>;
 
@@ -89,7 +89,7 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
       agent: agentOf(state, offer.agentId).spec,
       executorIds: [...(framework.executors.get(offer.agentId)?.keys() ?? [])],
       multiRole: framework.spec.capabilities.includes("MULTI_ROLE"),
-      unavailability: plannedFor(state, agentOf(state, offer.agentId).spec)?.unavailability ?? null,
+      unavailability: findMaintenance(state, agentOf(state, offer.agentId).spec)?.unavailability ?? null,
     };
     const others = views.get(framework.id);
     if (others === undefined) views.set(framework.id, [view]);
@@ -107,17 +107,17 @@ function offersRescindedEffects(event: EventOf<"OffersRescinded">, state: Cluste
 }
 
 /** Returns the offers that exist. */
-function keepOffers(keep: Keeper, offerIds: readonly Offer["id"][]): readonly Offer[] {
+function preserveOffers(cow: CopyOnWrite, offerIds: readonly Offer["id"][]): readonly Offer[] {
   const offers: Offer[] = [];
   for (const offerId of offerIds) {
-    const offer = keep.state.offers.get(offerId);
+    const offer = cow.state.offers.get(offerId);
     if (offer === undefined) continue;
-    keep.offer(offer);
+    cow.offer(offer);
     offers.push(offer);
   }
   return offers;
 }
 
 function unusedText(unused: Resources, refuseUntil: number | null): string {
-  return unused.length === 0 ? ", all used" : `, unused ${format(unused)}${untilText(refuseUntil)}`;
+  return unused.length === 0 ? ", all used" : `, unused ${formatResources(unused)}${untilText(refuseUntil)}`;
 }

@@ -1,5 +1,5 @@
 // Events for reservations, persistent volumes and operation feedback.
-import { format } from "../../allocator/index.ts";
+import { formatResources } from "../../allocator/index.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Effect } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -8,8 +8,8 @@ import { operationAcknowledged, operationsTold } from "../evolve/operations.ts";
 import type { ClusterState } from "../model.ts";
 import { uuidOf } from "../operation-uuids.ts";
 import { volumesIn } from "../volumes.ts";
-import { keepAgent, volumesOn } from "./agents.ts";
-import { changesNothing, type EventKinds, keepNothing } from "./event-kind.ts";
+import { preserveAgent, volumesEffects } from "./agents.ts";
+import { changesNothing, type EventKinds, preserveNothing } from "./event-kind.ts";
 import { NO_EFFECTS, noEffects, toFramework } from "./receivers.ts";
 import { quote } from "./texts.ts";
 
@@ -17,43 +17,44 @@ export const OPERATION_EVENTS = {
   AgentResourcesConverted: {
     since: 3,
     evolve: agentResourcesConverted,
-    keep: (keep, { agentId, converted }) => {
-      keepAgent(keep, agentId);
-      keep.allocator.agents();
-      keep.allocator.reserved(converted);
-      keep.operations();
+    preserve: (cow, { agentId, converted }) => {
+      preserveAgent(cow, agentId);
+      cow.allocator.agents();
+      cow.allocator.reserved(converted);
+      cow.operations();
     },
     effects: convertedEffects,
-    text: (e) => `${e.operation} on ${e.agentId}: ${format(e.consumed)} converted to ${format(e.converted)}`,
-    onWallClock: (event, shown) => {
+    text: (e) =>
+      `${e.operation} on ${e.agentId}: ${formatResources(e.consumed)} converted to ${formatResources(e.converted)}`,
+    onWallClock: (event, toWall) => {
       const feedback = event.by?.feedback;
       if (event.by === null || feedback === undefined) return event;
-      return { ...event, by: { ...event.by, feedback: { ...feedback, againAt: shown(feedback.againAt) } } };
+      return { ...event, by: { ...event.by, feedback: { ...feedback, againAt: toWall(feedback.againAt) } } };
     },
     subjects: ({ agentId }) => [agentId],
   },
   OperationAcknowledged: {
     since: 3,
     evolve: operationAcknowledged,
-    keep: (keep) => keep.operations(),
+    preserve: (cow) => cow.operations(),
     effects: noEffects,
     text: (e) => `${e.operationId} of ${e.frameworkId}`,
   },
   OperationsTold: {
     since: 3,
     evolve: operationsTold,
-    keep: (keep) => keep.operations(),
-    effects: operationsToldEffects,
+    preserve: (cow) => cow.operations(),
+    effects: operationRetryEffects,
     text: (e) => e.operations.map(({ number }) => number).join(", "),
-    onWallClock: (event, shown) => ({
+    onWallClock: (event, toWall) => ({
       ...event,
-      operations: event.operations.map((told) => ({ ...told, againAt: shown(told.againAt) })),
+      operations: event.operations.map((retry) => ({ ...retry, againAt: toWall(retry.againAt) })),
     }),
   },
   OperationRefused: {
     since: 1,
     evolve: changesNothing,
-    keep: keepNothing,
+    preserve: preserveNothing,
     effects: operationRefusedEffects,
     text: (e) => `${e.frameworkId}: ${e.operationId}: ${quote(e.message)}`,
   },
@@ -65,12 +66,12 @@ function convertedEffects(
   state: ClusterState,
 ): readonly Effect[] {
   const touched = volumesIn(consumed).length + volumesIn(converted).length;
-  const effects = touched === 0 ? [] : [...volumesOn(state, agentId)];
+  const effects = touched === 0 ? [] : [...volumesEffects(state, agentId)];
   if (by?.feedback !== undefined) pushAll(effects, operationFinished(state, by.feedback.number));
   return effects;
 }
 
-function operationsToldEffects(
+function operationRetryEffects(
   { operations }: EventOf<"OperationsTold">,
   state: ClusterState,
 ): readonly Effect[] {

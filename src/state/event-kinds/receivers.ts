@@ -27,7 +27,7 @@ export function toAgent(state: ClusterState, agentId: AgentId, message: AgentMes
   return isConnected(state.agents.get(agentId)) ? [{ to: "agent", agentId, message }] : NO_EFFECTS;
 }
 
-export function updateOf(
+export function toUpdateEvent(
   event: Pick<EventOf<"TaskRefused">, "taskId" | "agentId"> & { status: TaskStatus },
 ): FrameworkEvent {
   return { kind: "update", status: event.status, taskId: event.taskId, agentId: event.agentId };

@@ -1,6 +1,6 @@
 // Key-value store events.
-import { userRequestText } from "../../kernel/user-request.ts";
-import type { Keeper } from "../checkpoint/keeper.ts";
+import { formatUserRequest } from "../../kernel/user-request.ts";
+import type { CopyOnWrite } from "../checkpoint/keeper.ts";
 import type { Effect } from "../effects.ts";
 import type { StoreChanged } from "../events.ts";
 import { storeAdopted, storeChanged, storeRemoved } from "../evolve/stores.ts";
@@ -9,46 +9,46 @@ import { changeIdOf, type StoreName, type StoreValue, storeIdOf } from "../store
 import type { EventKinds } from "./event-kind.ts";
 
 /** The maximum number of keys listed in a description; the rest are counted. */
-const KEYS_SHOWN_MAX = 8;
-const VALUE_CHARACTERS_SHOWN_MAX = 80;
+const KEYS_LISTED_MAX = 8;
+const VALUE_PREVIEW_CHARACTERS_MAX = 80;
 
 export const STORE_EVENTS = {
   StoreChanged: {
     since: 5,
     evolve: storeChanged,
-    keep: keepStore,
+    preserve: preserveStore,
     effects: changedEffects,
     text: ({ store, put, deleted, onBehalfOf }) =>
       [
-        `${shownName(store)}:`,
-        ...(onBehalfOf === undefined ? [] : [`[${onBehalfOf.map(userRequestText).join("; ")}]`]),
-        ...(put.length === 0 ? [] : [`put ${shownList(put.map(valueText))}`]),
-        ...(deleted.length === 0 ? [] : [`delete ${shownList(deleted)}`]),
+        `${formatStoreName(store)}:`,
+        ...(onBehalfOf === undefined ? [] : [`[${onBehalfOf.map(formatUserRequest).join("; ")}]`]),
+        ...(put.length === 0 ? [] : [`put ${formatList(put.map(valueText))}`]),
+        ...(deleted.length === 0 ? [] : [`delete ${formatList(deleted)}`]),
       ].join(" "),
   },
   StoreRemoved: {
     since: 5,
     evolve: storeRemoved,
-    keep: keepStore,
+    preserve: preserveStore,
     effects: (event) => [{ to: "watchers", storeId: storeIdOf(event.store), change: null }],
-    text: ({ store }) => shownName(store),
+    text: ({ store }) => formatStoreName(store),
   },
   StoreAdopted: {
     since: 5,
     evolve: storeAdopted,
-    keep: keepStore,
+    preserve: preserveStore,
     effects: ({ store }) =>
       [store, { ...store, owner: "" }].map((each) => ({
         to: "watchers",
         storeId: storeIdOf(each),
         change: null,
       })),
-    text: ({ store }) => shownName(store),
+    text: ({ store }) => formatStoreName(store),
   },
 } satisfies Partial<EventKinds>;
 
-function keepStore(keep: Keeper, event: { readonly store: StoreName }): void {
-  keep.store(storeIdOf(event.store));
+function preserveStore(cow: CopyOnWrite, event: { readonly store: StoreName }): void {
+  cow.store(storeIdOf(event.store));
 }
 
 function changedEffects({ store, changeId }: StoreChanged, state: ClusterState): readonly Effect[] {
@@ -57,17 +57,17 @@ function changedEffects({ store, changeId }: StoreChanged, state: ClusterState):
   return [{ to: "watchers", storeId, change }];
 }
 
-function shownName({ owner, name }: StoreName): string {
+function formatStoreName({ owner, name }: StoreName): string {
   return owner === "" ? name : `${name} of ${owner}`;
 }
 
 function valueText({ key, value, secret }: StoreValue): string {
   if (secret === true) return `${key} (secret)`;
-  const isCut = value.length > VALUE_CHARACTERS_SHOWN_MAX;
-  return `${key} = ${JSON.stringify(isCut ? `${value.slice(0, VALUE_CHARACTERS_SHOWN_MAX)}…` : value)}`;
+  const isTruncated = value.length > VALUE_PREVIEW_CHARACTERS_MAX;
+  return `${key} = ${JSON.stringify(isTruncated ? `${value.slice(0, VALUE_PREVIEW_CHARACTERS_MAX)}…` : value)}`;
 }
 
-function shownList(texts: readonly string[]): string {
-  const more = texts.length - KEYS_SHOWN_MAX;
-  return `${texts.slice(0, KEYS_SHOWN_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+function formatList(texts: readonly string[]): string {
+  const more = texts.length - KEYS_LISTED_MAX;
+  return `${texts.slice(0, KEYS_LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

@@ -1,7 +1,7 @@
 // Task events.
-import { format, sum } from "../../allocator/index.ts";
+import { formatResources, sum } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
-import type { Keeper } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/keeper.ts";
 import type { AgentMessage, Effect } from "../effects.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched } from "../events.ts";
 import {
@@ -17,43 +17,43 @@ import { UNREACHABLE_TASKS_MAX } from "../limits.ts";
 import { findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, Opaque, Task, TaskStatus } from "../model.ts";
 import { isTerminal } from "../statuses.ts";
-import { changesNothing, type EventKinds, keepNothing } from "./event-kind.ts";
-import { NO_EFFECTS, toAgent, toFramework, updateOf } from "./receivers.ts";
+import { changesNothing, type EventKinds, preserveNothing } from "./event-kind.ts";
+import { NO_EFFECTS, toAgent, toFramework, toUpdateEvent } from "./receivers.ts";
 import { quote } from "./texts.ts";
 
 export const TASK_EVENTS = {
   TaskLaunched: {
     since: 1,
     evolve: (state, event, wall) => taskLaunched(state, event, wall),
-    keep: keepLaunched,
+    preserve: preserveLaunched,
     effects: launchedEffects,
-    text: (e) => `${taskText(e)} with ${format(e.resources)}${executorText(e)}`,
+    text: (e) => `${taskText(e)} with ${formatResources(e.resources)}${executorText(e)}`,
   },
   TaskGroupLaunched: {
     since: 5,
     evolve: taskGroupLaunched,
-    keep: keepLaunched,
+    preserve: preserveLaunched,
     effects: groupLaunchedEffects,
     text: ({ tasks, ...e }) => {
       const taskId = tasks.map((task) => task.taskId).join(", ");
       const all = sum(tasks.map(({ resources }) => resources));
-      return `${taskText({ ...e, taskId })} with ${format(all)}${executorText(e)}`;
+      return `${taskText({ ...e, taskId })} with ${formatResources(all)}${executorText(e)}`;
     },
   },
   TaskRefused: {
     since: 1,
     evolve: changesNothing,
-    keep: keepNothing,
-    effects: (event, state) => toFramework(state, event.frameworkId, updateOf(event)),
+    preserve: preserveNothing,
+    effects: (event, state) => toFramework(state, event.frameworkId, toUpdateEvent(event)),
     text: (e) => `${taskText(e)} ${statusText(e.status)}`,
   },
   TaskStatusUpdated: {
     since: 1,
     evolve: taskStatusUpdated,
-    keep: (keep, { frameworkId, taskId, status, latestState }) => {
-      keepTask(keep, frameworkId, taskId, (framework, task) => {
-        if (isTerminal(task.state) || isTerminal(latestState)) keep.released(task);
-        if (status.uuid === null && isTerminal(status.state)) keep.completed(framework, task);
+    preserve: (cow, { frameworkId, taskId, status, latestState }) => {
+      preserveTask(cow, frameworkId, taskId, (framework, task) => {
+        if (isTerminal(task.state) || isTerminal(latestState)) cow.released(task);
+        if (status.uuid === null && isTerminal(status.state)) cow.completed(framework, task);
       });
     },
     effects: statusEffects,
@@ -63,14 +63,14 @@ export const TASK_EVENTS = {
   TaskUnreachable: {
     since: 1,
     evolve: taskUnreachable,
-    keep: (keep, { frameworkId, taskId }) => {
-      keepTask(keep, frameworkId, taskId, (framework, task) => {
-        keep.released(task);
-        keep.tasksOf(framework);
-        keep.unreachableTasksOf(framework);
+    preserve: (cow, { frameworkId, taskId }) => {
+      preserveTask(cow, frameworkId, taskId, (framework, task) => {
+        cow.released(task);
+        cow.tasksOf(framework);
+        cow.unreachableTasksOf(framework);
         if (framework.unreachableTasks.size < UNREACHABLE_TASKS_MAX) return;
         for (const oldest of framework.unreachableTasks.values()) {
-          keep.completed(framework, oldest);
+          cow.completed(framework, oldest);
           return;
         }
       });
@@ -81,11 +81,11 @@ export const TASK_EVENTS = {
   TaskRecovered: {
     since: 1,
     evolve: taskRecovered,
-    keep: (keep, { frameworkId, taskId }) => {
-      keepTask(keep, frameworkId, taskId, (framework, task) => {
-        keep.released(task);
-        keep.tasksOf(framework);
-        keep.unreachableTasksOf(framework);
+    preserve: (cow, { frameworkId, taskId }) => {
+      preserveTask(cow, frameworkId, taskId, (framework, task) => {
+        cow.released(task);
+        cow.tasksOf(framework);
+        cow.unreachableTasksOf(framework);
       });
     },
     effects: statusEffects,
@@ -94,10 +94,10 @@ export const TASK_EVENTS = {
   TaskStatusAcknowledged: {
     since: 1,
     evolve: taskStatusAcknowledged,
-    keep: (keep, { frameworkId, taskId }) => {
-      keepTask(keep, frameworkId, taskId, (framework, task) => {
-        const told = task.unacknowledged?.state;
-        if (told !== undefined && isTerminal(told)) keep.completed(framework, task);
+    preserve: (cow, { frameworkId, taskId }) => {
+      preserveTask(cow, frameworkId, taskId, (framework, task) => {
+        const sentState = task.unacknowledged?.state;
+        if (sentState !== undefined && isTerminal(sentState)) cow.completed(framework, task);
       });
     },
     effects: acknowledgedEffects,
@@ -106,7 +106,7 @@ export const TASK_EVENTS = {
   TaskKillRequested: {
     since: 1,
     evolve: taskKillRequested,
-    keep: (keep, { frameworkId, taskId }) => keepTask(keep, frameworkId, taskId),
+    preserve: (cow, { frameworkId, taskId }) => preserveTask(cow, frameworkId, taskId),
     effects: killRequestedEffects,
     text: taskText,
   },
@@ -116,7 +116,7 @@ function launchedEffects(event: TaskLaunched, state: ClusterState): readonly Eff
   const { frameworkId, taskId, agentId } = event;
   const task = findTask(state, frameworkId, taskId);
   if (task === undefined) return NO_EFFECTS;
-  return [...toAgent(state, agentId, runOf(frameworkOf(state, frameworkId), task)), taskAdded(task)];
+  return [...toAgent(state, agentId, toRunMessage(frameworkOf(state, frameworkId), task)), taskAdded(task)];
 }
 
 function taskAdded({ frameworkId, id, ...task }: Task): Effect {
@@ -140,7 +140,7 @@ function groupLaunchedEffects(event: TaskGroupLaunched, state: ClusterState): re
   return [...toAgent(state, agentId, message), ...tasks.map(taskAdded)];
 }
 
-export function runOf(framework: Framework, task: Task): AgentMessage {
+export function toRunMessage(framework: Framework, task: Task): AgentMessage {
   const { wire, role } = task;
   return { kind: "run", frameworkId: framework.id, framework: framework.spec, task: wire, role };
 }
@@ -148,7 +148,7 @@ export function runOf(framework: Framework, task: Task): AgentMessage {
 /**
  * Resends a group to an agent that received none of its tasks. The agent knows whether the executor is already running.
  */
-export function runGroupOf(framework: Framework, tasks: readonly Task[]): readonly AgentMessage[] {
+export function toRunGroupMessages(framework: Framework, tasks: readonly Task[]): readonly AgentMessage[] {
   const [first] = tasks;
   if (first === undefined || first.executorId === null) return [];
   const executor = findExecutor(framework, first.agentId, first.executorId);
@@ -172,8 +172,8 @@ function statusEffects(
 ): readonly Effect[] {
   const { frameworkId, taskId, agentId, status } = event;
   const name = findTask(state, frameworkId, taskId)?.state ?? status.state;
-  const told = { kind: "task-updated", frameworkId, taskId, agentId, status, state: name } as const;
-  return [...toFramework(state, frameworkId, updateOf(event)), { to: "operators", event: told }];
+  const updated = { kind: "task-updated", frameworkId, taskId, agentId, status, state: name } as const;
+  return [...toFramework(state, frameworkId, toUpdateEvent(event)), { to: "operators", event: updated }];
 }
 
 function acknowledgedEffects(
@@ -189,30 +189,30 @@ function killRequestedEffects(event: EventOf<"TaskKillRequested">, state: Cluste
   return toAgent(state, agentId, { kind: "kill", frameworkId, taskId, policy });
 }
 
-function keepLaunched(
-  keep: Keeper,
+function preserveLaunched(
+  cow: CopyOnWrite,
   { frameworkId, agentId, role, executor }: EventOf<"TaskLaunched"> | EventOf<"TaskGroupLaunched">,
 ): void {
-  const framework = keep.state.frameworks.get(frameworkId);
-  const agent = keep.state.agents.get(agentId);
+  const framework = cow.state.frameworks.get(frameworkId);
+  const agent = cow.state.agents.get(agentId);
   if (framework === undefined || agent === undefined) return;
-  if (executor !== null && executor.starts !== null) keep.executors(framework, agent);
-  keep.allocator.holding(frameworkId, role, agentId);
-  keep.tasksOf(framework);
-  keep.tasksOn(agent);
+  if (executor !== null && executor.starts !== null) cow.executors(framework, agent);
+  cow.allocator.holding(frameworkId, role, agentId);
+  cow.tasksOf(framework);
+  cow.tasksOn(agent);
 }
 
-function keepTask(
-  keep: Keeper,
+function preserveTask(
+  cow: CopyOnWrite,
   frameworkId: FrameworkId,
   taskId: Task["id"],
-  more?: (framework: Framework, task: Task) => void,
+  preserveMore?: (framework: Framework, task: Task) => void,
 ): void {
-  const framework = keep.state.frameworks.get(frameworkId);
-  const task = findTask(keep.state, frameworkId, taskId);
+  const framework = cow.state.frameworks.get(frameworkId);
+  const task = findTask(cow.state, frameworkId, taskId);
   if (framework === undefined || task === undefined) return;
-  keep.task(framework, task);
-  more?.(framework, task);
+  cow.task(framework, task);
+  preserveMore?.(framework, task);
 }
 
 function taskText(event: {
@@ -226,8 +226,8 @@ function taskText(event: {
 function statusText({ state, uuid, wire }: TaskStatus): string {
   const { reason, message } = fieldsOf(wire);
   const why = typeof reason === "string" ? ` ${reason}` : "";
-  const said = typeof message === "string" && message !== "" ? ` ${quote(message)}` : "";
-  return `${state}${why}${said}${uuid === null ? " (by the master)" : ""}`;
+  const quoted = typeof message === "string" && message !== "" ? ` ${quote(message)}` : "";
+  return `${state}${why}${quoted}${uuid === null ? " (by the master)" : ""}`;
 }
 
 /** Returns no fields for an encoded status. Decode it first to include them in the description. */
@@ -241,5 +241,5 @@ function executorText({
   if (executor === null) return "";
   return executor.starts === null
     ? `, executor ${executor.executorId}`
-    : `, starts executor ${executor.executorId} with ${format(executor.starts.resources)}`;
+    : `, starts executor ${executor.executorId} with ${formatResources(executor.starts.resources)}`;
 }

@@ -3,7 +3,7 @@ import type { Millis } from "../../kernel/ids.ts";
 import type { RecordedPolicy } from "../policy.ts";
 
 /** Longer list-valued settings are printed as a count. */
-const ITEMS_SHOWN_MAX = 16;
+const ITEMS_LISTED_MAX = 16;
 
 /** Prints raw milliseconds since the epoch, because the core has no date formatting. */
 export function timeText(millis: number): string {
@@ -25,13 +25,13 @@ export function settingsText(settings: RecordedPolicy): string {
 
 /** Formats the value as JSON, or as a count if it is a long list. */
 function settingText([name, value]: readonly [string, unknown]): string {
-  const isLong = Array.isArray(value) && value.length > ITEMS_SHOWN_MAX;
+  const isLong = Array.isArray(value) && value.length > ITEMS_LISTED_MAX;
   return `${name} ${isLong ? `(${value.length} items)` : JSON.stringify(value)}`;
 }
 
-export function refusalOnWall<E extends { readonly refuseUntil: Millis | null }>(
+export function refuseUntilOnWallClock<E extends { readonly refuseUntil: Millis | null }>(
   event: E,
-  shown: (moment: Millis) => Millis,
+  toWall: (time: Millis) => Millis,
 ): E {
-  return event.refuseUntil === null ? event : { ...event, refuseUntil: shown(event.refuseUntil) };
+  return event.refuseUntil === null ? event : { ...event, refuseUntil: toWall(event.refuseUntil) };
 }

@@ -12,19 +12,19 @@ import {
 } from "../../allocator/index.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
-import { conversionsAfter, totalOf } from "../agent-resources.ts";
+import { addConversion, agentTotal } from "../agent-resources.ts";
 import type { AgentReregistered, EventOf, ExecutorRef } from "../events.ts";
 import { GONE_AGENTS_MAX } from "../limits.ts";
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
-import { plannedFor } from "../machines.ts";
+import { findMaintenance } from "../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../model.ts";
-import { firstPairs, keepNewest } from "../pairs.ts";
+import { evictOldest, firstPairs } from "../pairs.ts";
 import { volumesAfter } from "../volumes.ts";
 import { isOfferable } from "./availability.ts";
-import { holdExecutors, releaseExecutors, removeExecutor } from "./executors.ts";
-import { noteMachine } from "./inverse-offers.ts";
-import { forgetOperations, keepFinished } from "./operations.ts";
-import { complete } from "./tasks.ts";
+import { reallocateExecutors, releaseExecutors, removeExecutor } from "./executors.ts";
+import { syncAgentMaintenance } from "./inverse-offers.ts";
+import { removeOperations, trackFinishedOperation } from "./operations.ts";
+import { completeTask } from "./tasks.ts";
 
 export function agentRegistered(
   state: ClusterState,
@@ -46,30 +46,30 @@ export function agentRegistered(
   addAgent(state.allocator, event.agentId, event.spec.resources);
   setAgentActive(state.allocator, event.agentId, true);
   setAgentRemote(state.allocator, event.agentId, isRemote(state, event.spec));
-  noteMachine(state, agentOf(state, event.agentId), plannedFor(state, event.spec));
+  syncAgentMaintenance(state, agentOf(state, event.agentId), findMaintenance(state, event.spec));
 }
 
 export function agentReregistered(state: ClusterState, event: AgentReregistered, wall: WallMillis): void {
   const agent = agentOf(state, event.agentId);
-  loseExecutors(state, agent, event.lostExecutors);
-  const before = totalOf(agent);
+  removeLostExecutors(state, agent, event.lostExecutors);
+  const before = agentTotal(agent);
   agent.spec = event.spec;
   agent.connection = { kind: "connected", connectionId: event.connectionId };
   agent.reregisteredAt = wall;
   state.absentAgents.delete(agent.id);
-  if (!equal(before, totalOf(agent))) updateAgent(state.allocator, agent.id, totalOf(agent));
+  if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, agentTotal(agent));
   if (event.attributesChanged === true) clearFiltersOfAgent(state.allocator, agent.id);
-  holdExecutors(state, agent);
+  reallocateExecutors(state, agent);
   setAgentActive(state.allocator, agent.id, isOfferable(agent));
   setAgentRemote(state.allocator, agent.id, isRemote(state, event.spec));
-  noteMachine(state, agent, plannedFor(state, agent.spec));
+  syncAgentMaintenance(state, agent, findMaintenance(state, agent.spec));
 }
 
 /** An agent is remote if its region differs from the leader's. An agent without a domain is local. */
 export function isRemote({ leader }: ClusterState, { facts }: AgentSpec): boolean {
   const region = facts?.region ?? null;
-  const own = leader?.domain?.region ?? null;
-  return region !== null && own !== null && region !== own;
+  const leaderRegion = leader?.domain?.region ?? null;
+  return region !== null && leaderRegion !== null && region !== leaderRegion;
 }
 
 /** Call after a leader change, because the new leader may be in another region. */
@@ -80,10 +80,10 @@ export function refreshRemote(state: ClusterState): void {
 }
 
 export function agentCorrected(state: ClusterState, event: EventOf<"AgentCorrected">): void {
-  loseExecutors(state, agentOf(state, event.agentId), event.lostExecutors);
+  removeLostExecutors(state, agentOf(state, event.agentId), event.lostExecutors);
 }
 
-function loseExecutors(state: ClusterState, agent: Agent, lost: readonly ExecutorRef[]): void {
+function removeLostExecutors(state: ClusterState, agent: Agent, lost: readonly ExecutorRef[]): void {
   for (const { frameworkId, executorId } of lost) {
     removeExecutor(state, frameworkOf(state, frameworkId), agent.id, executorId);
   }
@@ -126,7 +126,7 @@ export function agentResourcesConverted(
   assert(contains(availableOn(state.allocator, agentId), consumed), "the resources to convert are not free", {
     agentId,
   });
-  const conversions = conversionsAfter(agent.conversions, consumed, converted);
+  const conversions = addConversion(agent.conversions, consumed, converted);
   if (conversions === undefined) delete agent.conversions;
   else agent.conversions = conversions;
   const volumes = volumesAfter(agent.volumes, consumed, converted, state.eventCount);
@@ -134,17 +134,17 @@ export function agentResourcesConverted(
     agent.volumes = volumes;
     agent.volumesAt = state.eventCount;
   }
-  updateAgent(state.allocator, agentId, totalOf(agent));
-  keepFinished(state, event);
+  updateAgent(state.allocator, agentId, agentTotal(agent));
+  trackFinishedOperation(state, event);
 }
 
 export function agentHistoryForgotten(state: ClusterState, event: EventOf<"AgentHistoryForgotten">): void {
-  forget(state, agentOf(state, event.agentId), event.tasks, event.executors);
+  pruneHistory(state, agentOf(state, event.agentId), event.tasks, event.executors);
 }
 
-function forget(state: ClusterState, agent: Agent, tasks: number, executors: number): void {
+function pruneHistory(state: ClusterState, agent: Agent, tasks: number, executors: number): void {
   for (const [frameworkId, taskId] of firstPairs(agent.tasks, tasks)) {
-    complete(state, frameworkOf(state, frameworkId), taskOf(state, frameworkId, taskId));
+    completeTask(state, frameworkOf(state, frameworkId), taskOf(state, frameworkId, taskId));
   }
   for (const [frameworkId, executorId] of firstPairs(agent.executors, executors)) {
     removeExecutor(state, frameworkOf(state, frameworkId), agent.id, executorId);
@@ -155,14 +155,14 @@ function forget(state: ClusterState, agent: Agent, tasks: number, executors: num
 export function agentRemoved(state: ClusterState, event: EventOf<"AgentRemoved">, wall: WallMillis): void {
   const agent = agentOf(state, event.agentId);
   assert(agent.offers.size === 0, "an agent with offers is removed", { agentId: agent.id });
-  forget(state, agent, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
+  pruneHistory(state, agent, Number.POSITIVE_INFINITY, Number.POSITIVE_INFINITY);
   removeAgent(state.allocator, agent.id);
-  forgetOperations(state, { agentId: agent.id });
+  removeOperations(state, { agentId: agent.id });
   state.agents.delete(agent.id);
   state.absentAgents.delete(agent.id);
   state.draining.delete(agent.id);
   state.maintenance.inverse.delete(agent.id);
   if (event.cause === "expired") return;
   state.goneAgents.set(agent.id, { at: wall, cause: event.cause });
-  keepNewest(state.goneAgents, GONE_AGENTS_MAX);
+  evictOldest(state.goneAgents, GONE_AGENTS_MAX);
 }

@@ -1,12 +1,12 @@
 // Applies agent deactivation, draining and machine maintenance events.
 import { setAgentActive } from "../../allocator/index.ts";
-import { assert, present } from "../../kernel/assert.ts";
+import { assert, assertDefined } from "../../kernel/assert.ts";
 import type { AgentId, WallMillis } from "../../kernel/ids.ts";
 import type { EventOf } from "../events.ts";
 import { agentOf, isConnected } from "../lookups.ts";
 import { machineKey } from "../machines.ts";
 import type { Agent, ClusterState, Deactivation, Machine } from "../model.ts";
-import { noteMachines } from "./inverse-offers.ts";
+import { syncMaintenance } from "./inverse-offers.ts";
 
 /** An agent can be offered if it is connected and not deactivated. */
 export function isOfferable(agent: Agent): boolean {
@@ -35,7 +35,10 @@ export function agentDrainStarted(
 export function agentDrained(state: ClusterState, { agentId }: EventOf<"AgentDrained">): void {
   const agent = agentOf(state, agentId);
   const { deactivation } = agent;
-  const drain = present(deactivation?.drain ?? undefined, "AgentDrained for an agent that is not draining");
+  const drain = assertDefined(
+    deactivation?.drain ?? undefined,
+    "AgentDrained for an agent that is not draining",
+  );
   assert(agent.tasks.size === 0, "an agent with tasks is drained", { agentId });
   agent.deactivation = { since: deactivation?.since ?? drain.since, drain: { ...drain, state: "drained" } };
   state.draining.delete(agentId);
@@ -69,7 +72,7 @@ export function maintenanceScheduled(
   }
   state.maintenance.windows = windows;
   state.maintenance.machines = machines;
-  noteMachines(state, before);
+  syncMaintenance(state, before);
 }
 
 export function maintenanceStarted(
@@ -78,7 +81,7 @@ export function maintenanceStarted(
 ): void {
   for (const id of event.machines) {
     const key = machineKey(id);
-    const machine = present(
+    const machine = assertDefined(
       machines.get(key),
       "MaintenanceStarted for a machine that is not in the schedule",
       { key },
@@ -97,5 +100,5 @@ export function maintenanceStopped(state: ClusterState, event: EventOf<"Maintena
     unavailability,
   }));
   maintenance.windows = windows.filter(({ machines }) => machines.length > 0);
-  noteMachines(state, before);
+  syncMaintenance(state, before);
 }

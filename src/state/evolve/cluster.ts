@@ -1,5 +1,5 @@
 // Applies cluster-wide events: bootstrap, leader election, policy, log format and digests.
-import { keepWaiting } from "../../allocator/index.ts";
+import { setWaitTracking } from "../../allocator/index.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
 import type { EventOf, LeaderElected } from "../events.ts";
@@ -8,8 +8,8 @@ import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { withChanges } from "../policy.ts";
 import { disconnectAgent, refreshRemote } from "./agents.ts";
-import { disconnect, refreshTerms } from "./frameworks.ts";
-import { dropAllAsked } from "./inverse-offers.ts";
+import { disconnectFramework, refreshTerms } from "./frameworks.ts";
+import { dropAllInverseOffers } from "./inverse-offers.ts";
 
 export function clusterFounded(state: ClusterState, event: EventOf<"ClusterFounded">): void {
   assert(state.clusterId === null, "the cluster is bootstrapped twice", { clusterId: event.clusterId });
@@ -25,9 +25,9 @@ export function leaderElected(state: ClusterState, event: LeaderElected, wall: W
     const { connection, spec } = framework;
     const own =
       connection.kind === "disconnected" ? connection.deadline : after(state.time, spec.failoverTimeoutMs);
-    disconnect(state, framework, wall, Math.max(own, event.frameworkDeadline) as Millis);
+    disconnectFramework(state, framework, wall, Math.max(own, event.frameworkDeadline) as Millis);
   }
-  dropAllAsked(state);
+  dropAllInverseOffers(state);
   for (const agent of state.agents.values()) {
     if (agent.connection.kind === "unreachable") continue;
     disconnectAgent(state, agent, wall, event.agentDeadline);
@@ -38,7 +38,7 @@ export function policyChanged(state: ClusterState, { changes }: EventOf<"PolicyC
   const before = state.policy.optimisticAfterMs !== null;
   state.policy = withChanges(state.policy, changes);
   const isOptimistic = state.policy.optimisticAfterMs !== null;
-  if (isOptimistic !== before) keepWaiting(state.allocator, isOptimistic, state.time);
+  if (isOptimistic !== before) setWaitTracking(state.allocator, isOptimistic, state.time);
   if (changes.filterGpuResources !== undefined) refreshTerms(state);
 }
 

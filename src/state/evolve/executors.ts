@@ -1,5 +1,5 @@
 // Tracks custom executors, which hold their own resources from their first task's launch until they exit.
-import { allocateTo, recover } from "../../allocator/index.ts";
+import { allocateTo, recoverResources } from "../../allocator/index.ts";
 import type { AgentId, ExecutorId } from "../../kernel/ids.ts";
 import type { ExecutorExited, TaskLaunched } from "../events.ts";
 import { agentOf, findExecutor, frameworkOf } from "../lookups.ts";
@@ -35,7 +35,7 @@ export function removeExecutor(
 ): void {
   const executor = findExecutor(framework, agentId, executorId);
   if (executor === undefined) return;
-  letGo(state, framework, executor);
+  releaseExecutor(state, framework, executor);
   deletePair(framework.executors, agentId, executorId);
   const agent = state.agents.get(agentId);
   if (agent !== undefined) deletePair(agent.executors, framework.id, executorId);
@@ -43,11 +43,11 @@ export function removeExecutor(
 
 /** Frees the executors' resources when the agent becomes unreachable. The executors may return. */
 export function releaseExecutors(state: ClusterState, agent: Agent): void {
-  for (const [framework, executor] of executorsOn(state, agent)) letGo(state, framework, executor);
+  for (const [framework, executor] of executorsOn(state, agent)) releaseExecutor(state, framework, executor);
 }
 
 /** Reallocates the executors' resources when the agent reregisters. */
-export function holdExecutors(state: ClusterState, agent: Agent): void {
+export function reallocateExecutors(state: ClusterState, agent: Agent): void {
   for (const [framework, executor] of executorsOn(state, agent)) {
     if (executor.holdsResources) continue;
     executor.holdsResources = true;
@@ -55,10 +55,10 @@ export function holdExecutors(state: ClusterState, agent: Agent): void {
   }
 }
 
-function letGo(state: ClusterState, framework: Framework, executor: Executor): void {
+function releaseExecutor(state: ClusterState, framework: Framework, executor: Executor): void {
   if (!executor.holdsResources) return;
   executor.holdsResources = false;
-  recover(state.allocator, framework.id, executor.role, executor.agentId, executor.resources);
+  recoverResources(state.allocator, framework.id, executor.role, executor.agentId, executor.resources);
 }
 
 export function* executorsOn(state: ClusterState, agent: Agent): Generator<[Framework, Executor]> {

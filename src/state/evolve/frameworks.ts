@@ -1,9 +1,9 @@
 // Applies framework events: subscribed, suppressed, disconnected, removed.
 import {
   addFramework,
-  beginWaiting as beginWaitingIn,
+  startWaitTimers as beginWaitingIn,
   clearFilters,
-  type FrameworkTerms,
+  type FrameworkSettings,
   removeFramework,
   revive,
   setFrameworkActive,
@@ -16,20 +16,24 @@ import type { EventOf, FrameworkRemoved, FrameworkSubscribed, FrameworkUpdated }
 import { COMPLETED_FRAMEWORKS_MAX } from "../limits.ts";
 import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, OfferConstraints } from "../model.ts";
-import { keepNewest, pairsOf } from "../pairs.ts";
+import { evictOldest, pairsOf } from "../pairs.ts";
 import { isTerminal, statusOfTask } from "../statuses.ts";
 import { removeExecutor } from "./executors.ts";
-import { askAnew, dropAsked, forgetAnswers } from "./inverse-offers.ts";
+import {
+  clearInverseOfferFilters,
+  dropInverseOffers,
+  removeInverseOfferResponses,
+} from "./inverse-offers.ts";
 import { removeOffers } from "./offers.ts";
-import { forgetOperations } from "./operations.ts";
-import { complete, tell } from "./tasks.ts";
+import { removeOperations } from "./operations.ts";
+import { completeTask, recordStatus } from "./tasks.ts";
 
 export function frameworkSubscribed(state: ClusterState, event: FrameworkSubscribed, wall: WallMillis): void {
   if (event.minted) state.minted.frameworks += 1;
   const known = state.frameworks.get(event.frameworkId);
   if (known === undefined) addNew(state, event, wall);
-  else subscribeAgain(state, known, event, wall);
-  beginWaiting(state, event.frameworkId);
+  else resubscribe(state, known, event, wall);
+  startWaitTimers(state, event.frameworkId);
 }
 
 /** Retains filters, except in the roles that the framework left. */
@@ -37,9 +41,9 @@ export function frameworkUpdated(state: ClusterState, event: FrameworkUpdated): 
   const framework = frameworkOf(state, event.frameworkId);
   framework.spec = event.spec;
   framework.suppressedRoles = [...event.suppressedRoles];
-  constrain(framework, event.offerConstraints);
+  setOfferConstraints(framework, event.offerConstraints);
   updateFramework(state.allocator, framework.id, termsOf(state, event));
-  beginWaiting(state, framework.id);
+  startWaitTimers(state, framework.id);
 }
 
 export function frameworkDisconnected(
@@ -49,21 +53,21 @@ export function frameworkDisconnected(
 ): void {
   const framework = frameworkOf(state, event.frameworkId);
   clearFilters(state.allocator, framework.id, null);
-  disconnect(state, framework, wall, event.deadline);
+  disconnectFramework(state, framework, wall, event.deadline);
 }
 
 /**
  * Removes the framework's offers and deactivates it. Filters are retained, because the cause may be just a leader
  * change.
  */
-export function disconnect(
+export function disconnectFramework(
   state: ClusterState,
   framework: Framework,
   wall: WallMillis,
   deadline: Millis,
 ): void {
   removeOffers(state, framework.offers.keys());
-  dropAsked(state, framework.id);
+  dropInverseOffers(state, framework.id);
   const { connection } = framework;
   const since = connection.kind === "disconnected" ? connection.since : wall;
   framework.connection = { kind: "disconnected", since, deadline };
@@ -79,22 +83,25 @@ export function frameworkRemoved(state: ClusterState, event: FrameworkRemoved, w
     if (!isTerminal(task.state)) {
       task.state = "TASK_KILLED";
       const message = "Framework has been removed";
-      tell(task, statusOfTask(task, { state: task.state, reason: "FRAMEWORK_REMOVED", message }, wall));
+      recordStatus(
+        task,
+        statusOfTask(task, { state: task.state, reason: "FRAMEWORK_REMOVED", message }, wall),
+      );
     }
-    complete(state, framework, task);
+    completeTask(state, framework, task);
   }
   for (const [agentId, executorId] of [...pairsOf(framework.executors)]) {
     removeExecutor(state, framework, agentId, executorId);
   }
   removeFramework(state.allocator, framework.id);
-  forgetAnswers(state, framework.id);
-  forgetOperations(state, { frameworkId: framework.id });
+  removeInverseOfferResponses(state, framework.id);
+  removeOperations(state, { frameworkId: framework.id });
   framework.connection = { kind: "completed", at: wall };
   framework.unregisteredAt = wall;
   state.absentFrameworks.delete(framework.id);
   state.frameworks.delete(framework.id);
   state.completedFrameworks.set(framework.id, framework);
-  keepNewest(state.completedFrameworks, COMPLETED_FRAMEWORKS_MAX);
+  evictOldest(state.completedFrameworks, COMPLETED_FRAMEWORKS_MAX);
 }
 
 export function frameworkSuppressed(state: ClusterState, event: EventOf<"FrameworkSuppressed">): void {
@@ -109,12 +116,12 @@ export function frameworkRevived(state: ClusterState, event: EventOf<"FrameworkR
   framework.suppressedRoles = framework.suppressedRoles.filter((role) => !event.roles.includes(role));
   for (const role of event.roles) clearFilters(state.allocator, framework.id, role);
   revive(state.allocator, framework.id, event.roles);
-  askAnew(state, framework.id);
-  beginWaiting(state, framework.id);
+  clearInverseOfferFilters(state, framework.id);
+  startWaitTimers(state, framework.id);
 }
 
 /** Starts the wait timers of the framework's clients that now want offers. */
-function beginWaiting(state: ClusterState, frameworkId: FrameworkId): void {
+function startWaitTimers(state: ClusterState, frameworkId: FrameworkId): void {
   if (state.policy.optimisticAfterMs !== null) beginWaitingIn(state.allocator, frameworkId, state.time);
 }
 
@@ -139,27 +146,27 @@ function addNew(state: ClusterState, event: FrameworkSubscribed, wall: WallMilli
 }
 
 /** The previous stream's offers are discarded, not rescinded. */
-function subscribeAgain(
+function resubscribe(
   state: ClusterState,
   framework: Framework,
   event: FrameworkSubscribed,
   wall: WallMillis,
 ): void {
   removeOffers(state, framework.offers.keys());
-  dropAsked(state, framework.id);
+  dropInverseOffers(state, framework.id);
   if (framework.connection.kind === "connected") clearFilters(state.allocator, framework.id, null);
   framework.spec = event.spec;
   framework.connection = { kind: "connected", streamId: event.streamId };
   framework.reregisteredAt = wall;
   framework.suppressedRoles = [...event.suppressedRoles];
-  constrain(framework, event.offerConstraints);
+  setOfferConstraints(framework, event.offerConstraints);
   state.absentFrameworks.delete(framework.id);
   updateFramework(state.allocator, framework.id, termsOf(state, event));
   setFrameworkActive(state.allocator, framework.id, true);
 }
 
 /** Keeps the existing object if the constraints are equal, so that cached results stay valid. */
-function constrain(framework: Framework, constraints: OfferConstraints | undefined): void {
+function setOfferConstraints(framework: Framework, constraints: OfferConstraints | undefined): void {
   if (constraints === undefined) delete framework.offerConstraints;
   else if (JSON.stringify(framework.offerConstraints) !== JSON.stringify(constraints)) {
     framework.offerConstraints = constraints;
@@ -177,7 +184,7 @@ export function refreshTerms(state: ClusterState): void {
 function termsOf(
   { policy }: ClusterState,
   { spec, suppressedRoles }: Pick<FrameworkSubscribed, "spec" | "suppressedRoles">,
-): FrameworkTerms {
+): FrameworkSettings {
   return {
     roles: spec.roles,
     suppressed: suppressedRoles,

@@ -1,6 +1,6 @@
 // Applies offer events. Offered resources count as allocated unless the offer is optimistic.
-import { addFilter, allocateTo, recover, waitAnew } from "../../allocator/index.ts";
-import { present } from "../../kernel/assert.ts";
+import { addFilter, allocateTo, recoverResources, restartWaitTimer } from "../../allocator/index.ts";
+import { assertDefined } from "../../kernel/assert.ts";
 import type { OfferId } from "../../kernel/ids.ts";
 import type { EventOf } from "../events.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
@@ -49,12 +49,13 @@ export function removeOffers(state: ClusterState, offerIds: Iterable<OfferId>): 
 }
 
 function removeOffer(state: ClusterState, offerId: OfferId): Offer {
-  const offer = present(state.offers.get(offerId), "event for an unknown offer", { offerId });
+  const offer = assertDefined(state.offers.get(offerId), "event for an unknown offer", { offerId });
   state.offers.delete(offerId);
   frameworkOf(state, offer.frameworkId).offers.delete(offerId);
   agentOf(state, offer.agentId).offers.delete(offerId);
   const { frameworkId, role, agentId, resources, optimistic } = offer;
-  if (optimistic !== true) recover(state.allocator, frameworkId, role, agentId, resources);
-  if (state.policy.optimisticAfterMs !== null) waitAnew(state.allocator, frameworkId, role, state.time);
+  if (optimistic !== true) recoverResources(state.allocator, frameworkId, role, agentId, resources);
+  if (state.policy.optimisticAfterMs !== null)
+    restartWaitTimer(state.allocator, frameworkId, role, state.time);
   return offer;
 }

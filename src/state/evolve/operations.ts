@@ -3,7 +3,7 @@ import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import type { AgentResourcesConverted, EventOf } from "../events.ts";
 import type { ClusterState } from "../model.ts";
 
-export function keepFinished(state: ClusterState, event: AgentResourcesConverted): void {
+export function trackFinishedOperation(state: ClusterState, event: AgentResourcesConverted): void {
   const { by, agentId, operation: type, consumed, converted } = event;
   if (by === null || by.operationId === null || by.feedback === undefined) return;
   const { frameworkId, operationId, feedback } = by;
@@ -28,12 +28,12 @@ export function operationsTold(state: ClusterState, { operations }: EventOf<"Ope
 }
 
 /** Removes the pending operations of a removed framework or agent. */
-export function forgetOperations(
+export function removeOperations(
   state: ClusterState,
-  of: { readonly frameworkId: FrameworkId } | { readonly agentId: AgentId },
+  owner: { readonly frameworkId: FrameworkId } | { readonly agentId: AgentId },
 ): void {
   for (const [number, { frameworkId, agentId }] of state.operations) {
-    const isMeant = "agentId" in of ? of.agentId === agentId : of.frameworkId === frameworkId;
-    if (isMeant) state.operations.delete(number);
+    const matches = "agentId" in owner ? owner.agentId === agentId : owner.frameworkId === frameworkId;
+    if (matches) state.operations.delete(number);
   }
 }

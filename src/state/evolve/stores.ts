@@ -1,13 +1,13 @@
 // Applies key-value store events. Watchers catch up from the list of recent changes. Removing or transferring a store
 // invalidates all earlier changes, so that watchers reload.
 import type { EventOf } from "../events.ts";
-import { STORE_CHANGES_KEPT_CHARACTERS_MAX, STORE_CHANGES_KEPT_MAX } from "../limits.ts";
+import { RECENT_CHANGES_CHARACTERS_MAX, RECENT_CHANGES_MAX } from "../limits.ts";
 import type { ClusterState } from "../model.ts";
 import {
   changeIdOf,
-  charactersOf,
-  charactersOfChange,
-  ownEntry,
+  changeSize,
+  detachEntry,
+  entrySize,
   type RecentChange,
   type Store,
   type StoredEntry,
@@ -23,10 +23,15 @@ export function storeChanged(state: ClusterState, event: EventOf<"StoreChanged">
   const store = stores.all.get(storeId) ?? newStore(stores, event.store);
   if (frameworkId !== undefined) store.frameworkId = frameworkId;
   for (const key of deleted) remove(store, key);
-  const entries = put.map((value) => ownEntry({ ...value, version: revision }));
+  const entries = put.map((value) => detachEntry({ ...value, version: revision }));
   for (const entry of entries) set(store, entry);
   if (store.entries.size === 0) stores.all.delete(storeId);
-  remember(stores, changeIdOf(storeId, changeId, revision), { revision, storeId, put: entries, deleted });
+  addRecentChange(stores, changeIdOf(storeId, changeId, revision), {
+    revision,
+    storeId,
+    put: entries,
+    deleted,
+  });
 }
 
 export function storeRemoved({ stores, eventCount }: ClusterState, event: EventOf<"StoreRemoved">): void {
@@ -52,26 +57,26 @@ function newStore({ all }: Stores, { owner, name }: StoreName): Store {
 
 function set(store: Store, entry: StoredEntry): void {
   const before = store.entries.get(entry.key);
-  store.characters += charactersOf(entry) - (before === undefined ? 0 : charactersOf(before));
+  store.characters += entrySize(entry) - (before === undefined ? 0 : entrySize(before));
   store.entries.set(entry.key, entry);
 }
 
 function remove(store: Store, key: string): void {
   const entry = store.entries.get(key);
   if (entry === undefined) return;
-  store.characters -= charactersOf(entry);
+  store.characters -= entrySize(entry);
   store.entries.delete(key);
 }
 
-function remember(stores: Stores, id: string, change: RecentChange): void {
+function addRecentChange(stores: Stores, id: string, change: RecentChange): void {
   const { recent } = stores;
   recent.set(id, change);
-  stores.recentCharacters += charactersOfChange(change);
+  stores.recentCharacters += changeSize(change);
   for (const [oldestId, oldest] of recent) {
     const isWithinBounds =
-      recent.size <= STORE_CHANGES_KEPT_MAX && stores.recentCharacters <= STORE_CHANGES_KEPT_CHARACTERS_MAX;
+      recent.size <= RECENT_CHANGES_MAX && stores.recentCharacters <= RECENT_CHANGES_CHARACTERS_MAX;
     if (isWithinBounds) break;
-    stores.recentCharacters -= charactersOfChange(oldest);
+    stores.recentCharacters -= changeSize(oldest);
     recent.delete(oldestId);
     stores.forgotten = Math.max(stores.forgotten, oldest.revision);
   }

@@ -1,5 +1,5 @@
 // Applies task events: launched, updated, acknowledged, unreachable, recovered, completed.
-import { allocateTo, recover } from "../../allocator/index.ts";
+import { allocateTo, recoverResources } from "../../allocator/index.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched, TaskStatusUpdated } from "../events.ts";
 import { COMPLETED_TASKS_MAX, STATUSES_MAX, UNREACHABLE_TASKS_MAX } from "../limits.ts";
@@ -35,32 +35,32 @@ export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated)
   const framework = frameworkOf(state, event.frameworkId);
   const task = taskOf(state, event.frameworkId, event.taskId);
   if (!isTerminal(task.state) || isTerminal(event.latestState)) task.state = event.latestState;
-  tell(task, event.status);
+  recordStatus(task, event.status);
   if (event.status.uuid !== null) task.unacknowledged = event.status;
-  if (isTerminal(task.state)) release(state, framework, task);
-  if (event.status.uuid === null && isTerminal(event.status.state)) complete(state, framework, task);
+  if (isTerminal(task.state)) releaseTask(state, framework, task);
+  if (event.status.uuid === null && isTerminal(event.status.state)) completeTask(state, framework, task);
 }
 
 export function taskStatusAcknowledged(state: ClusterState, event: EventOf<"TaskStatusAcknowledged">): void {
   const framework = frameworkOf(state, event.frameworkId);
   const task = taskOf(state, event.frameworkId, event.taskId);
-  const told = task.unacknowledged?.state;
+  const acknowledgedState = task.unacknowledged?.state;
   task.acknowledgedUuid = event.uuid;
   task.unacknowledged = null;
-  if (told !== undefined && isTerminal(told)) complete(state, framework, task);
+  if (acknowledgedState !== undefined && isTerminal(acknowledgedState)) completeTask(state, framework, task);
 }
 
 export function taskUnreachable(state: ClusterState, event: EventOf<"TaskUnreachable">): void {
   const framework = frameworkOf(state, event.frameworkId);
   const task = taskOf(state, event.frameworkId, event.taskId);
-  release(state, framework, task);
+  releaseTask(state, framework, task);
   task.state = event.status.state;
-  tell(task, event.status);
+  recordStatus(task, event.status);
   framework.tasks.delete(task.id);
   framework.unreachableTasks.set(task.id, task);
   if (framework.unreachableTasks.size <= UNREACHABLE_TASKS_MAX) return;
   for (const oldest of framework.unreachableTasks.values()) {
-    complete(state, framework, oldest);
+    completeTask(state, framework, oldest);
     return;
   }
 }
@@ -71,7 +71,7 @@ export function taskRecovered(state: ClusterState, event: EventOf<"TaskRecovered
   framework.unreachableTasks.delete(task.id);
   framework.tasks.set(task.id, task);
   task.state = event.status.state;
-  tell(task, event.status);
+  recordStatus(task, event.status);
   if (isTerminal(task.state)) return;
   task.holdsResources = true;
   allocateTo(state.allocator, framework.id, task.role, task.agentId, task.resources);
@@ -82,15 +82,15 @@ export function taskKillRequested(state: ClusterState, event: EventOf<"TaskKillR
 }
 
 /** Frees the task's resources. Idempotent. */
-export function release(state: ClusterState, framework: Framework, task: Task): void {
+export function releaseTask(state: ClusterState, framework: Framework, task: Task): void {
   if (!task.holdsResources) return;
   task.holdsResources = false;
-  recover(state.allocator, framework.id, task.role, task.agentId, task.resources);
+  recoverResources(state.allocator, framework.id, task.role, task.agentId, task.resources);
 }
 
 /** Moves the task to the framework's completed tasks. Later updates and acknowledgements are ignored. */
-export function complete(state: ClusterState, framework: Framework, task: Task): void {
-  release(state, framework, task);
+export function completeTask(state: ClusterState, framework: Framework, task: Task): void {
+  releaseTask(state, framework, task);
   framework.tasks.delete(task.id);
   framework.unreachableTasks.delete(task.id);
   const agent = state.agents.get(task.agentId);
@@ -102,7 +102,7 @@ export function complete(state: ClusterState, framework: Framework, task: Task):
 }
 
 /** Appends to the task's status history. A repeated state replaces the previous status. */
-export function tell(task: Task, status: TaskStatus): void {
+export function recordStatus(task: Task, status: TaskStatus): void {
   const history = withoutData(status);
   const { statuses } = task;
   if (statuses.at(-1)?.state === status.state) statuses[statuses.length - 1] = history;

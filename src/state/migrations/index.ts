@@ -12,7 +12,7 @@ export const OLDEST_FORMAT_WRITTEN = 3;
 export const WALL_TIME_SINCE = 4;
 
 /** The first format in which events record the requesting principal. */
-export const SIGNED_SINCE = 5;
+export const PRINCIPAL_SINCE = 5;
 
 /** The first format with certificates, agent ids bound to a certificate, and tokens scoped to an agent. */
 export const CERTIFICATES_SINCE = 6;

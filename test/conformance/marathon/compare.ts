@@ -1,12 +1,12 @@
 // Compares a response with the recorded one. Generated ids, timestamps, hosts and ports differ in every run, so
 // recorded ids are mapped to the observed ones for use in later requests.
-import { type Answered, type Exchange, headerOf } from "./recordings.ts";
+import { type Exchange, headerOf, type RecordedResponse } from "./recordings.ts";
 
 const VOLATILE =
   /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:?\d\d)?|[0-9a-f]{8}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{4}[-_][0-9a-f]{12}(?:-S?\d+)?/g;
 const ADDRESS = /\b[\w.-]+:\d{4,5}\b/g;
 /** Fields that are compared by type only, at any depth. */
-const LOOSE: ReadonlySet<string> = new Set([
+const TYPE_ONLY_FIELDS: ReadonlySet<string> = new Set([
   ...["host", "hostname", "slaveId", "agentId", "agentHostname", "frameworkId", "leader", "addr", "uri"],
   ...["ipAddress", "ipAddresses", "hostPorts", "allocatedHostPort", "remoteAddress", "timeLeftSeconds"],
   ...["processedOffersCount", "unusedOffersCount", "processed", "declined", "delaySeconds"],
@@ -24,86 +24,95 @@ export class Comparison {
   readonly #known: Map<string, string> = new Map();
 
   /** Replaces the recorded ids with those of this run. */
-  today(text: string): string {
+  withCurrentIds(text: string): string {
     return text.replaceAll(VOLATILE, (id) => this.#known.get(id) ?? id);
   }
 
-  differences({ request, response: then }: Exchange, now: Answered): readonly string[] {
-    if (then.status !== now.status)
-      return [`${then.status} expected, ${now.status} seen: ${short(now.body)}`];
-    const headers = HEADERS.filter((name) => (headerOf(then, name) === "") !== (headerOf(now, name) === ""));
-    const [type, seen] = [then, now].map((answer) => headerOf(answer, "content-type").split(";")[0]);
+  differences({ request, response: recorded }: Exchange, actual: RecordedResponse): readonly string[] {
+    if (recorded.status !== actual.status)
+      return [`${recorded.status} expected, ${actual.status} seen: ${abbreviate(actual.body)}`];
+    const headers = HEADERS.filter(
+      (name) => (headerOf(recorded, name) === "") !== (headerOf(actual, name) === ""),
+    );
+    const [type, seen] = [recorded, actual].map(
+      (response) => headerOf(response, "content-type").split(";")[0],
+    );
     return [
       ...headers.map((name) => `header ${name} is present in only one response`),
       ...(type === seen ? [] : [`${type} expected, ${seen} seen`]),
-      ...this.#inBody(request.path.split("?")[0] ?? "", then.body, now.body),
+      ...this.#inBody(request.path.split("?")[0] ?? "", recorded.body, actual.body),
     ];
   }
 
-  #inBody(path: string, then: unknown, now: unknown): readonly string[] {
+  #inBody(path: string, recorded: unknown, actual: unknown): readonly string[] {
     // The set of loggers differs, and the number of versions depends on earlier deployments.
     if (path === "/logging" || path === "/v2/groups/versions") return [];
     if (path === "/metrics" || path === "/v2/info") {
-      const missing = Object.keys(then as Fields).filter((name) => !Object.hasOwn(now as Fields, name));
+      const missing = Object.keys(recorded as Fields).filter(
+        (name) => !Object.hasOwn(actual as Fields, name),
+      );
       return missing.map((name) => `.${name} is missing`);
     }
-    return this.#between(then, now, "", "");
+    return this.#between(recorded, actual, "", "");
   }
 
-  #between(then: unknown, now: unknown, at: string, key: string): readonly string[] {
-    if (kindOf(then) !== kindOf(now)) return [`${at}: ${short(then)} expected, ${short(now)} seen`];
-    if (Array.isArray(then) && Array.isArray(now)) return this.#betweenLists(then, now, at, key);
-    if (typeof then === "object" && then !== null)
-      return this.#betweenFields(then as Fields, now as Fields, at);
-    if (typeof then === "string" && typeof now === "string") this.#learn(then, now);
-    return LOOSE.has(key) || isSame(then, now, key)
+  #between(recorded: unknown, actual: unknown, path: string, key: string): readonly string[] {
+    if (kindOf(recorded) !== kindOf(actual))
+      return [`${path}: ${abbreviate(recorded)} expected, ${abbreviate(actual)} seen`];
+    if (Array.isArray(recorded) && Array.isArray(actual))
+      return this.#betweenLists(recorded, actual, path, key);
+    if (typeof recorded === "object" && recorded !== null)
+      return this.#betweenFields(recorded as Fields, actual as Fields, path);
+    if (typeof recorded === "string" && typeof actual === "string") this.#learn(recorded, actual);
+    return TYPE_ONLY_FIELDS.has(key) || isSame(recorded, actual, key)
       ? []
-      : [`${at}: ${short(then)} expected, ${short(now)} seen`];
+      : [`${path}: ${abbreviate(recorded)} expected, ${abbreviate(actual)} seen`];
   }
 
-  #betweenFields(then: Fields, now: Fields, at: string): readonly string[] {
-    const added = Object.keys(now).filter((name) => !Object.hasOwn(then, name));
+  #betweenFields(recorded: Fields, actual: Fields, path: string): readonly string[] {
+    const added = Object.keys(actual).filter((name) => !Object.hasOwn(recorded, name));
     return [
-      ...Object.entries(then).flatMap(([name, value]) =>
-        Object.hasOwn(now, name)
-          ? this.#between(value, now[name], `${at}.${name}`, name)
-          : [`${at}.${name} is missing`],
+      ...Object.entries(recorded).flatMap(([name, value]) =>
+        Object.hasOwn(actual, name)
+          ? this.#between(value, actual[name], `${path}.${name}`, name)
+          : [`${path}.${name} is missing`],
       ),
-      ...added.map((name) => `${at}.${name} is not expected: ${short(now[name])}`),
+      ...added.map((name) => `${path}.${name} is not expected: ${abbreviate(actual[name])}`),
     ];
   }
 
   /** Lists of objects and of versions are compared in any order. */
   #betweenLists(
-    then: readonly unknown[],
-    now: readonly unknown[],
-    at: string,
+    recorded: readonly unknown[],
+    actual: readonly unknown[],
+    path: string,
     key: string,
   ): readonly string[] {
-    if (then.length !== now.length)
-      return [`${at}: ${then.length} entries expected, ${now.length} seen: ${short(now)}`];
-    const isOrdered = [...then, ...now].some(
-      (each) => kindOf(each) !== "object" && plain(String(each)) !== "~",
+    if (recorded.length !== actual.length)
+      return [`${path}: ${recorded.length} entries expected, ${actual.length} seen: ${abbreviate(actual)}`];
+    const isOrdered = [...recorded, ...actual].some(
+      (each) => kindOf(each) !== "object" && normalize(String(each)) !== "~",
     );
-    const [first, second] = isOrdered ? [then, now] : [sorted(then, key), sorted(now, key)];
-    return first.flatMap((each, index) => this.#between(each, second[index], `${at}[${index}]`, key));
+    const [first, second] = isOrdered ? [recorded, actual] : [sorted(recorded, key), sorted(actual, key)];
+    return first.flatMap((each, index) => this.#between(each, second[index], `${path}[${index}]`, key));
   }
 
-  #learn(then: string, now: string): void {
-    const before = then.match(VOLATILE) ?? [];
-    const after = now.match(VOLATILE) ?? [];
+  #learn(recorded: string, actual: string): void {
+    const before = recorded.match(VOLATILE) ?? [];
+    const after = actual.match(VOLATILE) ?? [];
     if (before.length !== after.length) return;
     for (const [index, id] of before.entries()) this.#known.set(id, after[index] ?? id);
   }
 }
 
-function isSame(then: unknown, now: unknown, key: string): boolean {
-  if (typeof then === "string" && typeof now === "string") return plain(then) === plain(now);
-  const isChosen = PORTS.has(key) && Number(then) >= CHOSEN_PORT_MIN && Number(now) >= CHOSEN_PORT_MIN;
-  return then === now || isChosen;
+function isSame(recorded: unknown, actual: unknown, key: string): boolean {
+  if (typeof recorded === "string" && typeof actual === "string")
+    return normalize(recorded) === normalize(actual);
+  const isChosen = PORTS.has(key) && Number(recorded) >= CHOSEN_PORT_MIN && Number(actual) >= CHOSEN_PORT_MIN;
+  return recorded === actual || isChosen;
 }
 
-function plain(text: string): string {
+function normalize(text: string): string {
   return text.replaceAll(VOLATILE, "~").replaceAll(ADDRESS, "<address>");
 }
 
@@ -119,15 +128,15 @@ function masked(value: unknown, key: string): unknown {
     const names = Object.keys(value).sort();
     return names.map((name) => [name, masked((value as Fields)[name], name)]);
   }
-  if (LOOSE.has(key) || PORTS.has(key)) return kindOf(value);
-  return typeof value === "string" ? plain(value) : value;
+  if (TYPE_ONLY_FIELDS.has(key) || PORTS.has(key)) return kindOf(value);
+  return typeof value === "string" ? normalize(value) : value;
 }
 
 function kindOf(value: unknown): string {
   return Array.isArray(value) ? "list" : value === null ? "null" : typeof value;
 }
 
-function short(value: unknown): string {
+function abbreviate(value: unknown): string {
   return (JSON.stringify(value) ?? "nothing").slice(0, 200);
 }
 

@@ -1,15 +1,15 @@
 // Intentional differences from Marathon, also listed in docs/reference/mesos-compatibility.md. The test fails on an unused entry and on
 // an unlisted difference.
 
-export interface Expected {
+export interface ExpectedDifference {
   readonly exchange: RegExp;
   readonly what: RegExp;
   readonly why: string;
   /** The difference does not occur in every run. */
-  readonly isChance?: true;
+  readonly isIntermittent?: true;
 }
 
-export const EXPECTED: readonly Expected[] = [
+export const EXPECTED: readonly ExpectedDifference[] = [
   {
     exchange: /constraints$|^filter id=a1$|^one group's apps$/,
     what: /\.constraints\[\d\]\[\d\]: /,
@@ -24,6 +24,6 @@ export const EXPECTED: readonly Expected[] = [
     exchange: /^it was taken: /,
     what: /^\.apps\[0\]\.(tasksStaged|tasksRunning|deployments): /,
     why: "The recorded app was not running yet when it was queried; here it may be.",
-    isChance: true,
+    isIntermittent: true,
   },
 ];

@@ -1,12 +1,12 @@
 // Replays 479 exchanges recorded from Marathon against a real cluster that runs their tasks.
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ask } from "../../unit/api/support/client.ts";
-import { EXPECTED, type Expected } from "./differences.ts";
+import { sendRequest } from "../../unit/api/support/client.ts";
+import { EXPECTED, type ExpectedDifference } from "./differences.ts";
 import { AREAS } from "./recordings.ts";
-import { type Difference, replayed } from "./replay.ts";
+import { type Difference, replayArea } from "./replay.ts";
 
-const used = new Set<Expected>();
+const used = new Set<ExpectedDifference>();
 let cluster: TestCluster;
 let port: number;
 
@@ -18,7 +18,7 @@ beforeAll(async () => {
   port = Number(cluster.services?.api.split(":")[1]);
   await eventually(
     "the services to be active",
-    async () => (await ask(port, { path: "/v2/info" })).status === 200,
+    async () => (await sendRequest(port, { path: "/v2/info" })).status === 200,
   );
 });
 
@@ -27,12 +27,12 @@ afterAll(async () => {
 });
 
 it.each(AREAS)("%s", async (area) => {
-  const found = await replayed(port, area, isExpected);
+  const found = await replayArea(port, area, isExpected);
   expect(found).toEqual([]);
 });
 
 it("uses every entry in the table of expected differences", () => {
-  const unused = EXPECTED.filter((row) => row.isChance !== true && !used.has(row));
+  const unused = EXPECTED.filter((row) => row.isIntermittent !== true && !used.has(row));
   expect(unused.map(({ what }) => String(what))).toEqual([]);
 });
 

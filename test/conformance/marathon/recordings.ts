@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-const folder = join(import.meta.dirname, "..", "..", "recorded", "marathon");
+const dir = join(import.meta.dirname, "..", "..", "recorded", "marathon");
 
 export interface Exchange {
   readonly name: string;
@@ -13,21 +13,21 @@ export interface Exchange {
     /** Text, JSON, or null for none. */
     readonly body: unknown;
   };
-  readonly response: Answered;
+  readonly response: RecordedResponse;
 }
 
-export interface Answered {
+export interface RecordedResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: unknown;
 }
 
-export const AREAS: readonly string[] = readdirSync(folder)
+export const AREAS: readonly string[] = readdirSync(dir)
   .map((file) => file.replace(/\.jsonl$/, ""))
   .sort();
 
 export function exchangesOf(area: string): readonly Exchange[] {
-  const lines = readFileSync(join(folder, `${area}.jsonl`), "utf8")
+  const lines = readFileSync(join(dir, `${area}.jsonl`), "utf8")
     .trim()
     .split("\n");
   return lines.map((line) => JSON.parse(line) as Exchange);
@@ -37,6 +37,6 @@ export function isEventStream({ response }: Exchange): boolean {
   return headerOf(response, "content-type").includes("event-stream");
 }
 
-export function headerOf({ headers }: Answered, name: string): string {
+export function headerOf({ headers }: RecordedResponse, name: string): string {
   return Object.entries(headers).find(([each]) => each.toLowerCase() === name)?.[1] ?? "";
 }

@@ -1,15 +1,15 @@
 // Replays the recorded requests of an area in order and reports the differences.
 import { request } from "node:http";
-import { ask } from "../../unit/api/support/client.ts";
+import { sendRequest } from "../../unit/api/support/client.ts";
 import { Comparison, eventShapes } from "./compare.ts";
-import { type Answered, type Exchange, exchangesOf, isEventStream } from "./recordings.ts";
+import { type Exchange, exchangesOf, isEventStream, type RecordedResponse } from "./recordings.ts";
 
 /**
  * A read is retried until it matches or has not changed for this long. A read that waits for a deployment gets the full
  * timeout.
  */
-const STILL_MS = 8_000;
-const PATIENCE_MS = 60_000;
+const SETTLE_MS = 8_000;
+const TIMEOUT_MS = 60_000;
 const PAUSE_MS = 100;
 
 export interface Difference {
@@ -18,7 +18,7 @@ export interface Difference {
 }
 
 /** @param isExpected expected differences are not reported and cause no retry */
-export async function replayed(
+export async function replayArea(
   port: number,
   area: string,
   isExpected: (difference: Difference) => boolean,
@@ -45,49 +45,49 @@ async function differencesOf(
   const { method, path } = exchange.request;
   const isRead = method === "GET" || method === "HEAD";
   const isWaiting = path.startsWith("/v2/deployments") || exchange.name.startsWith("wait");
-  const begun = performance.now();
-  let changed = begun;
+  const startedAt = performance.now();
+  let changed = startedAt;
   let last = "";
   for (;;) {
-    const answer = await answerTo(port, exchange, comparison);
+    const response = await replayRequest(port, exchange, comparison);
     const differences = comparison
-      .differences(exchange, answer)
+      .differences(exchange, response)
       .map((what) => ({ exchange: exchange.name, what }))
       .filter((difference) => !isExpected(difference));
     if (differences.length === 0 || !isRead) return differences;
     const seen = JSON.stringify(differences);
     if (seen !== last) changed = performance.now();
     last = seen;
-    const hasEnded = isWaiting
-      ? performance.now() - begun > PATIENCE_MS
-      : performance.now() - changed > STILL_MS;
-    if (hasEnded) return differences;
+    const hasTimedOut = isWaiting
+      ? performance.now() - startedAt > TIMEOUT_MS
+      : performance.now() - changed > SETTLE_MS;
+    if (hasTimedOut) return differences;
     await pause();
   }
 }
 
-async function answerTo(
+async function replayRequest(
   port: number,
   { request: { method, path, headers, body }, response }: Exchange,
   comparison: Comparison,
-): Promise<Answered> {
+): Promise<RecordedResponse> {
   const text =
     typeof body === "string" ? body : JSON.stringify(response.status < 400 ? withoutDelays(body) : body);
-  const answer = await ask(port, {
+  const actual = await sendRequest(port, {
     method,
-    path: comparison.today(path),
+    path: comparison.withCurrentIds(path),
     headers,
-    ...(body === null ? {} : { body: comparison.today(text) }),
+    ...(body === null ? {} : { body: comparison.withCurrentIds(text) }),
   });
-  const type = answer.headers["content-type"] ?? "";
-  const isJson = type.includes("json") && answer.text !== "";
-  const answered = Object.entries(answer.headers).flatMap(([name, value]) =>
+  const type = actual.headers["content-type"] ?? "";
+  const isJson = type.includes("json") && actual.text !== "";
+  const responseHeaders = Object.entries(actual.headers).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, value] as const],
   );
   return {
-    status: answer.status,
-    headers: Object.fromEntries(answered),
-    body: isJson ? JSON.parse(answer.text) : answer.text,
+    status: actual.status,
+    headers: Object.fromEntries(responseHeaders),
+    body: isJson ? JSON.parse(actual.text) : actual.text,
   };
 }
 
@@ -129,7 +129,7 @@ class EventReader {
   }
 
   async differences(): Promise<readonly Difference[]> {
-    const until = performance.now() + STILL_MS;
+    const until = performance.now() + SETTLE_MS;
     let found = this.#differencesNow();
     while (found.length > 0 && performance.now() < until) {
       await pause();
@@ -143,10 +143,10 @@ class EventReader {
     const seen = eventShapes(this.#text);
     const types = [...new Set([...this.#expected.keys(), ...seen.keys()])];
     return types.flatMap((type) => {
-      const [then, now] = [this.#expected, seen].map((shapes) =>
+      const [recorded, actual] = [this.#expected, seen].map((shapes) =>
         (shapes.get(type) ?? ["no such event"]).join(", "),
       );
-      return then === now ? [] : [{ exchange: type, what: `${then} expected, ${now} seen` }];
+      return recorded === actual ? [] : [{ exchange: type, what: `${recorded} expected, ${actual} seen` }];
     });
   }
 }

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually } from "../../support/cluster.ts";
 
-export interface Said {
+export interface AppEvent {
   readonly event: string;
   readonly taskId?: string;
   readonly agentId?: string;
@@ -20,35 +20,36 @@ export interface Said {
 }
 
 export interface App {
-  readonly said: Said[];
-  tell(order: Readonly<Record<string, unknown>>): void;
+  readonly events: AppEvent[];
+  send(command: Readonly<Record<string, unknown>>): void;
   /** Waits for the first matching event at or after index `from`. */
-  hears(what: string, fits: (said: Said) => boolean, from?: number): Promise<Said>;
+  waitFor(description: string, matches: (events: AppEvent) => boolean, from?: number): Promise<AppEvent>;
   stop(): Promise<void>;
 }
 
 export async function startApp(options: Readonly<Record<string, unknown>>): Promise<App> {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-app-"));
-  await mkdir(join(folder, "logs"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-app-"));
+  await mkdir(join(dir, "logs"));
   const child = fork(join(import.meta.dirname, "scheduler-app.mjs"), [JSON.stringify(options)], {
-    cwd: folder,
+    cwd: dir,
     stdio: ["ignore", "ignore", "inherit", "ipc"],
     execArgv: ["--no-deprecation"],
   });
-  const said: Said[] = [];
-  child.on("message", (message) => void said.push(message as Said));
+  const events: AppEvent[] = [];
+  child.on("message", (message) => void events.push(message as AppEvent));
   return {
-    said,
-    tell: (order) => void child.send(order),
-    hears: (what, fits, from = 0) => eventually(what, () => said.slice(from).find(fits)),
+    events,
+    send: (command) => void child.send(command),
+    waitFor: (description, matches, from = 0) =>
+      eventually(description, () => events.slice(from).find(matches)),
     async stop() {
-      await ended(child);
-      await rm(folder, { recursive: true, force: true });
+      await killAndWait(child);
+      await rm(dir, { recursive: true, force: true });
     },
   };
 }
 
-function ended(child: ChildProcess): Promise<void> {
+function killAndWait(child: ChildProcess): Promise<void> {
   return new Promise((resolve) => {
     child.once("exit", () => resolve());
     child.kill("SIGKILL");

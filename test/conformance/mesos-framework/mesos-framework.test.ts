@@ -25,7 +25,7 @@ function portOf(api: string): number {
 
 async function runningTasks(app: App, count: number): Promise<string[]> {
   return eventually(`${count} tasks to run`, () => {
-    const running = app.said.filter(({ event, state }) => event === "update" && state === "TASK_RUNNING");
+    const running = app.events.filter(({ event, state }) => event === "update" && state === "TASK_RUNNING");
     const ids = [...new Set(running.map(({ taskId }) => taskId ?? ""))];
     return ids.length >= count ? ids : undefined;
   });
@@ -41,21 +41,21 @@ describe("mesos-framework scheduler", () => {
       tasks: { sleeper },
     });
     try {
-      const subscribed = await app.hears("the subscription", ({ event }) => event === "subscribed");
+      const subscribed = await app.waitFor("the subscription", ({ event }) => event === "subscribed");
       expect(subscribed.port).toBe(portOf(leader.api));
       const [first = "", second = ""] = await runningTasks(app, 2);
-      const mark = app.said.length;
-      const agentId = app.said.find((said) => said.taskId === first)?.agentId;
-      app.tell({ do: "kill", taskId: first, agentId });
-      await app.hears("the kill", ({ taskId, state }) => taskId === first && state === "TASK_KILLED", mark);
-      app.tell({ do: "reconcile", taskId: second, agentId });
-      const answer = await app.hears(
+      const mark = app.events.length;
+      const agentId = app.events.find((event) => event.taskId === first)?.agentId;
+      app.send({ do: "kill", taskId: first, agentId });
+      await app.waitFor("the kill", ({ taskId, state }) => taskId === first && state === "TASK_KILLED", mark);
+      app.send({ do: "reconcile", taskId: second, agentId });
+      const update = await app.waitFor(
         "the reconciliation",
         ({ reason }) => reason === "REASON_RECONCILIATION",
         mark,
       );
-      expect(answer).toMatchObject({ taskId: second, state: "TASK_RUNNING" });
-      app.tell({ do: "teardown" });
+      expect(update).toMatchObject({ taskId: second, state: "TASK_RUNNING" });
+      app.send({ do: "teardown" });
     } finally {
       await app.stop();
     }
@@ -65,24 +65,24 @@ describe("mesos-framework scheduler", () => {
     const leader = await cluster.leader();
     const app = await startApp({ port: portOf(leader.api), frameworkName: "failover", tasks: { sleeper } });
     try {
-      const before = await app.hears("the subscription", ({ event }) => event === "subscribed");
+      const before = await app.waitFor("the subscription", ({ event }) => event === "subscribed");
       const ids = await runningTasks(app, 2);
-      const mark = app.said.length;
-      await leader.end("SIGKILL");
+      const mark = app.events.length;
+      await leader.stop("SIGKILL");
       const next = await cluster.leader();
       leader.start();
-      app.tell({ do: "use-master", port: portOf(next.api) });
-      const after = await app.hears("the second subscription", ({ event }) => event === "subscribed", mark);
+      app.send({ do: "use-master", port: portOf(next.api) });
+      const after = await app.waitFor("the second subscription", ({ event }) => event === "subscribed", mark);
       expect(after.frameworkId).toBe(before.frameworkId);
       for (const taskId of ids) {
-        app.tell({ do: "reconcile", taskId });
-        const told = await app.hears(`the state of ${taskId}`, (said) => said.taskId === taskId, mark);
-        expect(told.state).toBe("TASK_RUNNING");
+        app.send({ do: "reconcile", taskId });
+        const update = await app.waitFor(`the state of ${taskId}`, (event) => event.taskId === taskId, mark);
+        expect(update.state).toBe("TASK_RUNNING");
       }
-      app.tell({ do: "tasks" });
-      const known = await app.hears("its tasks", ({ event }) => event === "tasks", mark);
+      app.send({ do: "tasks" });
+      const known = await app.waitFor("its tasks", ({ event }) => event === "tasks", mark);
       expect(known.launched?.map(({ taskId }) => taskId).sort()).toEqual([...ids].sort());
-      app.tell({ do: "teardown" });
+      app.send({ do: "teardown" });
     } finally {
       await app.stop();
     }
@@ -106,14 +106,14 @@ describe("mesos-framework executor", () => {
     const app = await startApp({ port: portOf(leader.api), frameworkName: "custom", executorTask });
     try {
       const [taskId = ""] = await runningTasks(app, 1);
-      const running = app.said.find(({ state }) => state === "TASK_RUNNING");
+      const running = app.events.find(({ state }) => state === "TASK_RUNNING");
       expect(running?.executorId).toBe("made-of-mesos-framework");
-      app.tell({ do: "message", agentId: running?.agentId, executorId: running?.executorId, data: "hello" });
-      const echo = await app.hears("the executor's message", ({ event }) => event === "message");
+      app.send({ do: "message", agentId: running?.agentId, executorId: running?.executorId, data: "hello" });
+      const echo = await app.waitFor("the executor's message", ({ event }) => event === "message");
       expect(echo.data).toBe("HELLO");
-      app.tell({ do: "kill", taskId, agentId: running?.agentId });
-      await app.hears("the kill", (said) => said.taskId === taskId && said.state === "TASK_KILLED");
-      app.tell({ do: "teardown" });
+      app.send({ do: "kill", taskId, agentId: running?.agentId });
+      await app.waitFor("the kill", (event) => event.taskId === taskId && event.state === "TASK_KILLED");
+      app.send({ do: "teardown" });
     } finally {
       await app.stop();
     }

@@ -2,21 +2,21 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import type { Answer } from "../../unit/api/support/client.ts";
-import { ask } from "../../unit/api/support/client.ts";
+import type { TestResponse } from "../../unit/api/support/client.ts";
+import { sendRequest } from "../../unit/api/support/client.ts";
 import { AGENT_DIFFERENCES, AGENT_OUT_OF_SCOPE } from "./agent-differences.ts";
-import { answerDifferences } from "./compare.ts";
+import { responseDifferences } from "./compare.ts";
 import type { Difference } from "./differences.ts";
 import { bodyOf, type Ids, namesOf, type Recording, recordingOf, withIds } from "./recordings.ts";
 import { registeredAgent, TestFramework, withoutLength } from "./target.ts";
 
 const RECORDED_RESOURCES = "cpus:2;mem:4096;disk:8192;ports:[31000-32000]";
 /** Node adds these headers because Tepui keeps connections alive. */
-const OF_THE_CONNECTION: ReadonlySet<string> = new Set(["Connection", "Keep-Alive"]);
+const CONNECTION_HEADERS: ReadonlySet<string> = new Set(["Connection", "Keep-Alive"]);
 
 /** Recorded from the master; agents respond the same way. */
-const OF_BOTH = ["legacy/logging-toggle", "legacy/system-stats.json"];
-const inScope = [...namesOf("agent"), ...OF_BOTH].filter(
+const SHARED_WITH_MASTER = ["legacy/logging-toggle", "legacy/system-stats.json"];
+const inScope = [...namesOf("agent"), ...SHARED_WITH_MASTER].filter(
   (name) => !AGENT_OUT_OF_SCOPE.some(({ exchange }) => exchange.test(name)),
 );
 const used = new Set<Difference>();
@@ -34,10 +34,10 @@ beforeAll(async () => {
   agentPort = Number(cluster.agents[0]?.api.split(":")[1]);
   const target = { port, agentId: () => registeredAgent(port) };
   const before = await TestFramework.start(target);
-  await ran(before, "t-finish", "true", "TASK_FINISHED");
+  await runTask(before, "t-finish", "true", "TASK_FINISHED");
   await before.tearDown();
   framework = await TestFramework.start(target);
-  await ran(framework, "t-finish", "echo out; echo err >&2", "TASK_FINISHED");
+  await runTask(framework, "t-finish", "echo out; echo err >&2", "TASK_FINISHED");
   await framework.launchRecorded();
 });
 
@@ -45,16 +45,16 @@ afterAll(async () => {
   await cluster.destroy();
 });
 
-async function ran(by: TestFramework, taskId: string, shell: string, end: string): Promise<void> {
+async function runTask(by: TestFramework, taskId: string, shell: string, end: string): Promise<void> {
   await by.launch(taskId, shell);
   await by.nextStatus(end);
 }
 
 it.each(inScope)("%s", async (name) => {
   const ids = framework.ids();
-  const recording = onOurDisk(recordingOf(name));
-  const answer = await send(recording, ids);
-  const unexplained = answerDifferences(recording, answer, ids).filter((line) => {
+  const recording = withLocalPaths(recordingOf(name));
+  const response = await send(recording, ids);
+  const unexplained = responseDifferences(recording, response, ids).filter((line) => {
     const row = AGENT_DIFFERENCES.find(({ exchange, what }) => exchange.test(name) && what.test(line));
     if (row !== undefined) used.add(row);
     return row === undefined;
@@ -67,21 +67,21 @@ it("uses every entry in the table of expected differences", () => {
 });
 
 /** Rewrites sandbox paths to the test's work directory and to `runs/latest`, because container ids differ. */
-function onOurDisk(recording: Recording): Recording {
+function withLocalPaths(recording: Recording): Recording {
   const text = JSON.stringify(recording)
     .replaceAll("/var/lib/mesos/agent", join(cluster.dataDirectory, "a1"))
     .replaceAll(/\/runs\/[0-9a-f-]{36}/g, "/runs/latest");
   return JSON.parse(text) as Recording;
 }
 
-async function send(recording: Recording, ids: Ids): Promise<Answer> {
+async function send(recording: Recording, ids: Ids): Promise<TestResponse> {
   const { method, path, headers } = recording.request;
   const body = bodyOf(recording, ids);
-  const answer = await ask(agentPort, {
+  const response = await sendRequest(agentPort, {
     method,
     path: withIds(path, ids),
     headers: withoutLength(headers),
     ...(body === undefined ? {} : { body }),
   });
-  return { ...answer, headerNames: answer.headerNames.filter((name) => !OF_THE_CONNECTION.has(name)) };
+  return { ...response, headerNames: response.headerNames.filter((name) => !CONNECTION_HEADERS.has(name)) };
 }

@@ -1,17 +1,17 @@
 // Replays the recorded exchanges for deactivating, draining and removing agents, and for machine maintenance. Each step
 // leaves the cluster in the state that the next one expects.
-import { answerDifferences, eventDifferences } from "./compare.ts";
+import { eventDifferences, responseDifferences } from "./compare.ts";
 import { type Differences, send, withFramework } from "./exchanges.ts";
 import { type Ids, type Json, type Recording, recordingOf } from "./recordings.ts";
 import { shapeDifferences } from "./shape.ts";
-import { ask, registeredAgent, type Target, type TestFramework } from "./target.ts";
+import { registeredAgent, sendRequest, type Target, type TestFramework } from "./target.ts";
 
 /** Polling interval while an agent drains. */
 const POLL_MS = 50;
 const POLLS_MAX = 200;
 
 /** Ignored fields: the recorded agent's configuration, and the resources of a task that may have just terminated. */
-const OF_THE_AGENT_ITSELF =
+const AGENT_SPECIFIC_FIELDS =
   /\.(agent_info|(total|allocated|used)_resources|domain|(un)?reserved_resources|resources|attributes)\b/;
 
 /** The task to launch before each of these steps. The framework acknowledges an update when the test reads it. */
@@ -20,7 +20,7 @@ const TASKS: ReadonlyMap<string, string> = new Map([
   ["operator/mark-agent-gone", "t-gone"],
 ]);
 
-export async function dutyExchanges(
+export async function drainExchanges(
   target: Target,
   names: readonly string[],
 ): Promise<ReadonlyMap<string, Differences>> {
@@ -43,14 +43,14 @@ async function step(target: Target, framework: TestFramework, name: string): Pro
   }
   if (/(deactivate|drain)-agent$/.test(name)) await framework.offered();
   if (name === "operator/get-agents-drained") await untilDrained(target, framework);
-  const answer = await send(target, recording, ids);
-  const differences = answerDifferences(recording, answer, ids).filter(
-    (line) => !OF_THE_AGENT_ITSELF.test(line) && !/\.frameworks/.test(line),
+  const response = await send(target, recording, ids);
+  const differences = responseDifferences(recording, response, ids).filter(
+    (line) => !AGENT_SPECIFIC_FIELDS.test(line) && !/\.frameworks/.test(line),
   );
-  const info = drainInfoIn(answer.text);
+  const info = drainInfoIn(response.text);
   const recorded = drainInfoIn(JSON.stringify(recording.response.body ?? {}));
-  const said = info === recorded ? [] : [`drain_info: ${info} instead of ${recorded}`];
-  return [...differences, ...said, ...(await eventsOf(framework, recording, ids))];
+  const drainDifferences = info === recorded ? [] : [`drain_info: ${info} instead of ${recorded}`];
+  return [...differences, ...drainDifferences, ...(await eventsOf(framework, recording, ids))];
 }
 
 /** Extracts `drain_info` from a JSON response. */
@@ -62,9 +62,9 @@ async function eventsOf(framework: TestFramework, recording: Recording, ids: Ids
   const events = [...(recording.scheduler_stream_events ?? []), ...(recording.stream_events ?? [])];
   const differences: string[] = [];
   for (const event of events) {
-    const ours = await framework.nextOf(event.type);
+    const actual = await framework.nextOf(event.type);
     if (event.type === "OFFERS") continue;
-    differences.push(...eventDifferences(event, ours, ids));
+    differences.push(...eventDifferences(event, actual, ids));
   }
   return differences;
 }
@@ -88,25 +88,27 @@ export async function maintenanceExchanges(
   return withFramework(target, undefined, async (framework) => {
     const found = new Map<string, Differences>();
     await framework.nextOf("OFFERS");
-    let asked: string | undefined;
+    let inverseOfferId: string | undefined;
     for (const name of names) {
       const recording = onMachine(recordingOf(name), machine);
 
-      const ids = name.includes("inverse-offers") ? { ...framework.ids(), offer: asked } : framework.ids();
-      const answer = await send(target, recording, ids);
-      const differences = [...answerDifferences(recording, answer, framework.ids())];
+      const ids = name.includes("inverse-offers")
+        ? { ...framework.ids(), offer: inverseOfferId }
+        : framework.ids();
+      const response = await send(target, recording, ids);
+      const differences = [...responseDifferences(recording, response, framework.ids())];
       const { body } = recording.response;
-      if (name.includes("schedule-set") && inOrder(body) !== inOrder(JSON.parse(answer.text))) {
-        differences.push(`body: ${answer.text}`);
+      if (name.includes("schedule-set") && canonicalJson(body) !== canonicalJson(JSON.parse(response.text))) {
+        differences.push(`body: ${response.text}`);
       }
       if (/update-maintenance-schedule(-clear)?$/.test(name)) {
         differences.push(...(await offersAgain(framework, recording)));
       }
       const inverse = inverseOffersIn(recording);
       if (inverse !== undefined) {
-        const ours = await framework.nextOf("INVERSE_OFFERS");
-        asked = ours.inverse_offers.inverse_offers[0].id.value;
-        differences.push(...shapeDifferences(inverse, ours));
+        const actual = await framework.nextOf("INVERSE_OFFERS");
+        inverseOfferId = actual.inverse_offers.inverse_offers[0].id.value;
+        differences.push(...shapeDifferences(inverse, actual));
       }
       found.set(name, differences);
     }
@@ -122,7 +124,7 @@ interface MachineName {
 /** Returns the hostname and IP address that the target's agent reports. */
 async function machineOfAgent(target: Target): Promise<MachineName> {
   const id = await registeredAgent(target.port);
-  const { text } = await ask(target.port, { method: "GET", path: "/state", headers: {} });
+  const { text } = await sendRequest(target.port, { method: "GET", path: "/state", headers: {} });
   const agent = JSON.parse(text).slaves.find((each: Json) => each.id === id);
   return { hostname: agent.hostname, ip: agent.pid.replace(/^.*@/, "").replace(/:\d+$/, "") };
 }
@@ -153,9 +155,9 @@ async function offersAgain(framework: TestFramework, recording: Recording): Prom
 }
 
 /** Serializes with sorted keys. */
-function inOrder(value: Json): string {
-  if (Array.isArray(value)) return `[${value.map(inOrder).join(",")}]`;
+function canonicalJson(value: Json): string {
+  if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const fields = Object.keys(value).sort();
-  return `{${fields.map((name) => `${name}:${inOrder(value[name])}`).join(",")}}`;
+  return `{${fields.map((name) => `${name}:${canonicalJson(value[name])}`).join(",")}}`;
 }

@@ -2,7 +2,7 @@
 
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { MessageType } from "../../../src/contract/schema.ts";
-import type { Answer } from "../../unit/api/support/client.ts";
+import type { TestResponse } from "../../unit/api/support/client.ts";
 import { fromProtobuf, type Ids, type Json, type Recording, withIds } from "./recordings.ts";
 import { shapeDifferences } from "./shape.ts";
 
@@ -10,31 +10,35 @@ import { shapeDifferences } from "./shape.ts";
 const VOLATILE: ReadonlySet<string> = new Set(["date", "mesos-stream-id"]);
 
 /** @param ids replacements for the recorded ids */
-export function answerDifferences(recording: Recording, answer: Answer, ids: Ids): readonly string[] {
-  const status = statusDifferences(recording, answer);
+export function responseDifferences(recording: Recording, actual: TestResponse, ids: Ids): readonly string[] {
+  const status = statusDifferences(recording, actual);
   if (status.length > 0) return status;
-  return [...headerDifferences(recording, answer, ids), ...bodyDifferences(recording, answer, ids)];
+  return [...headerDifferences(recording, actual, ids), ...bodyDifferences(recording, actual, ids)];
 }
 
-export function statusDifferences({ request, response }: Recording, answer: Answer): readonly string[] {
-  if (response.status === null) return [`status: ${answer.status} instead of none`];
-  if (response.status === answer.status) return [];
+export function statusDifferences({ request, response }: Recording, actual: TestResponse): readonly string[] {
+  if (response.status === null) return [`status: ${actual.status} instead of none`];
+  if (response.status === actual.status) return [];
   const type = typeof request.body?.type === "string" ? ` of ${request.body.type}` : "";
-  return [`status${type}: ${answer.status} instead of ${response.status}`];
+  return [`status${type}: ${actual.status} instead of ${response.status}`];
 }
 
-export function headerDifferences({ response }: Recording, answer: Answer, ids: Ids): readonly string[] {
+export function headerDifferences(
+  { response }: Recording,
+  actual: TestResponse,
+  ids: Ids,
+): readonly string[] {
   const names = Object.keys(response.headers);
-  if (names.join() !== answer.headerNames.join()) {
-    return [`headers: ${answer.headerNames.join()} instead of ${names.join()}`];
+  if (names.join() !== actual.headerNames.join()) {
+    return [`headers: ${actual.headerNames.join()} instead of ${names.join()}`];
   }
   return names.flatMap((name) => {
     const lower = name.toLowerCase();
-    const ours = answer.headers[lower] ?? "";
+    const observed = actual.headers[lower] ?? "";
     if (VOLATILE.has(lower)) return [];
-    if (lower === "content-length") return lengthDifferences(answer, ours);
+    if (lower === "content-length") return lengthDifferences(actual, observed);
     const recorded = withIds(response.headers[name] ?? "", ids);
-    return recorded === ours ? [] : [`header ${name}: ${ours} instead of ${recorded}`];
+    return recorded === observed ? [] : [`header ${name}: ${observed} instead of ${recorded}`];
   });
 }
 
@@ -42,30 +46,30 @@ export function headerDifferences({ response }: Recording, answer: Answer, ids: 
  * Body lengths differ from the recording, so Content-Length is checked against the actual body. HEAD responses have no
  * body.
  */
-function lengthDifferences(answer: Answer, length: string): readonly string[] {
-  if (answer.body.length === 0 || Number(length) === answer.body.length) return [];
-  return [`header Content-Length: ${length} for ${answer.body.length} bytes`];
+function lengthDifferences(actual: TestResponse, length: string): readonly string[] {
+  if (actual.body.length === 0 || Number(length) === actual.body.length) return [];
+  return [`header Content-Length: ${length} for ${actual.body.length} bytes`];
 }
 
-function bodyDifferences({ response }: Recording, answer: Answer, ids: Ids): readonly string[] {
-  if (response.body !== undefined) return shapeDifferences(response.body, JSON.parse(answer.text));
-  if (response.body_base64 !== undefined) return protobufDifferences(response.body_base64, answer);
+function bodyDifferences({ response }: Recording, actual: TestResponse, ids: Ids): readonly string[] {
+  if (response.body !== undefined) return shapeDifferences(response.body, JSON.parse(actual.text));
+  if (response.body_base64 !== undefined) return protobufDifferences(response.body_base64, actual);
   const recorded = withIds(response.body_text ?? "", ids);
-  return recorded === answer.text ? [] : [`body: ${answer.text} instead of ${recorded}`];
+  return recorded === actual.text ? [] : [`body: ${actual.text} instead of ${recorded}`];
 }
 
-function protobufDifferences(base64: string, answer: Answer): readonly string[] {
+function protobufDifferences(base64: string, actual: TestResponse): readonly string[] {
   const type = messageTypes.MasterResponse as MessageType<unknown>;
-  return shapeDifferences(fromProtobuf(type, Buffer.from(base64, "base64")), fromProtobuf(type, answer.body));
+  return shapeDifferences(fromProtobuf(type, Buffer.from(base64, "base64")), fromProtobuf(type, actual.body));
 }
 
 /** Compares the shape, and also the exact message of a status update that the master generated. */
-export function eventDifferences(recorded: Json, ours: Json, ids: Ids): readonly string[] {
-  const shapes = shapeDifferences(recorded, ours);
-  const [said, weSay] = [recorded.update?.status, ours.update?.status];
-  if (said?.source !== "SOURCE_MASTER" || said.message === undefined) return shapes;
-  const words = withIds(said.message, ids);
-  return words === weSay?.message
+export function eventDifferences(recorded: Json, observed: Json, ids: Ids): readonly string[] {
+  const shapes = shapeDifferences(recorded, observed);
+  const [recordedStatus, actualStatus] = [recorded.update?.status, observed.update?.status];
+  if (recordedStatus?.source !== "SOURCE_MASTER" || recordedStatus.message === undefined) return shapes;
+  const message = withIds(recordedStatus.message, ids);
+  return message === actualStatus?.message
     ? shapes
-    : [...shapes, `message of ${said.state}: ${weSay?.message} instead of ${words}`];
+    : [...shapes, `message of ${recordedStatus.state}: ${actualStatus?.message} instead of ${message}`];
 }

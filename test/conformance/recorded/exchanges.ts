@@ -2,8 +2,8 @@
 import { decodeJson, decodeProtobuf, encodeJson } from "../../../src/contract/codec.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { SchedulerCall } from "../../../src/contract/types.ts";
-import type { Answer } from "../../unit/api/support/client.ts";
-import { answerDifferences, eventDifferences, headerDifferences, statusDifferences } from "./compare.ts";
+import type { TestResponse } from "../../unit/api/support/client.ts";
+import { eventDifferences, headerDifferences, responseDifferences, statusDifferences } from "./compare.ts";
 import {
   bodyOf,
   type Ids,
@@ -15,7 +15,14 @@ import {
   withIds,
 } from "./recordings.ts";
 import { shapeDifferences } from "./shape.ts";
-import { ask, RecordStream, type Target, TestFramework, withoutLength, withPatience } from "./target.ts";
+import {
+  RecordStream,
+  sendRequest,
+  type Target,
+  TestFramework,
+  withoutLength,
+  withTimeout,
+} from "./target.ts";
 
 export type Differences = readonly string[];
 
@@ -26,7 +33,7 @@ export async function plainExchange(target: Target, name: string): Promise<Diffe
     if (JSON.stringify(recording.request).includes("-O")) await framework.offered();
     await prepare(framework, name);
     const ids = framework.ids();
-    return answerDifferences(recording, await send(target, recording, ids), ids);
+    return responseDifferences(recording, await send(target, recording, ids), ids);
   });
 }
 
@@ -52,7 +59,7 @@ export async function exchangeWithEvents(target: Target, name: string): Promise<
     await prepare(framework, name);
     if (!NEEDS_NO_OFFER.has(name)) await framework.offered();
     const ids = framework.ids();
-    const differences = [...answerDifferences(recording, await send(target, recording, ids), ids)];
+    const differences = [...responseDifferences(recording, await send(target, recording, ids), ids)];
     return [...differences, ...(await eventsDifferences(framework, streamEventsOf(recording), ids))];
   });
 }
@@ -65,19 +72,19 @@ async function eventsDifferences(
 ): Promise<Differences> {
   const recorded = events.filter(({ type }) => CAUSED.has(type));
   const last = recorded.at(-1);
-  const ours: Json[] = [];
-  while (last !== undefined && ours.filter(sameAs(last)).length < recorded.filter(sameAs(last)).length) {
-    ours.push(await framework.nextOf(...CAUSED));
+  const actual: Json[] = [];
+  while (last !== undefined && actual.filter(sameAs(last)).length < recorded.filter(sameAs(last)).length) {
+    actual.push(await framework.nextOf(...CAUSED));
   }
-  const missing = recorded.filter((event) => !ours.some(sameAs(event)));
-  const added = ours.filter((event) => !recorded.some(sameAs(event)));
+  const missing = recorded.filter((event) => !actual.some(sameAs(event)));
+  const added = actual.filter((event) => !recorded.some(sameAs(event)));
   const offers = events.find(({ type }) => type === "OFFERS");
   return [
     ...missing.map((event) => `event ${nameOf(event)}: not sent`),
     ...added.map((event) => `event ${nameOf(event)}: added`),
     ...recorded.flatMap((event) => {
-      const twin = ours.find(sameAs(event));
-      return twin === undefined ? [] : eventDifferences(event, twin, ids);
+      const counterpart = actual.find(sameAs(event));
+      return counterpart === undefined ? [] : eventDifferences(event, counterpart, ids);
     }),
     ...(offers === undefined ? [] : shapeDifferences(offers, await framework.nextOf("OFFERS"))),
   ];
@@ -96,22 +103,23 @@ function sameAs(event: Json): (other: Json) => boolean {
 /** Compares the headers and first records of a subscription. */
 export async function subscription(target: Target, name: string): Promise<Differences> {
   const recording = recordingOf(name);
-  const ids = FAILOVERS.has(name) ? await leftFramework(target) : { agent: await target.agentId() };
+  const ids = FAILOVERS.has(name) ? await disconnectedFramework(target) : { agent: await target.agentId() };
   const stream = await open(target, recording, ids);
-  const ours = new TestEvents(stream, name);
+  const actual = new TestEvents(stream, name);
   try {
-    const differences = [...streamHeadDifferences(recording, stream.answer)];
+    const differences = [...streamHeadDifferences(recording, stream.head)];
     const recorded = recordsOf(name, recording.response).filter(({ type }) => COMPARED.has(type));
-    for (const event of recorded) differences.push(...shapeDifferences(event, await ours.nextOf(event.type)));
-    if (recording.response.closed_by_peer === true) await withPatience(stream.untilEnd());
+    for (const event of recorded)
+      differences.push(...shapeDifferences(event, await actual.nextOf(event.type)));
+    if (recording.response.closed_by_peer === true) await withTimeout(stream.untilEnd());
     return differences;
   } finally {
-    await end(target, stream, ours.frameworkId);
+    await end(target, stream, actual.frameworkId);
   }
 }
 
 /** Compares how a stream closes when its framework resubscribes. */
-export async function streamThatFailsOver(target: Target, name: string): Promise<Differences> {
+export async function failoverExchange(target: Target, name: string): Promise<Differences> {
   const recording = recordingOf(name);
   const stream = await open(target, recording, {});
   const events = new TestEvents(stream, name);
@@ -120,7 +128,7 @@ export async function streamThatFailsOver(target: Target, name: string): Promise
   const last = recordsOf(name, recording.response).at(-1);
   try {
     const differences = shapeDifferences(last, await events.nextOf("ERROR"));
-    return (await withPatience(stream.untilEnd())) === "in order"
+    return (await withTimeout(stream.untilEnd())) === "in order"
       ? differences
       : [...differences, "the stream broke"];
   } finally {
@@ -145,8 +153,8 @@ export async function operatorExchanges(
     const differences = new Map<string, Differences>();
     for (const name of names) {
       const recording = recordingOf(name);
-      const answer = await send(target, recording, framework.ids());
-      differences.set(name, answerDifferences(recording, answer, framework.ids()));
+      const response = await send(target, recording, framework.ids());
+      differences.set(name, responseDifferences(recording, response, framework.ids()));
     }
     return differences;
   });
@@ -162,12 +170,12 @@ export async function quotaExchanges(
     await framework.offered();
     for (const name of names) {
       const recording = recordingOf(name);
-      const answer = await send(target, recording, framework.ids());
+      const response = await send(target, recording, framework.ids());
       const { body } = recording.response;
-      const compare = body === undefined ? answerDifferences : headDifferences;
-      const differences = [...compare(recording, answer, framework.ids())];
-      if (body !== undefined && inOrder(body) !== inOrder(JSON.parse(answer.text))) {
-        differences.push(`body: ${answer.text}`);
+      const compare = body === undefined ? responseDifferences : headDifferences;
+      const differences = [...compare(recording, response, framework.ids())];
+      if (body !== undefined && canonicalJson(body) !== canonicalJson(JSON.parse(response.text))) {
+        differences.push(`body: ${response.text}`);
       }
       for (const event of recording.scheduler_stream_events ?? []) {
         differences.push(...shapeDifferences(event, await framework.nextOf(event.type)));
@@ -178,16 +186,16 @@ export async function quotaExchanges(
   });
 }
 
-function headDifferences(recording: Recording, answer: Answer, ids: Ids): Differences {
-  return [...statusDifferences(recording, answer), ...headerDifferences(recording, answer, ids)];
+function headDifferences(recording: Recording, response: TestResponse, ids: Ids): Differences {
+  return [...statusDifferences(recording, response), ...headerDifferences(recording, response, ids)];
 }
 
 /** Serializes with sorted keys and sorted lists. */
-function inOrder(value: Json): string {
-  if (Array.isArray(value)) return `[${value.map(inOrder).sort().join(",")}]`;
+function canonicalJson(value: Json): string {
+  if (Array.isArray(value)) return `[${value.map(canonicalJson).sort().join(",")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   const fields = Object.keys(value).sort();
-  return `{${fields.map((name) => `${name}:${inOrder(value[name])}`).join(",")}}`;
+  return `{${fields.map((name) => `${name}:${canonicalJson(value[name])}`).join(",")}}`;
 }
 
 /** Replays the weights requests in the given order. Response bodies must match exactly. */
@@ -200,10 +208,13 @@ export async function weightsExchanges(
     for (const name of names) {
       const recording = recordingOf(name);
       await framework.offered();
-      const answer = await send(target, recording, framework.ids());
-      const differences = [...answerDifferences(recording, answer, framework.ids())];
-      if (recording.response.body !== undefined && JSON.stringify(recording.response.body) !== answer.text) {
-        differences.push(`body: ${answer.text}`);
+      const response = await send(target, recording, framework.ids());
+      const differences = [...responseDifferences(recording, response, framework.ids())];
+      if (
+        recording.response.body !== undefined &&
+        JSON.stringify(recording.response.body) !== response.text
+      ) {
+        differences.push(`body: ${response.text}`);
       }
       for (const event of recording.scheduler_stream_events ?? []) {
         differences.push(...shapeDifferences(event, await framework.nextOf(event.type)));
@@ -222,10 +233,10 @@ export async function operationsExchanges(
   return withFramework(target, undefined, async (framework) => {
     const found = new Map<string, Differences>();
     for (const name of names) {
-      const recording = hereAndNow(recordingOf(name), framework.ids());
+      const recording = withAgentIdInForm(recordingOf(name), framework.ids());
       if (recording.scheduler_stream_events !== undefined) await framework.nextOf("OFFERS");
-      const answer = await send(target, recording, framework.ids());
-      const differences = [...answerDifferences(recording, answer, framework.ids())];
+      const response = await send(target, recording, framework.ids());
+      const differences = [...responseDifferences(recording, response, framework.ids())];
       for (const event of recording.scheduler_stream_events ?? []) {
         if (event.type === "RESCIND")
           differences.push(...shapeDifferences(event, await framework.nextOf(event.type)));
@@ -237,13 +248,13 @@ export async function operationsExchanges(
 }
 
 /** Replaces the agent id in form-encoded bodies. */
-function hereAndNow(recording: Recording, { agent = "" }: Ids): Recording {
+function withAgentIdInForm(recording: Recording, { agent = "" }: Ids): Recording {
   const text = JSON.stringify(recording).replace(/slaveId=[\da-f-]+-S\d+/, `slaveId=${agent}`);
   return JSON.parse(text) as Recording;
 }
 
 /** Compares the events that a framework receives when its task's agent unregisters. */
-export async function agentThatLeaves(target: Target, name: string): Promise<Differences> {
+export async function agentRemovalExchange(target: Target, name: string): Promise<Differences> {
   const framework = await TestFramework.start(target, name);
   try {
     const ids = framework.ids();
@@ -255,8 +266,8 @@ export async function agentThatLeaves(target: Target, name: string): Promise<Dif
     const differences: string[] = [];
     for (const recorded of records.slice(-3)) {
       // These must arrive in order. The task's freed resources may also be offered and rescinded in between.
-      const ours = await framework.nextOf(recorded.type);
-      differences.push(...eventDifferences(recorded, ours, ids));
+      const actual = await framework.nextOf(recorded.type);
+      differences.push(...eventDifferences(recorded, actual, ids));
     }
     return differences;
   } finally {
@@ -269,8 +280,8 @@ export async function agentThatLeaves(target: Target, name: string): Promise<Dif
 export async function operatorStreams(target: Target): Promise<ReadonlyMap<string, Differences>> {
   const names = ["operator/subscribe-stream", "operator/subscribe-stream-agent-added-removed"];
   const stream = await open(target, recordingOf(names[0] ?? ""), {});
-  const heard: Json[] = [];
-  const listening = listen(stream, heard);
+  const received: Json[] = [];
+  const listening = listen(stream, received);
   const framework = await TestFramework.start(target);
   await framework.launch("t-life", "true");
   await framework.nextStatus("TASK_FINISHED");
@@ -278,32 +289,38 @@ export async function operatorStreams(target: Target): Promise<ReadonlyMap<strin
   await target.unregisterAgent();
   await target.startAgent();
   await end(target, again, framework.ids().framework ?? "");
-  await until(heard, "FRAMEWORK_REMOVED");
+  await until(received, "FRAMEWORK_REMOVED");
   stream.close();
   await listening;
-  return new Map(names.map((name) => [name, heardDifferences(recordingOf(name), stream.answer, heard)]));
+  return new Map(
+    names.map((name) => [name, operatorEventDifferences(recordingOf(name), stream.head, received)]),
+  );
 }
 
-function heardDifferences(recording: Recording, answer: Answer, heard: readonly Json[]): Differences {
+function operatorEventDifferences(
+  recording: Recording,
+  response: TestResponse,
+  received: readonly Json[],
+): Differences {
   const records = recording.response.records ?? [];
   const types = [...new Set(records.map(({ type }) => type as string))];
   return [
-    ...streamHeadDifferences(recording, answer),
+    ...streamHeadDifferences(recording, response),
     ...types.flatMap((type) => {
-      const ours = heard.find((event) => event.type === type);
-      if (ours === undefined) return [`${type}: not received`];
-      const twin = records.find((event) => event.type === type && alike(event, ours));
+      const actual = received.find((event) => event.type === type);
+      if (actual === undefined) return [`${type}: not received`];
+      const counterpart = records.find((event) => event.type === type && hasSameState(event, actual));
       return shapeDifferences(
-        withoutState(twin ?? records.find((event) => event.type === type)),
-        withoutState(ours),
+        withoutState(counterpart ?? records.find((event) => event.type === type)),
+        withoutState(actual),
       );
     }),
   ];
 }
 
 /** Only updates with the same task state are compared. */
-function alike(recorded: Json, ours: Json): boolean {
-  return recorded.task_updated?.state === ours.task_updated?.state;
+function hasSameState(recorded: Json, actual: Json): boolean {
+  return recorded.task_updated?.state === actual.task_updated?.state;
 }
 
 /** The initial state depends on earlier tests. GET_STATE is compared elsewhere. */
@@ -313,16 +330,16 @@ function withoutState(event: Json): Json {
   return { ...event, subscribed: { ...event.subscribed, get_state: lists } };
 }
 
-async function listen(stream: RecordStream, heard: Json[]): Promise<void> {
+async function listen(stream: RecordStream, received: Json[]): Promise<void> {
   for (;;) {
     const record = await stream.nextRecord();
     if (record === null) return;
-    heard.push(JSON.parse(record.toString("utf8")));
+    received.push(JSON.parse(record.toString("utf8")));
   }
 }
 
-async function until(heard: readonly Json[], type: string): Promise<void> {
-  for (let i = 0; i < 1_000 && !heard.some((event) => event.type === type); i++) {
+async function until(received: readonly Json[], type: string): Promise<void> {
+  for (let i = 0; i < 1_000 && !received.some((event) => event.type === type); i++) {
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 }
@@ -347,16 +364,16 @@ async function prepare(framework: TestFramework, name: string): Promise<void> {
   }
 }
 
-async function leftFramework(target: Target): Promise<Ids> {
+async function disconnectedFramework(target: Target): Promise<Ids> {
   const framework = await TestFramework.start(target);
   framework.stream.close();
   return framework.ids();
 }
 
-export function send(target: Target, recording: Recording, ids: Ids): Promise<Answer> {
+export function send(target: Target, recording: Recording, ids: Ids): Promise<TestResponse> {
   const { method, path } = recording.request;
   const body = bodyOf(recording, ids);
-  return ask(target.port, {
+  return sendRequest(target.port, {
     method,
     path: withIds(path, ids),
     headers: headersOf(recording, ids),
@@ -413,9 +430,9 @@ const WRONG_STREAM: ReadonlySet<string> = new Set([
   "scheduler/error-old-stream-id-after-failover",
 ]);
 
-function streamHeadDifferences(recording: Recording, answer: Answer): Differences {
-  const status = statusDifferences(recording, answer);
-  return status.length > 0 ? status : headerDifferences(recording, answer, {});
+function streamHeadDifferences(recording: Recording, response: TestResponse): Differences {
+  const status = statusDifferences(recording, response);
+  return status.length > 0 ? status : headerDifferences(recording, response, {});
 }
 
 /** Decodes the events of a subscription in its requested format. */
@@ -430,7 +447,7 @@ class TestEvents {
   }
 
   nextOf(type: string): Promise<Json> {
-    return withPatience(this.firstOf(type));
+    return withTimeout(this.firstOf(type));
   }
 
   private async firstOf(type: string): Promise<Json> {
@@ -444,7 +461,7 @@ class TestEvents {
   }
 
   private eventOf(record: Buffer): Json {
-    if (this.stream.answer.headers["content-type"] === "application/json")
+    if (this.stream.head.headers["content-type"] === "application/json")
       return JSON.parse(record.toString("utf8"));
     const [event] = recordsOf(this.name, {
       status: 200,
@@ -460,7 +477,7 @@ async function end(target: Target, stream: RecordStream, frameworkId: string): P
   if (frameworkId !== "") {
     const body = JSON.stringify({ type: "TEARDOWN", teardown: { framework_id: { value: frameworkId } } });
     const headers = { "Content-Type": "application/json" };
-    await ask(target.port, { method: "POST", path: "/api/v1", headers, body });
+    await sendRequest(target.port, { method: "POST", path: "/api/v1", headers, body });
   }
   stream.close();
 }

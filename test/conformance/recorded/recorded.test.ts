@@ -20,7 +20,7 @@ async function startCluster(): Promise<Target> {
     port,
     agentId: () => registeredAgent(port),
     async unregisterAgent() {
-      await agent?.end("SIGUSR1");
+      await agent?.stop("SIGUSR1");
     },
     async startAgent() {
       await eventually("the previous agent to exit", () => agent?.pid() === undefined);

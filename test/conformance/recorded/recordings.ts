@@ -47,10 +47,10 @@ export interface Ids {
   readonly master?: string | undefined;
 }
 
-export function namesOf(folder: string): readonly string[] {
-  return readdirSync(join(root, folder))
+export function namesOf(dir: string): readonly string[] {
+  return readdirSync(join(root, dir))
     .filter((file) => file.endsWith(".json"))
-    .map((file) => `${folder}/${file.slice(0, -".json".length)}`)
+    .map((file) => `${dir}/${file.slice(0, -".json".length)}`)
     .sort();
 }
 

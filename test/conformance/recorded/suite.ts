@@ -1,17 +1,17 @@
 // The conformance suite: replays every in-scope recorded exchange of the master against a target.
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { dutyExchanges, maintenanceExchanges } from "./agents.ts";
+import { drainExchanges, maintenanceExchanges } from "./agents.ts";
 import { DIFFERENCES, type Difference } from "./differences.ts";
 import {
-  agentThatLeaves,
+  agentRemovalExchange,
   type Differences,
   exchangeWithEvents,
+  failoverExchange,
   operationsExchanges,
   operatorExchanges,
   operatorStreams,
   plainExchange,
   quotaExchanges,
-  streamThatFailsOver,
   subscription,
   weightsExchanges,
 } from "./exchanges.ts";
@@ -77,7 +77,7 @@ const QUOTAS = [
   "operator/update-quota-reset",
 ];
 /** Order matters. Afterward the agent is gone and a new one replaces it. */
-const DUTY = [
+const DRAINING = [
   "operator/deactivate-agent",
   "operator/get-agents-deactivated",
   "operator/reactivate-agent",
@@ -155,11 +155,11 @@ export function recordedExchanges(start: () => Promise<Target>): void {
     });
 
     it.each(FAILING_OVER)("%s", async (name) => {
-      expect(unexplained(name, await streamThatFailsOver(target, name))).toEqual([]);
+      expect(unexplained(name, await failoverExchange(target, name))).toEqual([]);
     });
 
     it(NEEDS_AGENT_TO_LEAVE, async () => {
-      const differences = await agentThatLeaves(target, NEEDS_AGENT_TO_LEAVE);
+      const differences = await agentRemovalExchange(target, NEEDS_AGENT_TO_LEAVE);
       expect(unexplained(NEEDS_AGENT_TO_LEAVE, differences)).toEqual([]);
     });
 
@@ -195,7 +195,7 @@ export function recordedExchanges(start: () => Promise<Target>): void {
     });
 
     it("deactivating, draining and removing an agent, and the resulting framework events", async () => {
-      for (const [name, differences] of await dutyExchanges(target, DUTY)) {
+      for (const [name, differences] of await drainExchanges(target, DRAINING)) {
         expect(unexplained(name, differences), name).toEqual([]);
       }
     });
@@ -214,16 +214,16 @@ export function recordedExchanges(start: () => Promise<Target>): void {
       const kinds = [isPlain, hasEvents, isSubscription, isList];
       const once = inScope.filter((name) => kinds.filter((kind) => kind(name)).length === 1);
       const otherwise = inScope.filter((name) => !once.includes(name));
-      const apart = (name: string) =>
+      const isSeparate = (name: string) =>
         FAILING_OVER.includes(name) ||
         OPERATOR_STREAMS.test(name) ||
         WEIGHTS.includes(name) ||
         QUOTAS.includes(name) ||
         OPERATIONS.includes(name) ||
-        DUTY.includes(name) ||
+        DRAINING.includes(name) ||
         MAINTENANCE.includes(name) ||
         name === NEEDS_AGENT_TO_LEAVE;
-      expect(otherwise.filter((name) => !apart(name))).toEqual([]);
+      expect(otherwise.filter((name) => !isSeparate(name))).toEqual([]);
       expect(OUT_OF_SCOPE.filter(({ exchange }) => !all.some((name) => exchange.test(name)))).toEqual([]);
     });
   });
@@ -231,7 +231,7 @@ export function recordedExchanges(start: () => Promise<Target>): void {
 
 function isList(name: string): boolean {
   const { request } = recordingOf(name);
-  if ([...WEIGHTS, ...QUOTAS, ...DUTY, ...MAINTENANCE].includes(name)) return false;
+  if ([...WEIGHTS, ...QUOTAS, ...DRAINING, ...MAINTENANCE].includes(name)) return false;
   if (/^legacy\/(roles|state|state-post|(master-)?state-summary|slaves|frameworks|tasks)(-by-|$)/.test(name))
     return true;
   return (
@@ -256,7 +256,7 @@ function hasEvents(name: string): boolean {
     events.length > 0 &&
     (response.status ?? 0) < 300 &&
     name.includes("scheduler") &&
-    !DUTY.includes(name) &&
+    !DRAINING.includes(name) &&
     !/inverse|operation/.test(name)
   );
 }
@@ -264,6 +264,6 @@ function hasEvents(name: string): boolean {
 function isPlain(name: string): boolean {
   const { response } = recordingOf(name);
   const streams = response.records !== undefined || response.records_base64 !== undefined;
-  const isApart = [...WEIGHTS, ...QUOTAS, ...OPERATIONS, ...DUTY, ...MAINTENANCE].includes(name);
-  return !streams && !isList(name) && !hasEvents(name) && !isApart;
+  const isSequenced = [...WEIGHTS, ...QUOTAS, ...OPERATIONS, ...DRAINING, ...MAINTENANCE].includes(name);
+  return !streams && !isList(name) && !hasEvents(name) && !isSequenced;
 }

@@ -2,7 +2,7 @@
 
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { MessageType } from "../../../src/contract/schema.ts";
-import { ask, call, RecordStream } from "../../unit/api/support/client.ts";
+import { call, RecordStream, sendRequest } from "../../unit/api/support/client.ts";
 import type { Ids, Json } from "./recordings.ts";
 import { fromProtobuf, recordingOf } from "./recordings.ts";
 
@@ -18,7 +18,7 @@ export interface Target {
   stop(): Promise<void>;
 }
 
-const EVENT_PATIENCE_MS = 10_000;
+const EVENT_TIMEOUT_MS = 10_000;
 
 /** A subscribed framework that acknowledges every update and tracks its offers. */
 export class TestFramework {
@@ -52,7 +52,7 @@ export class TestFramework {
         ? Buffer.from(recording.request.body_base64 ?? "", "base64")
         : JSON.stringify(recording.request.body),
     });
-    const format = stream.answer.headers["content-type"] === "application/x-protobuf" ? "protobuf" : "json";
+    const format = stream.head.headers["content-type"] === "application/x-protobuf" ? "protobuf" : "json";
     const framework = new TestFramework(target.port, stream, await target.agentId(), format);
     const subscribed = await framework.next();
     framework.frameworkId = subscribed.subscribed.framework_id.value;
@@ -87,7 +87,7 @@ export class TestFramework {
 
   /** Waits for an event of one of the types and skips others, with a timeout. */
   nextOf(...types: readonly string[]): Promise<Json> {
-    return withPatience(this.firstOf(types));
+    return withTimeout(this.firstOf(types));
   }
 
   private async firstOf(types: readonly string[]): Promise<Json> {
@@ -166,22 +166,22 @@ export function withoutLength(headers: Readonly<Record<string, string>>): Readon
   return others;
 }
 
-export function withPatience<Value>(promise: Promise<Value>): Promise<Value> {
+export function withTimeout<Value>(promise: Promise<Value>): Promise<Value> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(`timed out after ${EVENT_PATIENCE_MS} ms`)), EVENT_PATIENCE_MS);
+    timer = setTimeout(() => reject(new Error(`timed out after ${EVENT_TIMEOUT_MS} ms`)), EVENT_TIMEOUT_MS);
   });
   return Promise.race([promise, late]).finally(() => clearTimeout(timer));
 }
 
 /** Waits for an active agent and returns its id. */
 export async function registeredAgent(port: number): Promise<string> {
-  const deadline = Date.now() + EVENT_PATIENCE_MS;
+  const deadline = Date.now() + EVENT_TIMEOUT_MS;
   while (Date.now() < deadline) {
-    const answer = await call(port, "/api/v1", { type: "GET_AGENTS" });
+    const response = await call(port, "/api/v1", { type: "GET_AGENTS" });
     const agent =
-      answer.status === 200
-        ? JSON.parse(answer.text).get_agents.agents.find((each: Json) => each.active)
+      response.status === 200
+        ? JSON.parse(response.text).get_agents.agents.find((each: Json) => each.active)
         : undefined;
     if (agent !== undefined) return agent.agent_info.id.value;
     await new Promise((resolve) => setTimeout(resolve, 20));
@@ -189,4 +189,4 @@ export async function registeredAgent(port: number): Promise<string> {
   throw new Error("no agent is registered");
 }
 
-export { ask, RecordStream };
+export { RecordStream, sendRequest };

@@ -8,21 +8,22 @@ import type { MembershipChange } from "../../../src/raft/types.ts";
 import {
   CoreCluster,
   entriesOfTerms,
+  formatEntry,
+  formatMembership,
   type Member,
   memberId,
   numberOf,
-  show,
-  showMembership,
 } from "../../unit/raft/support/core-cluster.ts";
 
-type Command = (run: Interpreter, words: readonly string[]) => void;
+type Command = (run: Interpreter, args: readonly string[]) => void;
 
 /** Each command gets the arguments after its name. Members are identified by number. */
 const COMMANDS: Readonly<Record<string, Command>> = {
   /** cluster SIZE [MAX_APPEND_BYTES] */
-  cluster: (run, [size, bytes]) => run.begin(Number(size), { messageBytesMax: Number(bytes ?? 1_000_000) }),
+  cluster: (run, [size, bytes]) =>
+    run.createCluster(Number(size), { messageBytesMax: Number(bytes ?? 1_000_000) }),
   /** unbootstrapped SIZE: like `cluster`, but without a group id yet */
-  unbootstrapped: (run, [size]) => run.begin(Number(size), {}, false),
+  unbootstrapped: (run, [size]) => run.createCluster(Number(size), {}, false),
   /**
    * existing-group MEMBER [PEER]: PEER belongs to a group and has connected; without PEER, none is connected any longer
    */
@@ -33,7 +34,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   /** groups: prints each member's group id */
   groups: (run) => run.groups(),
   /** quiet COMMAND…: runs the command without output */
-  quiet: (run, words) => run.quietly(words.join(" ")),
+  quiet: (run, args) => run.quietly(args.join(" ")),
   /** log MEMBER TERM-OF-EACH-ENTRY…: the member restarts with this log on disk */
   log: (run, [number, ...terms]) => run.rewriteLog(Number(number), terms.map(Number)),
   campaign: (run, [number]) => run.cluster.campaign(Number(number)),
@@ -42,11 +43,11 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     run.cluster.propose(Number(number), ...texts);
   },
   /** deliver [KIND] [FROM>TO]: delivers the oldest matching message */
-  deliver: (run, words) => run.deliver(words),
+  deliver: (run, args) => run.deliver(args),
   /** settle: delivers messages until none is in flight */
   settle: (run) => run.settle(),
   /** drop [KIND] [FROM>TO]: drops all matching messages */
-  drop: (run, words) => run.drop(words),
+  drop: (run, args) => run.drop(args),
   /** cut MEMBER…: partitions these members from the others */
   cut: (run, numbers) => run.cut(numbers.map(Number)),
   heal: (run) => run.cut([]),
@@ -77,9 +78,9 @@ const COMMANDS: Readonly<Record<string, Command>> = {
   wipe: (run, [number]) => run.cluster.wipe(Number(number)),
   /** corrupt MEMBER INDEX [END]: restarts it with the log truncated at INDEX; with END it knows its last entry */
   corrupt: (run, [number, index, end]) =>
-    run.cluster.damage(Number(number), Number(index), end !== undefined),
+    run.cluster.corrupt(Number(number), Number(index), end !== undefined),
   /** lose MEMBER INDEX: restarts it with the entries from INDEX on silently lost */
-  lose: (run, [number, index]) => run.cluster.loseEnd(Number(number), Number(index)),
+  lose: (run, [number, index]) => run.cluster.loseTail(Number(number), Number(index)),
   /** gone MEMBER OTHER: its driver reports that OTHER's process is dead */
   gone: (run, [number, other]) => {
     run.cluster.input(Number(number), { kind: "leader-gone", member: memberId(Number(other)) });
@@ -92,7 +93,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     run.cluster.input(Number(number), { kind: "clock-skipped", ticks: Number(ticks ?? 0) });
   },
   /** run TICKS: ticks all members together and delivers all messages */
-  run: (run, [ticks]) => run.peace(Number(ticks)),
+  run: (run, [ticks]) => run.runTicks(Number(ticks)),
   state: (run) => run.state(),
   /** progress LEADER: prints its followers' progress */
   progress: (run, [number]) => run.progress(Number(number)),
@@ -103,7 +104,7 @@ export function rerun(script: string): string {
   const run = new Interpreter();
   const lines: string[] = [];
   for (const line of script.split("\n")) {
-    if (line.startsWith("> ")) lines.push(line, ...run.execute(line.slice(2)).map((said) => `  ${said}`));
+    if (line.startsWith("> ")) lines.push(line, ...run.execute(line.slice(2)).map((output) => `  ${output}`));
     else if (!line.startsWith("  ")) lines.push(line);
   }
   return lines.join("\n");
@@ -111,25 +112,25 @@ export function rerun(script: string): string {
 
 class Interpreter {
   cluster: CoreCluster = new CoreCluster(1);
-  private said: string[] = [];
+  private output: string[] = [];
   private isolated: ReadonlySet<number> = new Set();
 
   execute(line: string): readonly string[] {
-    const [name = "", ...words] = line.split(" ");
+    const [name = "", ...args] = line.split(" ");
     const command = COMMANDS[name];
     if (command === undefined) throw new Error(`unknown command: ${line}`);
-    this.said = [];
-    command(this, words);
-    return this.said;
+    this.output = [];
+    command(this, args);
+    return this.output;
   }
 
   quietly(line: string): void {
-    const said = [...this.said];
+    const output = [...this.output];
     this.execute(line);
-    this.said = said;
+    this.output = output;
   }
 
-  peace(ticks: number): void {
+  runTicks(ticks: number): void {
     for (let i = 0; i < ticks; i++) {
       for (const { id, up } of this.cluster.members.values()) if (up) this.cluster.tick(numberOf(id));
       this.settle();
@@ -144,20 +145,20 @@ class Interpreter {
     const { role } = this.cluster.core(number);
     if (role.kind !== "leader") return;
     for (const [id, { match, next, mode, inflight }] of role.progress) {
-      this.said.push(`${id} ${mode.kind} match ${match} next ${next} inflight ${inflight.length}`);
+      this.output.push(`${id} ${mode.kind} match ${match} next ${next} inflight ${inflight.length}`);
     }
   }
 
   groups(): void {
     for (const { id, core } of this.cluster.members.values())
-      this.said.push(`${id} ${groupIdOf(core)?.slice(0, 4) ?? "none"}`);
+      this.output.push(`${id} ${groupIdOf(core)?.slice(0, 4) ?? "none"}`);
   }
 
-  begin(size: number, wanted: Partial<CoreTuning>, founded = true): void {
-    const tuning = { snapshotWindowChunks: 2, ...wanted };
+  createCluster(size: number, overrides: Partial<CoreTuning>, founded = true): void {
+    const tuning = { snapshotWindowChunks: 2, ...overrides };
     this.cluster = new CoreCluster(size, { tuning, founded });
     this.cluster.chunkBytes = 40;
-    this.cluster.watch = (member, output) => this.said.push(...narrate(member, output));
+    this.cluster.watch = (member, output) => this.output.push(...describeOutput(member, output));
   }
 
   rewriteLog(number: number, terms: readonly number[]): void {
@@ -167,14 +168,14 @@ class Interpreter {
     this.cluster.restart(number);
   }
 
-  deliver(words: readonly string[]): void {
-    const fits = filterOf(words);
-    const message = this.cluster.network.find(fits);
+  deliver(args: readonly string[]): void {
+    const matches = filterOf(args);
+    const message = this.cluster.network.find(matches);
     if (message === undefined) {
-      this.said.push("nothing to deliver");
+      this.output.push("nothing to deliver");
       return;
     }
-    this.said.push(`deliver ${describe(message)}`);
+    this.output.push(`deliver ${describe(message)}`);
     this.cluster.deliverOne((other) => other === message);
   }
 
@@ -186,10 +187,10 @@ class Interpreter {
     throw new Error("messages are still in flight after 1000 deliveries");
   }
 
-  drop(words: readonly string[]): void {
-    const fits = filterOf(words);
-    for (const message of this.cluster.network.filter(fits)) this.said.push(`drop ${describe(message)}`);
-    this.cluster.drop(fits);
+  drop(args: readonly string[]): void {
+    const matches = filterOf(args);
+    for (const message of this.cluster.network.filter(matches)) this.output.push(`drop ${describe(message)}`);
+    this.cluster.drop(matches);
   }
 
   cut(numbers: readonly number[]): void {
@@ -197,7 +198,7 @@ class Interpreter {
   }
 
   state(): void {
-    for (const member of this.cluster.members.values()) this.said.push(stateOf(member));
+    for (const member of this.cluster.members.values()) this.output.push(stateOf(member));
   }
 
   private crosses({ from, to }: Message): boolean {
@@ -205,22 +206,22 @@ class Interpreter {
   }
 }
 
-function filterOf(words: readonly string[]): (message: Message) => boolean {
-  const route = words.find((word) => word.includes(">"))?.split(">");
-  const kind = words.find((word) => !word.includes(">"));
+function filterOf(args: readonly string[]): (message: Message) => boolean {
+  const route = args.find((word) => word.includes(">"))?.split(">");
+  const kind = args.find((word) => !word.includes(">"));
   return (message) =>
     (kind === undefined || message.kind === kind) &&
     (route === undefined || (message.from === `m${route[0]}` && message.to === `m${route[1]}`));
 }
 
 function stateOf({ core, up, disk }: Member): string {
-  if (!up) return `${core.self} down, on disk ${disk.entries.map(show).join(" ")}`;
+  if (!up) return `${core.self} down, on disk ${disk.entries.map(formatEntry).join(" ")}`;
   const base = core.log.baseIndex === 0 ? "" : `[..${core.log.baseIndex}] `;
-  const log = core.log.entries.map(show).join(" ");
+  const log = core.log.entries.map(formatEntry).join(" ");
   return `${core.self} ${core.role.kind} term ${core.term} commit ${core.commit} log ${base}${log}`;
 }
 
-function narrate(member: Member, output: Output): string[] {
+function describeOutput(member: Member, output: Output): string[] {
   const lines: string[] = [];
   const { roleChange, write, restore, committed, proposal, change, membership, changed } = output;
   if (roleChange !== null) {
@@ -229,18 +230,19 @@ function narrate(member: Member, output: Output): string[] {
   }
   if (proposal !== null && !proposal.ok) lines.push(`rejects: ${proposal.reason}`);
   if (change !== null && !change.ok) lines.push(`rejects: ${change.reason}`);
-  if (membership !== null) lines.push(`is in ${showMembership(membership)}`);
+  if (membership !== null) lines.push(`is in ${formatMembership(membership)}`);
   if (write !== null) lines.push(describeWrite(write));
   for (const message of output.messages) lines.push(`sends ${describe(message)}`);
   for (const received of output.receive)
     lines.push(`receives: ${received.kind} of snapshot ${received.meta.index}`);
   if (restore !== null) lines.push(`restores snapshot ${restore.index}`);
   if (committed.length > 0)
-    lines.push(`commits ${committed.map((one) => `${one.index}=${show(one)}`).join(" ")}`);
-  if (changed !== null) lines.push(`has changed the membership to ${showMembership(changed)}`);
-  if (output.trace.some(({ event }) => event === "raft.bootstrap-blocked")) lines.push("does not bootstrap");
-  for (const { event, facts } of output.trace)
-    if (event === "raft.log-repaired") lines.push(`is repaired (${facts.kind})`);
+    lines.push(`commits ${committed.map((entry) => `${entry.index}=${formatEntry(entry)}`).join(" ")}`);
+  if (changed !== null) lines.push(`has changed the membership to ${formatMembership(changed)}`);
+  if (output.logEvents.some(({ event }) => event === "raft.bootstrap-blocked"))
+    lines.push("does not bootstrap");
+  for (const { event, fields } of output.logEvents)
+    if (event === "raft.log-repaired") lines.push(`is repaired (${fields.kind})`);
   if (output.conflict !== null) lines.push(`must exit: ${output.conflict}`);
   for (const read of output.reads)
     lines.push(`read ${read.id}: ${read.ok ? `at ${read.index}` : read.reason}`);
@@ -254,7 +256,8 @@ function describeWrite(write: NonNullable<Output["write"]>): string {
     parts.push(`term ${term} vote ${votedFor ?? "none"}${healing ? " healing" : ""}`);
   }
   if (write.resetTo !== null) parts.push(`reset to ${write.resetTo.index}`);
-  if (write.entries.length > 0) parts.push(write.entries.map((one) => `${one.index}=${show(one)}`).join(" "));
+  if (write.entries.length > 0)
+    parts.push(write.entries.map((entry) => `${entry.index}=${formatEntry(entry)}`).join(" "));
   if (parts.length === 0) parts.push(`commit ${write.commit}`);
   return `writes #${write.number}: ${parts.join(", ")}`;
 }
@@ -277,7 +280,7 @@ function details(message: Message): readonly string[] {
     case "append":
       return [
         `prev ${message.prevIndex}/${message.prevTerm} commit ${message.commit}`,
-        `[${message.entries.map(show).join(" ")}]`,
+        `[${message.entries.map(formatEntry).join(" ")}]`,
       ];
     case "append-accepted":
       return [`match ${message.match}`];

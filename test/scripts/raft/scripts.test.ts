@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { rerun } from "./interpreter.ts";
 
-const folder = import.meta.dirname;
-const scripts = readdirSync(folder).filter((name) => name.endsWith(".txt"));
+const dir = import.meta.dirname;
+const scripts = readdirSync(dir).filter((name) => name.endsWith(".txt"));
 
 describe("scripts", () => {
   it("exist", () => {
@@ -14,7 +14,7 @@ describe("scripts", () => {
   });
 
   it.each(scripts)("%s produces its recorded output", (name) => {
-    const path = join(folder, name);
+    const path = join(dir, name);
     const written = readFileSync(path, "utf8");
     const trace = rerun(written);
     if (process.env.RAFT_REWRITE === "1") writeFileSync(path, trace);

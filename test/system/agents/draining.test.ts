@@ -1,7 +1,7 @@
 // Tests agent draining and machine maintenance on a real cluster, across a leader failover and an agent restart.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { tepui } from "../../support/tepui.ts";
 
 interface Agents {
@@ -9,12 +9,12 @@ interface Agents {
 }
 
 let cluster: TestCluster;
-let scheduler: HandScheduler;
+let scheduler: ManualScheduler;
 
 beforeAll(async () => {
   cluster = await startTestCluster({ masters: 3, agents: 1, cpus: 2, mem: 1024 });
   await cluster.ready();
-  scheduler = new HandScheduler(cluster, { name: "hand" });
+  scheduler = new ManualScheduler(cluster, { name: "hand" });
   await scheduler.start();
 });
 
@@ -23,9 +23,9 @@ afterAll(async () => {
   await cluster.destroy();
 });
 
-async function said(...words: string[]): Promise<string> {
-  const { code, stdout, stderr } = await tepui([...words, "--master", cluster.apis.join(",")]);
-  expect([code, stderr], words.join(" ")).toEqual([0, ""]);
+async function cli(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await tepui([...args, "--master", cluster.apis.join(",")]);
+  expect([code, stderr], args.join(" ")).toEqual([0, ""]);
   return stdout;
 }
 
@@ -50,21 +50,19 @@ test("a drain survives a failover and an agent restart, and kills every task wit
     { info: stubborn },
   );
   await scheduler.until("deaf", "TASK_RUNNING");
-  expect(await said("agents", "drain", id)).toMatch(/draining for \d+ s +1/);
-  expect(await said("why", "hand")).toContain("has been draining for");
+  expect(await cli("agents", "drain", id)).toMatch(/draining for \d+ s +1/);
+  expect(await cli("why", "hand")).toContain("has been draining for");
   const leader = await cluster.leader();
-  await leader.end("SIGKILL");
+  await leader.stop("SIGKILL");
   const [agent] = cluster.agents;
-  await agent?.end("SIGKILL");
+  await agent?.stop("SIGKILL");
   agent?.start();
   leader.start();
-  await eventually("the agent to reregister", async () =>
-    (await said("agents", "list")).includes("draining"),
-  );
-  expect(await said("agents", "drain", id, "--max-grace", "0.5", "--wait", "60")).toMatch(/drained +0/);
+  await eventually("the agent to reregister", async () => (await cli("agents", "list")).includes("draining"));
+  expect(await cli("agents", "drain", id, "--max-grace", "0.5", "--wait", "60")).toMatch(/drained +0/);
   const status = await scheduler.until("deaf", "TASK_KILLED");
   expect(status.reason).toBe("REASON_AGENT_DRAINING");
-  expect(await said("agents", "reactivate", id)).toMatch(/active +0/);
+  expect(await cli("agents", "reactivate", id)).toMatch(/active +0/);
   await scheduler.launch({ id: "after", cpus: 0.1, mem: 32, command: "sleep 1000" });
   await scheduler.until("after", "TASK_RUNNING");
 });
@@ -86,7 +84,7 @@ test("marking a machine down removes its agent and rejects it until the machine 
   await eventually("the agent to exit", () => agent?.pid() === undefined);
   agent?.start();
   await eventually("the agent to exit again", () => agent?.pid() === undefined);
-  expect(await said("why", "hand")).toContain(`Down for maintenance, with their agents: ${hostname}`);
+  expect(await cli("why", "hand")).toContain(`Down for maintenance, with their agents: ${hostname}`);
   expect((await post("/machine/up", [machine])).status).toBe(200);
   agent?.start();
   await scheduler.launch({ id: "again", cpus: 0.1, mem: 32, command: "sleep 1000" });

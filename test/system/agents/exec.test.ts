@@ -14,8 +14,8 @@ let task: ReturnType<typeof startTepui>;
 beforeAll(async () => {
   cluster = await startTestCluster({ masters: 1, agents: 1 });
   await cluster.ready();
-  const words = ["run", "--master", cluster.apis.join(), "--name", "web", "--", "exec sleep 1000"];
-  task = startTepui(words);
+  const args = ["run", "--master", cluster.apis.join(), "--name", "web", "--", "exec sleep 1000"];
+  task = startTepui(args);
   await eventually("the task to run", async () => {
     const tried = await exec(["true"]);
     if (tried.code !== 0) throw new Error(`${tried.stderr}${task.stderr()}`);
@@ -28,8 +28,8 @@ afterAll(async () => {
   await cluster.destroy();
 });
 
-const exec = (words: readonly string[], flags: readonly string[] = []) =>
-  tepui(["exec", "--master", cluster.apis.join(), ...flags, "web", ...words]);
+const exec = (args: readonly string[], flags: readonly string[] = []) =>
+  tepui(["exec", "--master", cluster.apis.join(), ...flags, "web", ...args]);
 
 test("forwards the command's output and exit code", async () => {
   const done = await exec(["sh", "-c", 'echo "$NAME"; echo wrong >&2; exit 7'], ["-e", "NAME=a value"]);
@@ -50,7 +50,7 @@ test("forwards all of stdin", async () => {
 });
 
 test("allocates a terminal and forwards its size and input", async () => {
-  const words = [
+  const args = [
     "exec",
     "-it",
     "--master",
@@ -60,16 +60,16 @@ test("allocates a terminal and forwards its size and input", async () => {
     "-c",
     "tty; stty size; read x; exit $x",
   ];
-  const session = inTerminal(words);
-  await eventually("the size of the terminal", () => session.shown().includes("31 97"));
-  expect(session.shown()).toContain("/dev/pts/");
+  const session = inTerminal(args);
+  await eventually("the size of the terminal", () => session.screen().includes("31 97"));
+  expect(session.screen()).toContain("/dev/pts/");
   session.type("5\r");
   expect(await session.ended).toBe(5);
 });
 
 /** Runs `tepui` in a terminal with 31 rows and 97 columns. */
-function inTerminal(words: readonly string[]) {
-  const line = [...TEPUI_COMMAND, ...words].map((word) => `'${word}'`).join(" ");
+function inTerminal(args: readonly string[]) {
+  const line = [...TEPUI_COMMAND, ...args].map((word) => `'${word}'`).join(" ");
   const inner = `stty rows 31 cols 97; exec ${line}`;
   const child = spawn("script", ["-qefc", inner, "/dev/null"], { env: { ...process.env, SHELL: "/bin/sh" } });
   let output = "";
@@ -77,7 +77,7 @@ function inTerminal(words: readonly string[]) {
     output += bytes;
   });
   return {
-    shown: () => output,
+    screen: () => output,
     type: (keys: string) => void child.stdin.write(keys),
     ended: once(child, "exit").then(([code]) => code as number),
   };
@@ -87,48 +87,48 @@ test("run -it gives the task a terminal that supports attach and detach and surv
   const master = ["--master", cluster.apis.join()];
   const script = 'stty size; printf "name: "; while read x; do echo "<$x>"; [ "$x" = end ] && exit 6; done';
   const first = inTerminal(["run", "-it", "--name", "shell", ...master, "--", script]);
-  await eventually("the prompt", () => first.shown().includes("name: "));
-  expect(first.shown()).toContain("31 97");
+  await eventually("the prompt", () => first.screen().includes("name: "));
+  expect(first.screen()).toContain("31 97");
   const second = inTerminal(["attach", ...master, "shell"]);
-  await eventually("the replayed prompt", () => second.shown().includes("name: "));
+  await eventually("the replayed prompt", () => second.screen().includes("name: "));
   second.type("two\r");
   await eventually("the echo in both terminals", () =>
-    [first, second].every(({ shown }) => shown().includes("<two>")),
+    [first, second].every(({ screen }) => screen().includes("<two>")),
   );
   second.type("\x10\x11");
   expect(await second.ended).toBe(0);
   const [agent] = cluster.agents;
-  await agent?.end("SIGKILL");
+  await agent?.stop("SIGKILL");
   await eventually("the disconnect message", () =>
-    first.shown().includes("lost the connection to the agent"),
+    first.screen().includes("lost the connection to the agent"),
   );
   agent?.start();
   await eventually("the final echo", async () => {
     first.type("end\r");
-    return first.shown().includes("<end>");
+    return first.screen().includes("<end>");
   });
   expect(await first.ended).toBe(6);
 });
 
 test("cp copies files to and from a task under the given names", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-cp-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-cp-"));
   const copy = (from: string, to: string) => tepui(["cp", "--master", cluster.apis.join(), from, to]);
-  await mkdir(join(folder, "site/deep"), { recursive: true });
-  await writeFile(join(folder, "site/deep/a & b.txt"), "content\n");
-  expect(await copy(join(folder, "site"), "web:.")).toMatchObject({ code: 0, stderr: "" });
-  expect(await copy("web:site/deep/a & b.txt", join(folder, "back.txt"))).toMatchObject({
+  await mkdir(join(dir, "site/deep"), { recursive: true });
+  await writeFile(join(dir, "site/deep/a & b.txt"), "content\n");
+  expect(await copy(join(dir, "site"), "web:.")).toMatchObject({ code: 0, stderr: "" });
+  expect(await copy("web:site/deep/a & b.txt", join(dir, "back.txt"))).toMatchObject({
     code: 0,
     stderr: "",
   });
-  expect(await readFile(join(folder, "back.txt"), "utf8")).toBe("content\n");
-  expect(await copy("web:nothing", folder)).toMatchObject({ code: 1 });
-  await rm(folder, { recursive: true });
+  expect(await readFile(join(dir, "back.txt"), "utf8")).toBe("content\n");
+  expect(await copy("web:nothing", dir)).toMatchObject({ code: 1 });
+  await rm(dir, { recursive: true });
 });
 
 test("run -i forwards stdin to a new task and exits with its exit code", async () => {
   const [program = "", ...before] = TEPUI_COMMAND;
-  const words = ["run", "-i", "--master", cluster.apis.join(), "--", "cat; exit 4"];
-  const child = spawn(program, [...before, ...words]);
+  const args = ["run", "-i", "--master", cluster.apis.join(), "--", "cat; exit 4"];
+  const child = spawn(program, [...before, ...args]);
   let output = "";
   child.stdout.on("data", (bytes) => {
     output += bytes;

@@ -5,7 +5,7 @@ import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { startTepui, tepui } from "../../support/tepui.ts";
 import { tarOf } from "../../unit/agents/fetcher/archives.ts";
@@ -34,10 +34,10 @@ afterAll(async () => {
   server.close();
 });
 
-const words = (uris: readonly string[], command: string) => [
+const runArgs = (uris: readonly string[], command: string) => [
   "run",
   "--master",
-  present(cluster.apis[0], "a master"),
+  assertDefined(cluster.apis[0], "a master"),
   ...uris.flatMap((uri) => ["--uri", uri]),
   "--",
   command,
@@ -53,8 +53,8 @@ async function slowRequest(): Promise<ServerResponse> {
 
 test("fetches and extracts files, and omits the password from a download error", async () => {
   const [found, lost] = await Promise.all([
-    tepui(words([`http://${base}/tool.tgz`, "/etc/hostname"], "bin/tool && test -s hostname")),
-    tepui(words([`http://me:secret@${base}/lost`], "true")),
+    tepui(runArgs([`http://${base}/tool.tgz`, "/etc/hostname"], "bin/tool && test -s hostname")),
+    tepui(runArgs([`http://me:secret@${base}/lost`], "true")),
   ]);
   expect(found).toMatchObject({ code: 0, stdout: "the tool runs\n" });
   expect(lost.code).toBe(1);
@@ -65,18 +65,18 @@ test("fetches and extracts files, and omits the password from a download error",
 });
 
 test("retries a fetch after an agent crash, and aborts it when the task is killed", async () => {
-  const agent = present(cluster.agents[0], "an agent");
+  const agent = assertDefined(cluster.agents[0], "an agent");
   const first = slowRequest();
-  const run = startTepui(words([`http://${base}/slow`], "cat slow"));
+  const run = startTepui(runArgs([`http://${base}/slow`], "cat slow"));
   await first;
-  await agent.end("SIGKILL");
+  await agent.stop("SIGKILL");
   const second = slowRequest();
   agent.start();
   (await second).end("it came\n");
   expect(await run.ended).toMatchObject({ code: 0, stdout: "it came\n" });
 
   const third = slowRequest();
-  const killed = startTepui(words([`http://${base}/slow`], "cat slow"));
+  const killed = startTepui(runArgs([`http://${base}/slow`], "cat slow"));
   await third;
   killed.child.kill("SIGINT");
   const { code, stderr } = await killed.ended;

@@ -7,7 +7,7 @@ import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { chooseRuntime } from "../../../src/host/prepare-runtime.ts";
 import { startTestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { sandboxFile, sandboxOf } from "../../support/sandboxes.ts";
 
 const run = promisify(execFile);
@@ -21,10 +21,10 @@ test.each(["process", "containerd"] as const)("survives a full disk with the %s 
   const agentFlags = runtime.agentFlags;
   const dataDirectory = join(directory, "cluster");
   const cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags, dataDirectory });
-  const fallen: string[] = [];
-  cluster.onUnexpectedExit(({ name }) => void fallen.push(name));
+  const exited: string[] = [];
+  cluster.onUnexpectedExit(({ name }) => void exited.push(name));
   await cluster.ready();
-  const scheduler = new HandScheduler(cluster, { name: `full disk ${kind}` });
+  const scheduler = new ManualScheduler(cluster, { name: `full disk ${kind}` });
   await scheduler.start();
   const image = runtime.image === null ? {} : { image: runtime.image };
   const launch = (id: string, command: string) =>
@@ -42,7 +42,7 @@ test.each(["process", "containerd"] as const)("survives a full disk with the %s 
   await rm(await sandboxFile(cluster, "greedy", "all"));
   await launch("later", "echo fine");
   await scheduler.until("later", "TASK_FINISHED");
-  expect(fallen).toEqual([]);
+  expect(exited).toEqual([]);
 
   await scheduler.stop();
   await cluster.stop({ keepTasks: false });

@@ -8,7 +8,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import type { TaskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 
 const small = { cpus: 0.1, mem: 64 };
 const often = { delaySeconds: 0, intervalSeconds: 0.1 };
@@ -16,14 +16,14 @@ const often = { delaySeconds: 0, intervalSeconds: 0.1 };
 let directory: string;
 let runtime: PreparedRuntime;
 let cluster: TestCluster;
-let scheduler: HandScheduler;
+let scheduler: ManualScheduler;
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-checks-"));
   runtime = await chooseRuntime("containerd", directory);
   cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
   await cluster.ready();
-  scheduler = new HandScheduler(cluster, { name: "checks" });
+  scheduler = new ManualScheduler(cluster, { name: "checks" });
   await scheduler.start();
 });
 
@@ -50,8 +50,10 @@ test("kills a task after three consecutive failed health checks", async () => {
   const command = [process.execPath, "-e", server];
   await scheduler.launch({ id: "sick", ...small, command, healthCheck }, { info: { check } });
   expect(await scheduler.until("sick", "TASK_KILLED")).toMatchObject({ healthy: false });
-  const told = health("sick").filter(([state, healthy]) => state === "TASK_RUNNING" && healthy !== undefined);
-  expect(told.map(([, healthy]) => healthy)).toEqual([true, false, false, false]);
+  const updates = health("sick").filter(
+    ([state, healthy]) => state === "TASK_RUNNING" && healthy !== undefined,
+  );
+  expect(updates.map(([, healthy]) => healthy)).toEqual([true, false, false, false]);
   const last = scheduler.statuses.get("sick")?.findLast(({ state }) => state === "TASK_RUNNING");
   expect(last).toMatchObject({
     reason: "REASON_TASK_HEALTH_CHECK_STATUS_UPDATED",

@@ -6,14 +6,14 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { hasEnded } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime } from "../../../src/host/prepare-runtime.ts";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, startTestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
-import { cgroupFolders, leftovers } from "../../support/leftovers.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { cgroupDirs, leftovers } from "../../support/leftovers.ts";
 import { readInAllRuns } from "../../support/sandboxes.ts";
 
 /** Delays from the launch to the kill, in milliseconds. */
-const MOMENTS = [0, 40, 110, 200, 320];
+const DELAYS_MS = [0, 40, 110, 200, 320];
 
 test.each(["process", "containerd"] as const)(
   "recovers from SIGKILL at any point with the %s runtime",
@@ -22,33 +22,33 @@ test.each(["process", "containerd"] as const)(
     const runtime = await chooseRuntime(kind, directory);
     const cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
     await cluster.ready();
-    const scheduler = new HandScheduler(cluster, { name: `kills ${kind}` });
+    const scheduler = new ManualScheduler(cluster, { name: `kills ${kind}` });
     await scheduler.start();
-    const agent = present(cluster.agents[0], "the cluster has an agent");
+    const agent = assertDefined(cluster.agents[0], "the cluster has an agent");
     const image = runtime.image === null ? {} : { image: runtime.image };
 
-    for (const moment of MOMENTS) {
-      const command = `echo ran >> runs; sleep 0.05; exit ${moment % 100}`;
-      await scheduler.launch({ id: `t${moment}`, cpus: 0.1, mem: 32, command, ...image });
-      await new Promise((resolve) => setTimeout(resolve, moment));
-      await agent.end("SIGKILL");
+    for (const delayMs of DELAYS_MS) {
+      const command = `echo ran >> runs; sleep 0.05; exit ${delayMs % 100}`;
+      await scheduler.launch({ id: `t${delayMs}`, cpus: 0.1, mem: 32, command, ...image });
+      await new Promise((resolve) => setTimeout(resolve, delayMs));
+      await agent.stop("SIGKILL");
       agent.start();
       await cluster.ready();
     }
 
-    for (const moment of MOMENTS) {
-      const id = `t${moment}`;
+    for (const delayMs of DELAYS_MS) {
+      const id = `t${delayMs}`;
       const end = await eventually(`${id} to terminate`, () => scheduler.statuses.get(id)?.find(hasEnded));
       const runs = (await readInAllRuns(cluster, id, "runs")).join("");
-      expect([id, end.state, end.message, runs]).toEqual([id, ...outcome(moment % 100)]);
+      expect([id, end.state, end.message, runs]).toEqual([id, ...outcome(delayMs % 100)]);
     }
     const address = runtime.agentFlags[3] ?? null;
-    const folder = join(cluster.dataDirectory, agent.name);
+    const dir = join(cluster.dataDirectory, agent.name);
     let left: readonly string[] = [];
     await eventually(
       "cleanup to finish",
       async () => {
-        left = await leftovers(folder, address);
+        left = await leftovers(dir, address);
         return left.length === 0;
       },
       undefined,
@@ -57,7 +57,7 @@ test.each(["process", "containerd"] as const)(
     await scheduler.stop();
     await cluster.destroy();
     // The agent has unregistered.
-    expect(await cgroupFolders(join(folder, "runtime", kind))).toEqual([]);
+    expect(await cgroupDirs(join(dir, "runtime", kind))).toEqual([]);
     await runtime.close();
     await rm(directory, { recursive: true, force: true });
   },

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import {
   eventually,
   getJson,
@@ -12,16 +12,16 @@ import {
   TEPUI_COMMAND,
   type TestCluster,
 } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 
 describe("a misconfigured agent with a running task", () => {
   let cluster: TestCluster;
-  let scheduler: HandScheduler;
+  let scheduler: ManualScheduler;
 
   beforeAll(async () => {
     cluster = await startTestCluster({ masters: 1, agents: 1 });
     await cluster.ready();
-    scheduler = new HandScheduler(cluster, { name: "slips" });
+    scheduler = new ManualScheduler(cluster, { name: "slips" });
     await scheduler.start();
     await scheduler.launch({
       id: "big",
@@ -39,7 +39,7 @@ describe("a misconfigured agent with a running task", () => {
 
   test("exits with an explanation, and recovers once the flags are corrected", async () => {
     const before = await agentIds(cluster);
-    const pid = present(
+    const pid = assertDefined(
       scheduler.statuses.get("big")?.at(-1)?.container_status?.executor_pid,
       "the executor pid in the status",
     );
@@ -47,12 +47,12 @@ describe("a misconfigured agent with a running task", () => {
     const own = join(cluster.dataDirectory, "a1");
 
     await cp(own, copy, { recursive: true, filter: (path) => !path.endsWith("lock") });
-    const twin = await tryAgent(copy, "cpus:4;mem:1024");
-    expect(twin).toMatchObject({ code: 1, output: expect.stringMatching(/is a copy.* task "big"/) });
+    const duplicate = await tryAgent(copy, "cpus:4;mem:1024");
+    expect(duplicate).toMatchObject({ code: 1, output: expect.stringMatching(/is a copy.* task "big"/) });
 
-    await agent().end("SIGTERM");
-    const slip = await tryAgent(own, "cpus:1;mem:1024");
-    expect(slip).toMatchObject({
+    await agent().stop("SIGTERM");
+    const misconfigured = await tryAgent(own, "cpus:1;mem:1024");
+    expect(misconfigured).toMatchObject({
       code: 1,
       output: expect.stringMatching(/task "big" needs cpus:2; mem:64 but has cpus:1/),
     });
@@ -74,7 +74,7 @@ describe("a misconfigured agent with a running task", () => {
       recursive: true,
       filter: (path) => !path.endsWith("lock"),
     });
-    await asOfAnotherMachine(copy);
+    await simulateOtherMachine(copy);
     const second = startAgent(copy, "cpus:1;mem:64");
     const ids = await eventually("both agents", async () => {
       const found = await agentIds(cluster);
@@ -88,14 +88,14 @@ describe("a misconfigured agent with a running task", () => {
     expect(log.split('"msg":"registered"').length - 1).toBe(2);
   });
 
-  const agent = () => present(cluster.agents[0], "the cluster has an agent");
+  const agent = () => assertDefined(cluster.agents[0], "the cluster has an agent");
 
-  const tryAgent = (folder: string, resources: string) => startAgent(folder, resources).ended;
+  const tryAgent = (dir: string, resources: string) => startAgent(dir, resources).ended;
 
-  function startAgent(folder: string, resources: string) {
+  function startAgent(dir: string, resources: string) {
     const [program = "", ...before] = TEPUI_COMMAND;
-    const words = ["agent", "--master", cluster.apis.join(","), "--port", String(cluster.port + 91)];
-    const child = spawn(program, [...before, ...words, "--work-dir", folder, "--resources", resources]);
+    const args = ["agent", "--master", cluster.apis.join(","), "--port", String(cluster.port + 91)];
+    const child = spawn(program, [...before, ...args, "--work-dir", dir, "--resources", resources]);
     let output = "";
     for (const stream of [child.stdout, child.stderr])
       stream.on("data", (text) => {
@@ -109,11 +109,11 @@ describe("a misconfigured agent with a running task", () => {
 });
 
 /** Rewrites the launch records as if they came from another machine, so that none of their processes is found. */
-async function asOfAnotherMachine(folder: string): Promise<void> {
-  const books = join(folder, "runtime", "process");
-  const files = await readdir(books, { recursive: true });
+async function simulateOtherMachine(dir: string): Promise<void> {
+  const stateDir = join(dir, "runtime", "process");
+  const files = await readdir(stateDir, { recursive: true });
   for (const file of files.filter((each) => each.endsWith("launch.json"))) {
-    const path = join(books, file);
+    const path = join(stateDir, file);
     const record = JSON.parse(await readFile(path, "utf8")) as object;
     await writeFile(path, JSON.stringify({ ...record, bootId: "another", cgroups: [] }));
   }

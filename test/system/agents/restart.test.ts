@@ -5,13 +5,13 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { hasEnded, type TaskStatus } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { readInAllRuns, sandboxFile, sandboxOf } from "../../support/sandboxes.ts";
 
 /** Runs until the test writes an exit code to the file `go`. */
-const UNTIL_TOLD = "touch ready; while [ ! -e go ]; do sleep 0.05; done; touch going; exit $(cat go)";
+const WAIT_FOR_EXIT_CODE = "touch ready; while [ ! -e go ]; do sleep 0.05; done; touch going; exit $(cat go)";
 
 describe.each(["process", "containerd"] as const)(
   "an agent with the %s runtime that is killed with SIGKILL",
@@ -19,14 +19,14 @@ describe.each(["process", "containerd"] as const)(
     let directory: string;
     let runtime: PreparedRuntime;
     let cluster: TestCluster;
-    let scheduler: HandScheduler;
+    let scheduler: ManualScheduler;
 
     beforeAll(async () => {
       directory = await mkdtemp(join(tmpdir(), "tepui-restart-"));
       runtime = await chooseRuntime(kind, directory);
       cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
       await cluster.ready();
-      scheduler = new HandScheduler(cluster, { name: `restart ${kind}` });
+      scheduler = new ManualScheduler(cluster, { name: `restart ${kind}` });
       await scheduler.start();
     });
 
@@ -41,13 +41,13 @@ describe.each(["process", "containerd"] as const)(
       const before = await agentIds(cluster);
       const ids = ["stays", "fails", "finishes"];
       const running = await Promise.all(ids.map(start));
-      const born = await Promise.all(running.map(identity));
+      const identities = await Promise.all(running.map(identity));
 
-      await agent().end("SIGKILL");
-      await tell("fails", 7);
-      await tell("finishes", 0);
+      await agent().stop("SIGKILL");
+      await exitWith("fails", 7);
+      await exitWith("finishes", 0);
       for (const status of running.slice(1)) await eventually("the task to exit", () => isGone(status));
-      expect(await identity(running[0])).toBe(born[0]);
+      expect(await identity(running[0])).toBe(identities[0]);
       agent().start();
 
       expect((await scheduler.until("fails", "TASK_FAILED")).message).toBe("Command exited with status 7");
@@ -56,8 +56,8 @@ describe.each(["process", "containerd"] as const)(
       );
       await cluster.ready();
       expect(await agentIds(cluster)).toEqual(before);
-      expect(await identity(running[0])).toBe(born[0]);
-      await tell("stays", 5);
+      expect(await identity(running[0])).toBe(identities[0]);
+      await exitWith("stays", 5);
       expect((await scheduler.until("stays", "TASK_FAILED")).message).toBe("Command exited with status 5");
       for (const id of ids) expect(new Set(scheduler.states(id)).size, id).toBe(3);
       expect(scheduler.errors).toEqual([]);
@@ -72,9 +72,9 @@ describe.each(["process", "containerd"] as const)(
         status.task_id.value === "held" && status.state === "TASK_FINISHED";
       scheduler.framework.on("update", (status) => (isEnd(status) ? held : undefined));
       await start("held");
-      await tell("held", 0);
+      await exitWith("held", 0);
       await scheduler.until("held", "TASK_FINISHED");
-      await agent().end("SIGKILL");
+      await agent().stop("SIGKILL");
       agent().start();
       const twice = await eventually("the status update to be resent", () => {
         const ends = (scheduler.statuses.get("held") ?? []).filter(isEnd);
@@ -93,7 +93,7 @@ describe.each(["process", "containerd"] as const)(
         const id = `again-${code}`;
         const command = `echo ran >> runs; sleep 0.3; exit ${code}`;
         await scheduler.launch({ id, cpus: 0.1, mem: 32, command, ...image() });
-        await agent().end("SIGKILL");
+        await agent().stop("SIGKILL");
         agent().start();
         await cluster.ready();
       }
@@ -107,17 +107,17 @@ describe.each(["process", "containerd"] as const)(
       }
     });
 
-    const agent = () => present(cluster.agents[0], "the cluster has an agent");
+    const agent = () => assertDefined(cluster.agents[0], "the cluster has an agent");
     const image = () => (runtime.image === null ? {} : { image: runtime.image });
 
     async function start(id: string): Promise<TaskStatus> {
-      await scheduler.launch({ id, cpus: 0.1, mem: 32, command: UNTIL_TOLD, ...image() });
+      await scheduler.launch({ id, cpus: 0.1, mem: 32, command: WAIT_FOR_EXIT_CODE, ...image() });
       const status = await scheduler.until(id, "TASK_RUNNING");
       await sandboxFile(cluster, id, "ready");
       return status;
     }
 
-    async function tell(id: string, code: number): Promise<void> {
+    async function exitWith(id: string, code: number): Promise<void> {
       await writeFile(join(await sandboxOf(cluster, id), "go"), String(code));
       await sandboxFile(cluster, id, "going");
     }
@@ -131,7 +131,7 @@ interface FrameworkView {
 
 async function frameworkOf(cluster: TestCluster): Promise<FrameworkView> {
   const state = await getJson(`http://${cluster.apis[0]}/state`);
-  return present((state as { frameworks: FrameworkView[] }).frameworks[0], "the framework");
+  return assertDefined((state as { frameworks: FrameworkView[] }).frameworks[0], "the framework");
 }
 
 async function agentIds(cluster: TestCluster): Promise<readonly string[]> {
@@ -140,7 +140,7 @@ async function agentIds(cluster: TestCluster): Promise<readonly string[]> {
 }
 
 function pidOf(status: TaskStatus | undefined): number {
-  return present(status?.container_status?.executor_pid, "the executor pid in the status");
+  return assertDefined(status?.container_status?.executor_pid, "the executor pid in the status");
 }
 
 /** Returns the pid and start time, which together identify a process. */

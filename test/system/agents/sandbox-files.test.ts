@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { folderSandboxes } from "../../../src/agents/edge/sandboxes.ts";
+import { createHostSandboxes } from "../../../src/agents/edge/sandboxes.ts";
 import { createFetcher } from "../../../src/agents/fetcher/fetcher.ts";
 import { type Entry, tarOf } from "../../unit/agents/fetcher/archives.ts";
 
@@ -42,13 +42,13 @@ async function serveFile(name: string, content: Buffer): Promise<string> {
 }
 
 async function fetchAs(user: string | null, ...values: string[]): Promise<void> {
-  const fetcher = createFetcher({ cacheFolder: join(dir, "cache"), environment: {} });
+  const fetcher = createFetcher({ cacheDir: join(dir, "cache"), environment: {} });
   const uris = values.map((value) => ({ value }));
   await fetcher.fetch({ sandbox, user, uris }, new AbortController().signal);
 }
 
 test("a sandbox is owned by its task's user, or by root if that user does not exist", async () => {
-  const sandboxes = folderSandboxes(dir);
+  const sandboxes = createHostSandboxes(dir);
   expect((await lstat(await sandboxes.create("a/runs/1", "nobody"))).uid).toBe(NOBODY_UID);
   expect((await lstat(await sandboxes.create("a/runs/2", "no-such-user"))).uid).toBe(0);
 });

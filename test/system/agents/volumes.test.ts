@@ -15,9 +15,9 @@ import {
   taskInfo,
 } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
 
 type Resource = NonNullable<TaskInfo["resources"]>[number];
@@ -34,7 +34,7 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
   let directory: string;
   let runtime: PreparedRuntime;
   let cluster: TestCluster;
-  let scheduler: HandScheduler;
+  let scheduler: ManualScheduler;
   let sources: Readonly<Record<"own" | "path" | "whole", Source | undefined>>;
 
   beforeAll(async () => {
@@ -59,7 +59,7 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
       agentFlags: [...runtime.agentFlags, "--resources", JSON.stringify(agentResources())],
     });
     await cluster.ready();
-    scheduler = new HandScheduler(cluster, { name: `volumes ${kind}`, roles: [ROLE] });
+    scheduler = new ManualScheduler(cluster, { name: `volumes ${kind}`, roles: [ROLE] });
     await scheduler.start();
   });
 
@@ -110,7 +110,7 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
       const offer = await scheduler.takeWhole(`an offer for ${taskId}`, isWhole);
       const launch = { task_infos: [task(offer, taskId, command, volumes, user)] };
       await scheduler.framework.accept([offer], [...before, { type: "LAUNCH", launch }], 0);
-      const end = await eventually(`${taskId} to terminate`, () => ended(taskId));
+      const end = await eventually(`${taskId} to terminate`, () => terminalStatus(taskId));
       // The offer was being rescinded.
       if (end.reason === "REASON_INVALID_OFFERS") continue;
       expect(end).toMatchObject({ state: "TASK_FINISHED" });
@@ -118,7 +118,7 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
     }
   }
 
-  const ended = (id: string): TaskStatus | undefined => scheduler.statuses.get(id)?.find(hasEnded);
+  const terminalStatus = (id: string): TaskStatus | undefined => scheduler.statuses.get(id)?.find(hasEnded);
 
   const reserveAndCreate = (volumes: readonly Resource[]): readonly OfferOperation[] => [
     { type: "RESERVE", reserve: { resources: volumes.map(({ disk }) => reserved(disk?.source)) } },
@@ -129,15 +129,15 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
     const leader = await cluster.leader();
     const agentId = await agentIdOf(leader.api);
     const call = { type: "DESTROY_VOLUMES", destroy_volumes: { agent_id: { value: agentId }, volumes } };
-    const answer = await fetch(`http://${leader.api}/api/v1`, {
+    const response = await fetch(`http://${leader.api}/api/v1`, {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: JSON.stringify(call),
     });
-    expect([answer.status, await answer.text()]).toEqual([202, ""]);
+    expect([response.status, await response.text()]).toEqual([202, ""]);
   }
 
-  const folderOf = (id: string, source?: Source): string => {
+  const dirOf = (id: string, source?: Source): string => {
     if (source?.mount?.root !== undefined) return source.mount.root;
     const root = source?.path?.root ?? join(cluster.dataDirectory, "a1");
     return join(root, "volumes/roles/eng db", id);
@@ -152,25 +152,25 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
     const write = "for v in own path whole; do echo data of $v > $v/file || exit 1; done";
     await runTask("writes", write, volumes, { before: reserveAndCreate(volumes) });
 
-    const agent = present(cluster.agents[0], "the cluster has an agent");
-    await agent.end("SIGKILL");
+    const agent = assertDefined(cluster.agents[0], "the cluster has an agent");
+    await agent.stop("SIGKILL");
     agent.start();
     await cluster.ready();
     expect(await runTask("reads", "cat */file", volumes)).toBe("data of own\ndata of path\ndata of whole\n");
 
     const leader = await cluster.leader();
-    await leader.end("SIGKILL");
+    await leader.stop("SIGKILL");
     leader.start();
     await cluster.ready();
     expect(await runTask("reads-again", "cat own/file", [volume("own", sources.own)])).toBe("data of own\n");
 
     await destroy(volumes);
     for (const id of ["own", "path"] as const) {
-      await eventually(`volume ${id} to be deleted`, async () => !(await exists(folderOf(id, sources[id]))));
+      await eventually(`volume ${id} to be deleted`, async () => !(await exists(dirOf(id, sources[id]))));
     }
     await eventually(
       "the disk to be empty",
-      async () => (await readdir(folderOf("whole", sources.whole))).length === 0,
+      async () => (await readdir(dirOf("whole", sources.whole))).length === 0,
     );
     const again = [volume("own", sources.own)];
     const create: OfferOperation = { type: "CREATE", create: { volumes: again } };
@@ -183,8 +183,8 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
     const volumes = [volume("theirs", sources.path)];
     const before = reserveAndCreate(volumes);
     await runTask("as-nobody", "echo data > theirs/file", volumes, { before, user: "nobody" });
-    const folder = await stat(folderOf("theirs", sources.path));
-    expect([folder.uid, (await stat(join(folderOf("theirs", sources.path), "file"))).uid]).toEqual([
+    const dir = await stat(dirOf("theirs", sources.path));
+    expect([dir.uid, (await stat(join(dirOf("theirs", sources.path), "file"))).uid]).toEqual([
       NOBODY,
       NOBODY,
     ]);
@@ -207,12 +207,12 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
     await runTask("before", "echo data > late/file", volumes, {
       before: reserveAndCreate(volumes),
     });
-    const agent = present(cluster.agents[0], "the cluster has an agent");
-    await agent.end("SIGKILL");
+    const agent = assertDefined(cluster.agents[0], "the cluster has an agent");
+    await agent.stop("SIGKILL");
     await destroy(volumes);
-    expect(await readFile(join(folderOf("late", sources.path), "file"), "utf8")).toBe("data\n");
+    expect(await readFile(join(dirOf("late", sources.path), "file"), "utf8")).toBe("data\n");
     agent.start();
-    await eventually("the volume to be deleted", async () => !(await exists(folderOf("late", sources.path))));
+    await eventually("the volume to be deleted", async () => !(await exists(dirOf("late", sources.path))));
   });
 });
 
@@ -228,7 +228,7 @@ function isWhole(offer: Offer): boolean {
 
 async function agentIdOf(api: string): Promise<string> {
   const state = (await (await fetch(`http://${api}/state`)).json()) as { slaves: { id: string }[] };
-  return present(state.slaves[0], "the cluster has an agent").id;
+  return assertDefined(state.slaves[0], "the cluster has an agent").id;
 }
 
 async function exists(path: string): Promise<boolean> {

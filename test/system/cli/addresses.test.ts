@@ -3,7 +3,7 @@
 import { afterEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster | null = null;
@@ -51,12 +51,12 @@ test.each([
     expect(endpoint).toBe(host === "::1" ? agent : `127.0.0.1:${agent.split(":")[1]}`);
     expect(ip).toBe(host === "::1" ? "::1" : "127.0.0.1");
   }
-  const scheduler = new HandScheduler(cluster, { name: "addresses" });
+  const scheduler = new ManualScheduler(cluster, { name: "addresses" });
   await scheduler.start();
   const offer = await eventually("an offer", () => scheduler.take(() => true));
   const { command: _none, ...info } = taskInfo("t", { id: "t", cpus: 0.1, mem: 32, command: "" }, offer);
-  const words = ["node", "--input-type=module", "-e", EXECUTOR];
-  const command = { shell: false, value: process.execPath, arguments: words };
+  const args = ["node", "--input-type=module", "-e", EXECUTOR];
+  const command = { shell: false, value: process.execPath, arguments: args };
   const executor = { type: "CUSTOM", executor_id: { value: "e" }, command } as const;
   const launch = { task_infos: [{ ...info, executor }] };
   await scheduler.framework.accept([offer], [{ type: "LAUNCH", launch }], 0);

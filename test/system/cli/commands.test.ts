@@ -31,13 +31,13 @@ const COMMANDS = [
   "weights",
   "log",
 ];
-let folder: string;
+let dir: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-cli-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-cli-"));
 });
 
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(dir, { recursive: true, force: true }));
 
 describe("help and usage", () => {
   test("--help lists every command, and each command documents its flags with defaults and environment variables", async () => {
@@ -61,8 +61,8 @@ describe("help and usage", () => {
     [["up", "--masters", "0"], "It must be a whole number from 1 to 9."],
     [["up", "--runtime", "vm"], "Allowed choices are auto, containerd, process."],
     [["run", "--cpus", "0.0001", "--", "true"], "greater than 0 with at most three decimals"],
-  ])("%j exits with 2, explains the error and points to --help", async (words, advice) => {
-    const { code, stderr } = await tepui(words);
+  ])("%j exits with 2, explains the error and points to --help", async (args, advice) => {
+    const { code, stderr } = await tepui(args);
     expect(stderr).toContain(advice);
     expect(stderr).toContain("--help");
     expect(code).toBe(2);
@@ -73,17 +73,17 @@ describe("help and usage", () => {
     expect(code).toBe(1);
     expect(stderr).toContain("127.0.0.1:9");
     expect(stderr).toContain("--master");
-    const log = await tepui(["log", "cat", folder]);
+    const log = await tepui(["log", "cat", dir]);
     expect(log.code).toBe(1);
     expect(log.stderr).toContain("specify a master's data directory");
   });
 });
 
 test("a master that fails to start exits even with an open IPC channel to its parent", async () => {
-  await writeFile(join(folder, "file"), "");
+  await writeFile(join(dir, "file"), "");
   const [program = "", ...before] = TEPUI_COMMAND;
-  const words = [...before, "master", "--data-dir", join(folder, "file")];
-  const child = spawn(program, words, { stdio: ["ignore", "ignore", "pipe", "ipc"] });
+  const args = [...before, "master", "--data-dir", join(dir, "file")];
+  const child = spawn(program, args, { stdio: ["ignore", "ignore", "pipe", "ipc"] });
   const [code] = await once(child, "exit");
   expect(code).toBe(1);
 });
@@ -100,11 +100,11 @@ describe("with a cluster", () => {
 
   afterAll(() => cluster.destroy());
 
-  const run = (...words: string[]) => tepui(["run", ...master, "--name", "job", "--", ...words]);
+  const run = (...args: string[]) => tepui(["run", ...master, "--name", "job", "--", ...args]);
 
   test("run streams a task's output and reports its states", async () => {
-    const words = ["run", ...master, "--name", "slow", "--", "echo one; echo two >&2; sleep 2; echo three"];
-    const slow = startTepui(words);
+    const args = ["run", ...master, "--name", "slow", "--", "echo one; echo two >&2; sleep 2; echo three"];
+    const slow = startTepui(args);
     const firstLines = () => slow.stdout() === "one\n" && slow.stderr().includes("two\n");
     await eventually("the first lines while it runs", firstLines);
     expect(slow.child.exitCode).toBeNull();
@@ -177,16 +177,16 @@ describe("with a cluster", () => {
   });
 
   test("flags override environment variables, which override the config file", async () => {
-    const nobody = "127.0.0.1:9";
-    const right = cluster.apis[0] ?? nobody;
-    const config = join(folder, "config.json");
+    const unreachable = "127.0.0.1:9";
+    const right = cluster.apis[0] ?? unreachable;
+    const config = join(dir, "config.json");
     await writeFile(config, JSON.stringify({ master: right }));
     const byFile = ["state", "--config", config];
     expect((await tepui(byFile)).code).toBe(0);
     expect((await tepui(["state"], { env: { TEPUI_CONFIG: config } })).code).toBe(0);
-    expect((await tepui(byFile, { env: { TEPUI_MASTER: nobody } })).code).toBe(1);
+    expect((await tepui(byFile, { env: { TEPUI_MASTER: unreachable } })).code).toBe(1);
     expect((await tepui(["state"], { env: { TEPUI_MASTER: right } })).code).toBe(0);
-    expect((await tepui(["state", "--master", nobody], { env: { TEPUI_MASTER: right } })).code).toBe(1);
+    expect((await tepui(["state", "--master", unreachable], { env: { TEPUI_MASTER: right } })).code).toBe(1);
     await writeFile(config, JSON.stringify({ mastre: right }));
     const unknown = await tepui(byFile);
     expect(unknown.code).toBe(2);
@@ -207,7 +207,7 @@ describe("with a cluster", () => {
     const lines = running.stdout.trimEnd().split("\n");
     expect(lines[0]).toMatch(/^\d+ \d+ \d{4}-\d\d-\d\dT[\d:.]+Z ClusterFounded cluster [0-9a-f-]{36}$/);
     expect(running.stdout).toMatch(/TaskLaunched job-\S+ of \S+ on \S+ with cpus:0\.1; mem:32/);
-    await follower?.end("SIGTERM");
+    await follower?.stop("SIGTERM");
     const stopped = await tepui(["log", "cat", directory]);
     expect(stopped.stdout.startsWith(running.stdout)).toBe(true);
     const some = await tepui(["log", "cat", directory, "--from", "2", "--to", "3", "--json"]);
@@ -224,7 +224,7 @@ describe("with a cluster", () => {
 describe("up", () => {
   test("--once runs the example across a leader failover and exits with 0", async () => {
     const port = await freePorts();
-    const words = [
+    const args = [
       "up",
       "--once",
       "--runtime",
@@ -232,9 +232,9 @@ describe("up", () => {
       "--port",
       String(port),
       "--data-dir",
-      join(folder, "once"),
+      join(dir, "once"),
     ];
-    const { code, stdout, stderr } = await tepui(words);
+    const { code, stdout, stderr } = await tepui(args);
     expect({ code, stderr }, stdout).toEqual({ code: 0, stderr: "" });
     for (const offset of [0, 10, 20, 1, 11]) expect(stdout).toContain(`http://127.0.0.1:${port + offset}`);
     expect(stdout).toMatch(/\[█{40}\] 40\/40/);
@@ -258,18 +258,18 @@ describe("up", () => {
     ]) {
       expect(stdout).toMatch(note);
     }
-    expect(await processesOf(join(folder, "once"))).toEqual([]);
+    expect(await processesOf(join(dir, "once"))).toEqual([]);
   });
 
   test.each(["while the job runs", "when the job is done"])(
     "Ctrl-C %s stops every process and leaves no task",
     async (when) => {
       const during = when === "while the job runs";
-      const directory = join(folder, during ? "during" : "after");
+      const directory = join(dir, during ? "during" : "after");
       const port = await freePorts();
       const example = during ? "pi" : "none";
-      const words = ["--masters", "3", "--agents", "2", "--runtime", "process", "--example", example];
-      const up = startTepui(["up", ...words, "--port", String(port), "--data-dir", directory]);
+      const args = ["--masters", "3", "--agents", "2", "--runtime", "process", "--example", example];
+      const up = startTepui(["up", ...args, "--port", String(port), "--data-dir", directory]);
       if (during) await eventually("some tasks to be done", () => /\d+\/40/.test(up.stdout()));
       else await eventually("the cluster to be up", () => up.stdout().includes("The cluster is running"));
       const before = await processesOf(directory);
@@ -283,9 +283,9 @@ describe("up", () => {
   );
 
   test("all processes and tasks exit when `tepui up` is killed", async () => {
-    const directory = join(folder, "orphaned");
-    const words = ["--masters", "1", "--agents", "1", "--runtime", "process", "--example", "pi"];
-    const up = startTepui(["up", ...words, "--port", String(await freePorts()), "--data-dir", directory]);
+    const directory = join(dir, "orphaned");
+    const args = ["--masters", "1", "--agents", "1", "--runtime", "process", "--example", "pi"];
+    const up = startTepui(["up", ...args, "--port", String(await freePorts()), "--data-dir", directory]);
     await eventually("some tasks to finish", () => /\d+\/40/.test(up.stdout()));
     up.child.kill("SIGKILL");
     await eventually("all processes to exit", async () => (await processesOf(directory)).length === 0);

@@ -29,27 +29,27 @@ async function freePort(): Promise<number> {
 
 /** Starts a master, reads its command line from /proc, then sends it SIGUSR1 and SIGTERM. */
 async function master(program: readonly string[], env: NodeJS.ProcessEnv = {}) {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-launch-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-launch-"));
   const member = `m1=127.0.0.1:${await freePort()},127.0.0.1:${await freePort()}`;
-  const words = ["master", "--member", member, "--data-dir", folder, "--log-format", "json"];
+  const args = ["master", "--member", member, "--data-dir", dir, "--log-format", "json"];
   const [first = "", ...rest] = program;
-  const child = spawn(first, [...rest, ...words], {
+  const child = spawn(first, [...rest, ...args], {
     stdio: ["ignore", "inherit", "pipe"],
     env: { ...process.env, TEPUI_NODE: process.execPath, ...env },
   });
   const ended = once(child, "exit");
-  let shown = "";
+  let cmdline = "";
   const other: string[] = [];
   for await (const line of createInterface(child.stderr)) {
     if (!line.startsWith("{")) other.push(line);
     if (!line.includes('"master started"')) continue;
-    shown = await readFile(`/proc/${child.pid}/cmdline`, "utf8");
+    cmdline = await readFile(`/proc/${child.pid}/cmdline`, "utf8");
     child.kill("SIGUSR1");
     child.kill("SIGTERM");
   }
   const [code] = await ended;
-  await rm(folder, { recursive: true });
-  return { words: shown.split("\0"), code, other };
+  await rm(dir, { recursive: true });
+  return { words: cmdline.split("\0"), code, other };
 }
 
 test("a master runs in the launched process with its Node flags, and SIGUSR1 does not start the debugger", async () => {

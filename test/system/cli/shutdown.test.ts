@@ -7,12 +7,12 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
 import { nodeClock } from "../../../src/host/node-clock.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { eventually, freePorts, getJson } from "../../support/cluster.ts";
-import { type Running, startTepui } from "../../support/tepui.ts";
+import { type RunningCommand, startTepui } from "../../support/tepui.ts";
 
 const HOST = "127.0.0.1";
-const running: Running[] = [];
+const running: RunningCommand[] = [];
 const sockets: Socket[] = [];
 let directory: string;
 let base: number;
@@ -28,13 +28,13 @@ afterAll(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-function start(...words: string[]): Running {
-  const process = startTepui([...words, "--listen", HOST]);
+function start(...args: string[]): RunningCommand {
+  const process = startTepui([...args, "--listen", HOST]);
   running.push(process);
   return process;
 }
 
-async function startMaster(port: number, ...flags: string[]): Promise<Running> {
+async function startMaster(port: number, ...flags: string[]): Promise<RunningCommand> {
   const member = `m1=${HOST}:${port + 2},${HOST}:${port}`;
   const master = start("master", "--member", member, "--data-dir", join(directory, `m${port}`), ...flags);
   const status = () => getJson(`http://${HOST}:${port}/tepui/v1/status`) as Promise<{ ready: boolean }>;
@@ -61,11 +61,11 @@ async function leaveRequestUnfinished(port: number): Promise<void> {
   );
 }
 
-function logged(process: Running, text: string): Promise<boolean> {
+function logged(process: RunningCommand, text: string): Promise<boolean> {
   return eventually(text, () => process.stderr().includes(text), undefined, process.stderr);
 }
 
-async function terminate({ child, ended }: Running) {
+async function terminate({ child, ended }: RunningCommand) {
   child.kill("SIGTERM");
   const { code, stderr } = await ended;
   return { code, timedOut: stderr.includes("shutdown timed out") };
@@ -149,7 +149,7 @@ test("an agent that is still waiting for containerd exits at the deadline", asyn
 test("an agent whose containerd is frozen", async () => {
   const daemon = await startContainerd({
     directory: join(directory, "daemon"),
-    tracer: silentTracer,
+    logger: silentLogger,
     clock: nodeClock,
   });
   try {

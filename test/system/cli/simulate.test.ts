@@ -8,21 +8,21 @@ import { launcherCommand } from "../../../src/host/launcher.ts";
 import { freePorts } from "../../support/cluster.ts";
 
 test("a job finishes when a command kills the simulated leader", async () => {
-  const [program = "", ...words] = launcherCommand();
+  const [program = "", ...args] = launcherCommand();
   const port = String(await freePorts());
   const flags = ["simulate", "--port", port, "--agents", "2", "--speed", "10"];
-  const simulation = spawn(program, [...words, ...flags], { stdio: ["pipe", "pipe", "inherit"] });
+  const simulation = spawn(program, [...args, ...flags], { stdio: ["pipe", "pipe", "inherit"] });
   const lines = createInterface({ input: simulation.stdout })[Symbol.asyncIterator]();
   try {
     const { value: first } = await lines.next();
     const [masters = ""] = /127\.0\.0\.1:\d+(, 127\.0\.0\.1:\d+){2}/.exec(String(first)) ?? [];
     const framework = new Framework({ masters, name: "from outside" });
     await framework.start();
-    let isTold = false;
+    let hasKilledLeader = false;
     const job = runTasks(framework, [{ id: "one", cpus: 1, mem: 32, command: "sleep 30" }], {
       onUpdate: (_, { state }) => {
-        if (state === "TASK_RUNNING" && !isTold) simulation.stdin.write("leader dies for 5s\n");
-        isTold ||= state === "TASK_RUNNING";
+        if (state === "TASK_RUNNING" && !hasKilledLeader) simulation.stdin.write("leader dies for 5s\n");
+        hasKilledLeader ||= state === "TASK_RUNNING";
       },
     });
     expect((await lines.next()).value).toMatch(/^leader dies: m\d$/);

@@ -8,7 +8,7 @@ import type { TaskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { buildBusyboxArchive } from "../../../src/host/busybox-image.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { LOGIN, startRegistry, type TestRegistry } from "../../support/registry.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
@@ -16,7 +16,7 @@ import { tepui } from "../../support/tepui.ts";
 
 /** Unique, because containerd may have cached images from earlier runs. */
 const tag = randomUUID();
-let folder: string;
+let dir: string;
 let archive: string;
 let runtime: PreparedRuntime;
 let registry: TestRegistry;
@@ -26,18 +26,18 @@ let host: string;
 
 beforeAll(async () => {
   await ensurePrograms(["docker-registry"]);
-  folder = await mkdtemp(join(tmpdir(), "tepui-pull-"));
-  archive = join(folder, "busybox.tar");
-  runtime = await chooseRuntime("containerd", folder);
+  dir = await mkdtemp(join(tmpdir(), "tepui-pull-"));
+  archive = join(dir, "busybox.tar");
+  runtime = await chooseRuntime("containerd", dir);
   await buildBusyboxArchive(archive);
-  registry = await startRegistry(join(folder, "registry"));
+  registry = await startRegistry(join(dir, "registry"));
   host = registry.address.replace("127.0.0.1", "localhost");
   const auth = Buffer.from(`${LOGIN.user}:${LOGIN.password}`).toString("base64");
-  await writeFile(join(folder, "config.json"), JSON.stringify({ auths: { [host]: { auth } } }));
-  await mkdir(join(folder, "hosts", "docker.io"), { recursive: true });
+  await writeFile(join(dir, "config.json"), JSON.stringify({ auths: { [host]: { auth } } }));
+  await mkdir(join(dir, "hosts", "docker.io"), { recursive: true });
   // Keeps all registry requests on this machine.
-  await writeFile(join(folder, "hosts", "docker.io", "hosts.toml"), `server = "http://${host}"\n`);
-  const places = ["--registry-hosts", join(folder, "hosts"), "--docker-config", join(folder, "config.json")];
+  await writeFile(join(dir, "hosts", "docker.io", "hosts.toml"), `server = "http://${host}"\n`);
+  const places = ["--registry-hosts", join(dir, "hosts"), "--docker-config", join(dir, "config.json")];
   cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: [...runtime.agentFlags, ...places] });
   await cluster.ready();
 });
@@ -46,7 +46,7 @@ afterAll(async () => {
   await cluster?.destroy();
   await registry?.stop();
   await runtime?.close();
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 const run = (image: string) =>
@@ -70,7 +70,7 @@ test("a failed pull reports the cause", async () => {
 });
 
 test("a task can supply its own registry credentials", async () => {
-  const scheduler = new HandScheduler(cluster, { name: "logins" });
+  const scheduler = new ManualScheduler(cluster, { name: "logins" });
   await scheduler.start();
   await registry.push(archive, "tepui/secret", tag);
   const auth = Buffer.from(`${LOGIN.user}:${LOGIN.password}`).toString("base64");
@@ -84,7 +84,7 @@ test("a task can supply its own registry credentials", async () => {
 });
 
 test("a cached image is not pulled again unless the task forces it", async () => {
-  const scheduler = new HandScheduler(cluster, { name: "pulls" });
+  const scheduler = new ManualScheduler(cluster, { name: "pulls" });
   await scheduler.start();
   const image = `${host}/tepui/moving:${tag}`;
   const output = async (id: string, container: NonNullable<TaskInfo["container"]>) => {

@@ -3,17 +3,17 @@
 import { createNetworks } from "../../../src/agents/networks/networks.ts";
 import { parseSubnet } from "../../../src/agents/networks/own-bridge.ts";
 import { asId, type ContainerId } from "../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 
-const [, , folder = "", plugins = "", subnet = "", order = "", container = ""] = process.argv;
+const [, , dir = "", plugins = "", subnet = "", action = "", container = ""] = process.argv;
 const settings = {
-  configurations: `${folder}/configurations`,
+  configurations: `${dir}/configurations`,
   plugins: [plugins],
   bridgeSubnet: parseSubnet(subnet),
   defaultDns: [],
 };
-const networks = createNetworks({ folder: `${folder}/networks`, settings, tracer: silentTracer });
-if (order === "join") {
+const networks = createNetworks({ dir: `${dir}/networks`, settings, logger: silentLogger });
+if (action === "join") {
   const info = { name: "bridge", port_mappings: [{ host_port: 31_000, container_port: 80 }] };
   await networks.join(asId<ContainerId>(container), { networks: [{ name: "bridge", info }] });
 } else {

@@ -12,13 +12,13 @@ const LEASES = "/var/lib/cni/networks";
  * @param prefix the address prefix
  * @param dir the directory that contains the mounts
  */
-export async function traces(
+export async function networkLeftovers(
   inside: readonly string[],
   prefix: string,
-  folder: string,
+  dir: string,
 ): Promise<readonly string[]> {
   const [enter = "", ...rest] = inside;
-  const lines = async (...words: readonly string[]) => (await run(enter, [...rest, ...words])).split("\n");
+  const lines = async (...args: readonly string[]) => (await run(enter, [...rest, ...args])).split("\n");
   const links = (await lines("ip", "-o", "link")).filter((line) => line.includes("veth"));
   const rules = (await lines("iptables-save")).filter(
     (line) => line.includes(prefix) || line.includes("id:"),
@@ -27,7 +27,7 @@ export async function traces(
     path.includes(`/${prefix}`),
   );
   const mounts = (await readFile("/proc/self/mountinfo", "utf8")).split("\n");
-  return [...links, ...rules, ...leases, ...mounts.filter((line) => line.includes(`${folder}/`))];
+  return [...links, ...rules, ...leases, ...mounts.filter((line) => line.includes(`${dir}/`))];
 }
 
 /** Removes the IPAM plugin's state for a subnet. */

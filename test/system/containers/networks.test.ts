@@ -5,12 +5,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
-import { present } from "../../../src/kernel/assert.ts";
-import { problemOf, run } from "../../netns/commands.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import { run, tryRun } from "../../netns/commands.ts";
 import { createNetwork, type LabNetwork } from "../../netns/network.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { type Running, startTepui } from "../../support/tepui.ts";
-import { removeLeases, traces } from "./network-leftovers.ts";
+import { type RunningCommand, startTepui } from "../../support/tepui.ts";
+import { networkLeftovers, removeLeases } from "./network-leftovers.ts";
 
 /** Derived from the pid, because another test run may share this machine. */
 const PREFIX = `10.210.${process.pid % 250}.`;
@@ -19,10 +19,10 @@ const PLUGINS = "/usr/lib/cni";
 const SERVE = "busybox nc -ll -p 80 -e /bin/echo hello";
 
 /** A CNI plugin that logs its input, passes the previous result through, and deletes the network's config file. */
-const LISTENER = (folder: string) => `#!/bin/sh
+const LISTENER = (dir: string) => `#!/bin/sh
 told=$(cat)
-printf '%s\\n' "$told" >>${folder}/heard
-rm -f ${folder}/lab.conflist
+printf '%s\\n' "$told" >>${dir}/heard
+rm -f ${dir}/lab.conflist
 result=\${told#*'"prevResult":'}
 [ "$CNI_COMMAND" = DEL ] || printf %s "\${result%\\}}"
 `;
@@ -66,36 +66,36 @@ function labNetwork(): object {
   return { cniVersion: "1.0.0", name: "lab", plugins };
 }
 
-function tepuiRun(...words: readonly string[]): Running {
-  const master = present(cluster.apis[0], "a master");
-  return startTepui(["run", "--master", master, ...words], { inside: lab.inside("machine") });
+function tepuiRun(...args: readonly string[]): RunningCommand {
+  const master = assertDefined(cluster.apis[0], "a master");
+  return startTepui(["run", "--master", master, ...args], { inside: lab.inside("machine") });
 }
 
 /** Connects from a lab host and returns the response, or undefined if there is none. */
-async function answer(from: string, address: string, port: number): Promise<string | undefined> {
-  const [program = "", ...words] = [...lab.inside(from), "busybox", "nc", "-w", "2", address, String(port)];
-  return (await run(program, words).catch(() => "")) || undefined;
+async function readPort(from: string, address: string, port: number): Promise<string | undefined> {
+  const [program = "", ...args] = [...lab.inside(from), "busybox", "nc", "-w", "2", address, String(port)];
+  return (await run(program, args).catch(() => "")) || undefined;
 }
 
-const remains = () => traces(lab.inside("machine"), PREFIX, cluster.dataDirectory);
+const remains = () => networkLeftovers(lab.inside("machine"), PREFIX, cluster.dataDirectory);
 
 test("published ports and DNS work across an agent restart, and are cleaned up afterward", async () => {
-  const image = present(runtime.image ?? undefined, "an image");
+  const image = assertDefined(runtime.image ?? undefined, "an image");
   const server = tepuiRun("--image", image, "-p", "31080:80", "--", `echo at=$MESOS_CONTAINER_IP; ${SERVE}`);
-  const ask = () => answer("other", lab.address("machine"), 31_080);
-  expect(await eventually("a response", ask)).toBe("hello\n");
+  const readPublishedPort = () => readPort("other", lab.address("machine"), 31_080);
+  expect(await eventually("a response", readPublishedPort)).toBe("hello\n");
   await eventually("the published port in the output", () => server.stderr().includes(":31080"));
   const address = await eventually("the container's address", () => /at=([\d.]+)/.exec(server.stdout())?.[1]);
   expect(address.startsWith(PREFIX)).toBe(true);
 
-  const agent = present(cluster.agents[0], "an agent");
-  await agent.end("SIGKILL");
+  const agent = assertDefined(cluster.agents[0], "an agent");
+  await agent.stop("SIGKILL");
   agent.start();
   const script = `busybox nc ${address} 80; busybox nslookup -type=a leader.mesos`;
   const client = await tepuiRun("--network", "bridge", "--", script).ended;
   // The master listens on the machine's loopback address, which DNS maps to the container's gateway.
   expect(client.stdout).toMatch(/hello[\s\S]*Name:\s+leader\.mesos\s+Address: 10\.210\.\d+\.1\n/);
-  expect(await ask()).toBe("hello\n");
+  expect(await readPublishedPort()).toBe("hello\n");
   expect(await remains()).not.toEqual([]);
   server.child.kill("SIGINT");
   await server.ended;
@@ -103,7 +103,7 @@ test("published ports and DNS work across an agent restart, and are cleaned up a
 });
 
 test("the none network has only loopback, and an unknown network is reported by name", async () => {
-  const image = present(runtime.image ?? undefined, "an image");
+  const image = assertDefined(runtime.image ?? undefined, "an image");
   const [none, unknown] = await Promise.all([
     tepuiRun("--image", image, "--network", "none", "--", "ip -o link | wc -l; ip -o link").ended,
     tepuiRun("--network", "nowhere", "--", "true").ended,
@@ -116,67 +116,64 @@ test("the none network has only loopback, and an unknown network is reported by 
 });
 
 test("a named network's plugins get Mesos' arguments, and the same config on DEL even if the file is gone", async () => {
-  const image = present(runtime.image ?? undefined, "an image");
+  const image = assertDefined(runtime.image ?? undefined, "an image");
   const { stdout } = await tepuiRun("--image", image, "--network", "lab", "--", "ip -o addr; cat /etc/hosts")
     .ended;
   expect(stdout).toContain("eth0    inet 10.211.0.2/24");
   expect(stdout).toMatch(/10\.211\.0\.2 [\w-]+\n/);
-  const heard = await eventually("the DEL call", async () => {
+  const pluginInputs = await eventually("the DEL call", async () => {
     const lines = (await readFile(join(directory, "heard"), "utf8")).trim().split("\n");
     return lines.length === 2 && lines.map((line) => JSON.parse(line) as Record<string, unknown>);
   });
-  expect(heard[0]).toMatchObject({
+  expect(pluginInputs[0]).toMatchObject({
     cniVersion: "1.0.0",
     name: "lab",
     colour: "red",
     args: { "org.apache.mesos": { network_info: { name: "lab" } } },
     prevResult: { ips: [{ address: "10.211.0.2/24" }] },
   });
-  expect(heard[1]).toEqual(heard[0]);
+  expect(pluginInputs[1]).toEqual(pluginInputs[0]);
   const leases = async () =>
     (await readdir(join(directory, "leases", "lab"))).filter((name) => /^\d/.test(name));
   await eventually("the address to be released", async () => (await leases()).length === 0);
 });
 
 test("the next agent cleans up after a kill during any plugin call", async () => {
-  const folder = join(directory, "killed");
-  const work = async (plugins: string, ...words: readonly string[]) => {
+  const dir = join(directory, "killed");
+  const work = async (plugins: string, ...args: readonly string[]) => {
     const program = join(import.meta.dirname, "join-network.ts");
-    const [enter = "", ...rest] = [
-      ...lab.inside("machine"),
-      process.execPath,
-      program,
-      folder,
-      plugins,
-      SUBNET,
-    ];
-    return (await problemOf(enter, [...rest, ...words])) === null ? "done" : "killed";
+    const [enter = "", ...rest] = [...lab.inside("machine"), process.execPath, program, dir, plugins, SUBNET];
+    return (await tryRun(enter, [...rest, ...args])) === null ? "done" : "killed";
   };
   const calls = ["ADD loopback", "ADD bridge", "ADD firewall", "ADD portmap", "DEL bridge"];
   const joined = calls.map(async (call) => {
     const [command = "", plugin = ""] = call.split(" ");
-    return work(await deadlyPlugins(join(folder, call), plugin, command), "join", call.replace(" ", "-"));
+    return work(
+      await pluginsThatKillParent(join(dir, call), plugin, command),
+      "join",
+      call.replace(" ", "-"),
+    );
   });
   expect(await Promise.all(joined)).toEqual(["killed", "killed", "killed", "killed", "done"]);
-  const left = () => traces(lab.inside("machine"), PREFIX, folder);
+  const left = () => networkLeftovers(lab.inside("machine"), PREFIX, dir);
   expect(await left()).not.toEqual([]);
   expect(await work(PLUGINS, "leave")).toBe("killed");
   expect(await work(PLUGINS, "leave")).toBe("done");
   expect(await left()).toEqual([]);
-  expect(await readdir(join(folder, "networks"))).toEqual([]);
+  expect(await readdir(join(dir, "networks"))).toEqual([]);
 });
 
 /**
  * Links the real CNI plugins, but wraps one so that it kills its parent on the first call with `command` and then
  * continues.
  */
-async function deadlyPlugins(folder: string, fatal: string, command: string): Promise<string> {
-  await mkdir(folder, { recursive: true });
+async function pluginsThatKillParent(dir: string, fatal: string, command: string): Promise<string> {
+  await mkdir(dir, { recursive: true });
   for (const name of await readdir(PLUGINS)) {
-    if (name !== fatal) await symlink(join(PLUGINS, name), join(folder, name));
+    if (name !== fatal) await symlink(join(PLUGINS, name), join(dir, name));
   }
   const real = join(PLUGINS, fatal);
   const kill = `if [ "$CNI_COMMAND" = ${command} ]; then ln -sf ${real} "$0"; kill -KILL $PPID; fi`;
-  await writeFile(join(folder, fatal), `#!/bin/sh\n${kill}\nexec ${real}\n`, { mode: 0o755 });
-  return folder;
+  await writeFile(join(dir, fatal), `#!/bin/sh\n${kill}\nexec ${real}\n`, { mode: 0o755 });
+  return dir;
 }

@@ -10,21 +10,21 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { TaskInfo, TaskStatus } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
 
 describe.each(["process", "containerd"] as const)("tasks with the %s runtime", (kind) => {
   let directory: string;
   let runtime: PreparedRuntime;
   let cluster: TestCluster;
-  let scheduler: HandScheduler;
+  let scheduler: ManualScheduler;
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), "tepui-containers-"));
     runtime = await chooseRuntime(kind, directory);
     cluster = await startTestCluster({ masters: 1, agents: 1, agentFlags: runtime.agentFlags });
     await cluster.ready();
-    scheduler = new HandScheduler(cluster, { name: `containers ${kind}` });
+    scheduler = new ManualScheduler(cluster, { name: `containers ${kind}` });
     await scheduler.start();
   });
 
@@ -81,20 +81,20 @@ describe.each(["process", "containerd"] as const)("tasks with the %s runtime", (
 
   test("a killed task can exit within its grace period", async () => {
     await run("polite", "trap 'exit 0' TERM", graceSeconds(30));
-    const asked = performance.now();
+    const killedAt = performance.now();
     await scheduler.framework.kill("polite");
     const status = await scheduler.until("polite", "TASK_KILLED");
-    expect(performance.now() - asked).toBeLessThan(20_000);
+    expect(performance.now() - killedAt).toBeLessThan(20_000);
     expect(status.message).toBe("Command exited with status 0");
     expect(scheduler.states("polite").slice(-2)).toEqual(["TASK_KILLING", "TASK_KILLED"]);
   });
 
   test("a task that ignores SIGTERM gets SIGKILL after its grace period", async () => {
     await run("stubborn", "trap '' TERM", graceSeconds(1));
-    const asked = performance.now();
+    const killedAt = performance.now();
     await scheduler.framework.kill("stubborn");
     const status = await scheduler.until("stubborn", "TASK_KILLED");
-    expect(performance.now() - asked).toBeGreaterThanOrEqual(990);
+    expect(performance.now() - killedAt).toBeGreaterThanOrEqual(990);
     expect(status.message).toBe("Command terminated with signal Killed");
   });
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { javaDriver } from "../../../src/host/java-driver.ts";
+import { findJavaDriver } from "../../../src/host/java-driver.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 const run = promisify(execFile);
@@ -27,7 +27,7 @@ beforeAll(async () => {
   expect(build, "Maven's output is above").toEqual([0, null]);
   cluster = await startTestCluster({ masters: 3, agents: 2, cpus: 2 });
   await cluster.ready();
-  const jar = await javaDriver("shaded-protobuf");
+  const jar = await findJavaDriver("shaded-protobuf");
   const classes = join(cluster.dataDirectory, "classes");
   const sources = ["Squares.java", "RunOnce.java"].map((name) => join(import.meta.dirname, name));
   await run("javac", ["-cp", jar, "-d", classes, ...sources]);
@@ -43,21 +43,21 @@ test("the framework in docs/guides/java-frameworks.md runs a command", async () 
 
 test("a framework that uses the Mesos Java API finishes across a leader failover", async () => {
   const squares = [...program, "Squares"];
-  const words = [`zk://${cluster.apis[0]}/mesos`, String(NUMBERS), `java ${squares.join(" ")}`];
+  const args = [`zk://${cluster.apis[0]}/mesos`, String(NUMBERS), `java ${squares.join(" ")}`];
   const env = { ...process.env, TEPUI_MASTER: cluster.apis.join() };
-  const child = spawn("java", [...squares, ...words], { env, stdio: ["ignore", "pipe", "inherit"] });
+  const child = spawn("java", [...squares, ...args], { env, stdio: ["ignore", "pipe", "inherit"] });
   const exit = once(child, "exit");
-  const told: string[] = [];
+  const lines: string[] = [];
   for await (const line of createInterface({ input: child.stdout })) {
-    told.push(line);
-    if (isResult(line) && told.filter(isResult).length === NUMBERS / 4)
-      await (await cluster.leader()).end("SIGKILL");
+    lines.push(line);
+    if (isResult(line) && lines.filter(isResult).length === NUMBERS / 4)
+      await (await cluster.leader()).stop("SIGKILL");
   }
   expect(await exit).toEqual([0, null]);
   const results = Array.from({ length: NUMBERS }, (_, i) => `${i} squared is ${i * i}`);
-  expect(told.filter(isResult).sort()).toEqual(results.sort());
+  expect(lines.filter(isResult).sort()).toEqual(results.sort());
   // A busy machine may have several elections.
-  expect(new Set(told.filter((line) => !isResult(line)))).toEqual(
+  expect(new Set(lines.filter((line) => !isResult(line)))).toEqual(
     new Set(["registered", "reregistered", "done"]),
   );
 });

@@ -1,6 +1,6 @@
 // Fills the cluster state to each count limit. After a failover, one more item must be rejected with the limit's name.
 import { expect, test } from "vitest";
-import { limitNamed } from "../../../scripts/limits.ts";
+import { findLimit } from "../../../scripts/limits.ts";
 import { asId, asWallMillis } from "../../../src/kernel/ids.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import * as limits from "../../../src/state/limits.ts";
@@ -38,7 +38,7 @@ const ADD_ONE = {
 
 test.each(Object.keys(ADD_ONE) as (keyof typeof ADD_ONE)[])("%s", async (name) => {
   const cluster = await LargeCluster.start();
-  const limit = await limitNamed("state", name);
+  const limit = await findLimit("state", name);
   await cluster.fill(limit, (i) => ADD_ONE[name](i, cluster));
   await cluster.failOver();
   expect(await cluster.resultOf(ADD_ONE[name](limit, cluster))).toContain(`(${name})`);
@@ -55,13 +55,13 @@ test("WEIGHTS_MAX", async () => {
   expect(await cluster.resultOf(weigh(limits.WEIGHTS_MAX, 1))).toContain("(WEIGHTS_MAX)");
 });
 
-test("STORE_CHANGES_KEPT_MAX and STORE_CHANGES_KEPT_CHARACTERS_MAX: the oldest changes are discarded", async () => {
+test("RECENT_CHANGES_MAX and RECENT_CHANGES_CHARACTERS_MAX: the oldest changes are discarded", async () => {
   const cluster = await LargeCluster.start();
-  await cluster.fill(limits.STORE_CHANGES_KEPT_MAX + 1, (i) => storeChange("s", `${i}`));
+  await cluster.fill(limits.RECENT_CHANGES_MAX + 1, (i) => storeChange("s", `${i}`));
   await cluster.failOver();
-  expect(cluster.state.stores.recent.size).toBe(limits.STORE_CHANGES_KEPT_MAX);
+  expect(cluster.state.stores.recent.size).toBe(limits.RECENT_CHANGES_MAX);
   const value = "x".repeat(limits.STORE_VALUE_CHARACTERS_MAX);
-  const fitting = limits.STORE_CHANGES_KEPT_CHARACTERS_MAX / value.length - 1;
+  const fitting = limits.RECENT_CHANGES_CHARACTERS_MAX / value.length - 1;
   await cluster.fill(fitting + 1, () => storeChange("s", value), 1);
   await cluster.failOver();
   expect(cluster.state.stores.recent.size).toBe(fitting);

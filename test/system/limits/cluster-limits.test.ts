@@ -3,11 +3,11 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkLimits } from "../../../scripts/check-limits.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 
 test("every limit that a client can reach matches the documentation", async () => {
   const findings = await checkLimits();
-  expect(findings.filter(({ holds }) => !holds)).toEqual([]);
+  expect(findings.filter(({ isEnforced: holds }) => !holds)).toEqual([]);
   expect(findings.length).toBeGreaterThan(15);
 });
 
@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(() => cluster.destroy());
 
 test("a RECONCILE of 50,000 tasks returns a status for each", async () => {
-  const scheduler = new HandScheduler(cluster, { name: "many" });
+  const scheduler = new ManualScheduler(cluster, { name: "many" });
   await scheduler.start();
   const count = 50_000;
   await scheduler.framework.reconcile(Array.from({ length: count }, (_, i) => `t${i}`));

@@ -5,22 +5,22 @@ import { type AddressInfo, Server, Socket } from "node:net";
 import { type Duplex, duplexPair } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { afterEach, expect, test, vi } from "vitest";
-import { limitNamed } from "../../../scripts/limits.ts";
+import { findLimit } from "../../../scripts/limits.ts";
 import { startAgentHttp } from "../../../src/agents/edge/http.ts";
 import { OPERATOR_STREAMS_MAX, STORE_WATCHERS_MAX } from "../../../src/api/limits.ts";
-import { newHttpServer } from "../../../src/contract/http-server.ts";
+import { createHttpServer } from "../../../src/contract/http-server.ts";
 import { createServicesApi } from "../../../src/frameworks/services/api/api.ts";
 import { EVENT_STREAMS_MAX, SERVICES_REQUESTS_MAX } from "../../../src/frameworks/services/api/limits.ts";
 import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
 import { nodeClock } from "../../../src/host/node-clock.ts";
-import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
 import { createTlsPort } from "../../../src/host/tls/port.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
-import { startNamesServer } from "../../../src/names/server.ts";
-import { lasting } from "../../support/certificates.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
+import { startDnsServer } from "../../../src/names/server.ts";
+import { staticTlsFiles } from "../../support/certificates.ts";
 import { Rig } from "../../unit/agents/rig/rig.ts";
 import { startApi } from "../../unit/api/support/fixture.ts";
-import { StandIn, stateOf, Turn } from "../../unit/frameworks/services/api/stand-in.ts";
+import { FakeLeadership, FakeServices, stateOf } from "../../unit/frameworks/services/api/stand-in.ts";
 
 const HOST = "127.0.0.1";
 const cleanups: (() => unknown)[] = [];
@@ -39,11 +39,11 @@ async function serverOf(start: () => Promise<unknown>): Promise<Server> {
 
 async function startServices(): Promise<void> {
   const api = createServicesApi({
-    leadership: new Turn({ services: new StandIn(stateOf([], [])) }),
+    leadership: new FakeLeadership({ services: new FakeServices(stateOf([], [])) }),
     settings: defaultSettings,
-    about: { version: "0", masters: [] },
+    serverInfo: { version: "0", masters: [] },
     clock: nodeClock,
-    tracer: silentTracer,
+    logger: silentLogger,
   });
   cleanups.push(() => api.close());
   await api.listen(HOST, 0);
@@ -54,7 +54,7 @@ async function startAgent(): Promise<void> {
   const http = await startAgentHttp({
     agent,
     version: "",
-    tracer: silentTracer,
+    logger: silentLogger,
     host: HOST,
     port: 0,
     workDirectory: "",
@@ -64,7 +64,7 @@ async function startAgent(): Promise<void> {
 
 async function startDns(): Promise<void> {
   const settings = { hosts: [HOST], port: 0, httpPort: 0, domain: "mesos", ttl: 5, version: "1" };
-  const server = await startNamesServer(
+  const server = await startDnsServer(
     { ...settings, ipSources: [], forwarders: [], allowedHosts: [] },
     () => undefined,
   );
@@ -84,18 +84,22 @@ test.each([
   ["DNS_HTTP_CONNECTIONS_MAX", "names", startDns],
 ])("%s", async (name, module, start) => {
   const server = await serverOf(start);
-  for (let left = await limitNamed(module, name); left > 1; left--) server.emit("connection", new Socket());
+  for (let left = await findLimit(module, name); left > 1; left--) server.emit("connection", new Socket());
   const connect = () => new Socket().connect((server.address() as AddressInfo).port, HOST);
   expect(await firstBytes(connect())).toMatch(/^HTTP\/1.1 (200|404)/);
   expect(await firstBytes(connect())).toMatch(new RegExp(`^HTTP/1.1 503 .*\\(${name}\\)`, "s"));
 });
 
 test("a TLS port also reports its connection limit by name", async () => {
-  const authority = await createAuthority("test", Date.now());
-  const { cert, key } = await issue(authority, { name: "m1", hosts: [HOST] }, Date.now());
-  const files = lasting({ cert: Buffer.from(cert), key: Buffer.from(key), ca: Buffer.from(authority.cert) });
-  const tls = createTlsPort({ files, tracer: silentTracer });
-  const server = newHttpServer({ connections: { name: "ONE", max: 1 }, tls }, (_, response) =>
+  const authority = await createCa("test", Date.now());
+  const { cert, key } = await issueCertificate(authority, { name: "m1", hosts: [HOST] }, Date.now());
+  const files = staticTlsFiles({
+    cert: Buffer.from(cert),
+    key: Buffer.from(key),
+    ca: Buffer.from(authority.cert),
+  });
+  const tls = createTlsPort({ files, logger: silentLogger });
+  const server = createHttpServer({ connections: { name: "ONE", max: 1 }, tls }, (_, response) =>
     response.end(),
   );
   cleanups.push(() => server.close().closeAllConnections());
@@ -134,7 +138,7 @@ async function openStreams(count: number, open: () => ReturnType<typeof send>) {
   return responses;
 }
 
-async function refusalOf(sent: ReturnType<typeof send>): Promise<string> {
+async function rejectionOf(sent: ReturnType<typeof send>): Promise<string> {
   const [response] = await once(sent, "response");
   return `${response.statusCode} ${(await once(response, "data"))[0]}`;
 }
@@ -143,7 +147,7 @@ test("STORE_WATCHERS_MAX", async () => {
   const server = await serverOf(startApi);
   const watch = () => send(server, "/tepui/v1/stores/s?watch").end();
   await openStreams(STORE_WATCHERS_MAX, watch);
-  expect(await refusalOf(watch())).toMatch(/^503 .*\(STORE_WATCHERS_MAX\)/);
+  expect(await rejectionOf(watch())).toMatch(/^503 .*\(STORE_WATCHERS_MAX\)/);
 });
 
 test("OPERATOR_STREAMS_MAX: exceeding the limit closes the oldest stream", async () => {
@@ -164,7 +168,7 @@ test("EVENT_STREAMS_MAX", async () => {
   const server = await serverOf(startServices);
   const listen = () => send(server, "/v2/events", "GET", "text/event-stream").end();
   await openStreams(EVENT_STREAMS_MAX, listen);
-  expect(await refusalOf(listen())).toMatch(/^503 .*\(EVENT_STREAMS_MAX\)/);
+  expect(await rejectionOf(listen())).toMatch(/^503 .*\(EVENT_STREAMS_MAX\)/);
 });
 
 test("SERVICES_REQUESTS_MAX", async () => {
@@ -174,7 +178,7 @@ test("SERVICES_REQUESTS_MAX", async () => {
     return once(server, "request");
   };
   for (let i = 1; i < SERVICES_REQUESTS_MAX; i++) await leaveUnfinished();
-  expect(await refusalOf(send(server, "/v2/apps").end())).toMatch(/^200 /);
+  expect(await rejectionOf(send(server, "/v2/apps").end())).toMatch(/^200 /);
   await leaveUnfinished();
-  expect(await refusalOf(send(server, "/v2/apps").end())).toMatch(/^503 .*\(SERVICES_REQUESTS_MAX\)/);
+  expect(await rejectionOf(send(server, "/v2/apps").end())).toMatch(/^503 .*\(SERVICES_REQUESTS_MAX\)/);
 });

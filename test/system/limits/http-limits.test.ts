@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { limitNamed } from "../../../scripts/limits.ts";
+import { findLimit } from "../../../scripts/limits.ts";
 import { REQUEST_HEAD_BYTES_MAX } from "../../../src/contract/limits.ts";
-import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
 import { eventually, freePorts } from "../../support/cluster.ts";
-import { type Running, startTepui } from "../../support/tepui.ts";
+import { type RunningCommand, startTepui } from "../../support/tepui.ts";
 
 const HOST = "127.0.0.1";
 const PORTS = [
@@ -30,14 +30,14 @@ const CASES = PORTS.flatMap((port) =>
 let directory: string;
 let base: number;
 let ca: string;
-const running: Running[] = [];
+const running: RunningCommand[] = [];
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-http-limits-"));
   base = await freePorts();
-  const authority = await createAuthority("test", Date.now());
+  const authority = await createCa("test", Date.now());
   ca = authority.cert;
-  const files = { ca, ...(await issue(authority, { name: "m1", hosts: [HOST] }, Date.now())) };
+  const files = { ca, ...(await issueCertificate(authority, { name: "m1", hosts: [HOST] }, Date.now())) };
   const flags = ["--listen", HOST, "--tls-optional"];
   for (const name of ["ca", "cert", "key"] as const) {
     await writeFile(join(directory, name), files[name]);
@@ -45,7 +45,7 @@ beforeAll(async () => {
   }
   const master = `${HOST}:${base}`;
   const dns = ["--dns-port", `${base + 3}`, "--dns-http-port", `${base + 4}`, "--dns-forwarders", "none"];
-  for (const words of [
+  for (const args of [
     ["master", "--member", `m1=${HOST}:${base + 2},${master}`, "--data-dir", join(directory, "m1"), ...dns],
     [
       "agent",
@@ -60,7 +60,7 @@ beforeAll(async () => {
     ],
     ["services", "--master", master, "--port", `${base + 5}`],
   ])
-    running.push(startTepui([...words, ...flags]));
+    running.push(startTepui([...args, ...flags]));
   const isUp = async (offset: number, path: string) =>
     (await fetch(`http://${HOST}:${base + offset}${path}`)).ok;
   await eventually(
@@ -93,15 +93,15 @@ async function responseTo(socket: Socket, request: string): Promise<string> {
 
 async function checkPort({ offset, path, body, tls }: (typeof CASES)[number]): Promise<void> {
   const address = { host: HOST, port: base + offset };
-  const ask = (text: string) => responseTo(tls ? connectTls({ ...address, ca }) : connect(address), text);
+  const send = (text: string) => responseTo(tls ? connectTls({ ...address, ca }) : connect(address), text);
   const head = `POST ${path} HTTP/1.1\r\nHost: ${HOST}\r\nContent-Type: application/json\r\n`;
   const filled = (bytes: number) =>
     `GET /ping HTTP/1.1\r\nHost: ${HOST}\r\nConnection: close\r\nX-Fill: ${"x".repeat(bytes)}\r\n\r\n`;
-  const late = Promise.all([ask(head), ask(`${head}Content-Length: 9\r\n\r\n{`)]);
+  const late = Promise.all([send(head), send(`${head}Content-Length: 9\r\n\r\n{`)]);
 
-  expect(await ask(filled(REQUEST_HEAD_BYTES_MAX - 200))).toMatch(/^HTTP\/1.1 (200|404)/);
-  expect(await ask(filled(REQUEST_HEAD_BYTES_MAX))).toMatch(/^HTTP\/1.1 431 .*\(REQUEST_HEAD_BYTES_MAX\)/s);
-  const tooLarge = await ask(`${head}Content-Length: ${(await limitNamed(body[0], body[1])) + 1}\r\n\r\n{`);
+  expect(await send(filled(REQUEST_HEAD_BYTES_MAX - 200))).toMatch(/^HTTP\/1.1 (200|404)/);
+  expect(await send(filled(REQUEST_HEAD_BYTES_MAX))).toMatch(/^HTTP\/1.1 431 .*\(REQUEST_HEAD_BYTES_MAX\)/s);
+  const tooLarge = await send(`${head}Content-Length: ${(await findLimit(body[0], body[1])) + 1}\r\n\r\n{`);
   expect(tooLarge).toMatch(new RegExp(`^HTTP/1.1 413 .*\\(${body[1]}\\)`, "s"));
   for (const response of await late)
     expect(response).toMatch(

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { gatherCrowd } from "../../../bench/connections/crowd.ts";
+import { openSlowClients } from "../../../bench/connections/crowd.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 const SIZES = { idle: 300, unfinished: 100, deaf: 30 };
@@ -19,7 +19,7 @@ test("many idle connections do not affect other clients and leak no file descrip
   const leader = await cluster.ready();
   const openFiles = async () => (await readdir(`/proc/${leader.pid()}/fd`)).length;
   const before = await openFiles();
-  const crowd = await gatherCrowd(leader.api, SIZES);
+  const crowd = await openSlowClients(leader.api, SIZES);
   await eventually("all connections to be accepted", async () => (await openFiles()) >= before + 430);
 
   const weights = { method: "PUT", body: '[{"role":"busy","weight":2}]' };
@@ -33,7 +33,7 @@ test("many idle connections do not affect other clients and leak no file descrip
   waited?.write("GET /health HTTP/1.1\r\nHost: late\r\n\r\n");
   expect(String(await once(waited ?? process, "data"))).toContain("200 OK");
 
-  await crowd.leave();
+  await crowd.close();
   await eventually("the master to close the connections", async () => (await openFiles()) <= before + 5);
   expect(await getJson(`http://${leader.api}/weights`)).toEqual([{ role: "busy", weight: 2 }]);
 });

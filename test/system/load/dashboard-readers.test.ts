@@ -3,15 +3,15 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type Stage, setStage } from "../../../bench/pipeline/workloads.ts";
+import { createFixture, type Fixture } from "../../../bench/pipeline/workloads.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 const AGENTS = 20;
 const TASKS_PER_AGENT = 250;
-const ANSWERS = 3;
+const READS = 3;
 
 let cluster: TestCluster;
-let stage: Stage | null = null;
+let stage: Fixture | null = null;
 
 beforeEach(async () => {
   cluster = await startTestCluster({ masters: 3, agents: 0 });
@@ -24,50 +24,50 @@ afterEach(() => {
 
 test("a cluster with 5,000 tasks keeps its leader while ten clients repeatedly read the full state", async () => {
   const { api, name } = await cluster.ready();
-  stage = await setStage(api, { agents: AGENTS, tasksPerAgent: TASKS_PER_AGENT });
+  stage = await createFixture(api, { agents: AGENTS, tasksPerAgent: TASKS_PER_AGENT });
   const before = await termOf(api);
-  const byLeader = await ask(`http://${api}/state`);
-  const state = (accept: string) => () => ask(`http://${api}/api/v1`, { type: "GET_STATE" }, accept);
-  const ways = [
+  const byLeader = await fetchText(`http://${api}/state`);
+  const state = (accept: string) => () => fetchText(`http://${api}/api/v1`, { type: "GET_STATE" }, accept);
+  const readers = [
     state("application/json"),
     state("application/x-protobuf"),
-    () => ask(`http://${api}/state`),
+    () => fetchText(`http://${api}/state`),
     () => subscribe(`http://${api}/api/v1`),
-    () => ask(`http://${api}/api/v1`, { type: "GET_METRICS", get_metrics: {} }),
+    () => fetchText(`http://${api}/api/v1`, { type: "GET_METRICS", get_metrics: {} }),
   ];
-  await Promise.all([...ways, ...ways].map((read) => readAgain(read)));
+  await Promise.all([...readers, ...readers].map((read) => readAgain(read)));
   expect(await termOf(api)).toBe(before);
   const { get_state } = JSON.parse(await state("application/json")());
   expect(get_state.get_tasks.tasks.length).toBe(AGENTS * TASKS_PER_AGENT);
   const log = join(cluster.dataDirectory, "logs", `${name}.log`);
   await eventually("the read replica thread to respond", async () => {
-    expect(await ask(`http://${api}/state`)).toBe(byLeader);
+    expect(await fetchText(`http://${api}/state`)).toBe(byLeader);
     return (await readFile(log, "utf8")).includes("list built");
   });
   const follower = cluster.apis.find((each) => each !== api);
   await eventually("a follower to serve the read", async () => {
     const request = { ...requestOf({ type: "GET_STATE" }, "application/json"), redirect: "manual" } as const;
-    const answer = await fetch(`http://${follower}/api/v1?from=here`, request);
-    const text = await answer.text();
-    return answer.status === 200 && text === (await state("application/json")());
+    const response = await fetch(`http://${follower}/api/v1?from=here`, request);
+    const text = await response.text();
+    return response.status === 200 && text === (await state("application/json")());
   });
 });
 
 async function readAgain(read: () => Promise<unknown>): Promise<void> {
-  for (let i = 0; i < ANSWERS; i++) await read();
+  for (let i = 0; i < READS; i++) await read();
 }
 
-async function ask(url: string, call?: object, accept = "application/json"): Promise<string> {
-  const answer = await fetch(url, call === undefined ? {} : requestOf(call, accept));
-  expect(answer.status).toBe(200);
-  return answer.text();
+async function fetchText(url: string, call?: object, accept = "application/json"): Promise<string> {
+  const response = await fetch(url, call === undefined ? {} : requestOf(call, accept));
+  expect(response.status).toBe(200);
+  return response.text();
 }
 
 /** Reads the stream until the initial state has arrived, like a dashboard on reload. */
 async function subscribe(url: string): Promise<void> {
-  const answer = await fetch(url, requestOf({ type: "SUBSCRIBE" }, "application/json"));
+  const response = await fetch(url, requestOf({ type: "SUBSCRIBE" }, "application/json"));
   let text = "";
-  for await (const piece of answer.body ?? []) {
+  for await (const piece of response.body ?? []) {
     text += Buffer.from(piece).toString("latin1");
     if (text.endsWith('{"type":"HEARTBEAT"}')) break;
   }

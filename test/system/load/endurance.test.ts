@@ -10,7 +10,7 @@ test("a busy cluster loses no task with dashboards, jobs, clock jumps, a misconf
     jobTasks: 200,
     dashboards: 2,
     busyLoops: 2,
-    say: () => undefined,
+    log: () => undefined,
   });
   expect(report).toMatchObject({
     complaints: [],

@@ -10,7 +10,7 @@ export interface Rule {
   /** Why the command is not run. */
   readonly skip?: string;
   /** Shell code that creates the example's prerequisites. */
-  readonly given?: string;
+  readonly setup?: string;
   /** A value that readers fill in, and the test's value for it. */
   readonly fill?: readonly [RegExp, string];
   /** Extended regular expression that the output must match. */
@@ -36,14 +36,14 @@ export const RULES: readonly Rule[] = [
   { command: /^tepui members (add|remove) /, on: "up", skip: "needs a fourth machine" },
 
   { command: /tepui run -- echo hello/, prints: "^hello" },
-  { command: /tepui why pi\b/, given: "framework pi" },
-  { command: /tepui why shop\b/, given: "framework shop" },
+  { command: /tepui why pi\b/, setup: "framework pi" },
+  { command: /tepui why shop\b/, setup: "framework shop" },
   {
     command: /^tepui whatif /,
-    given:
+    setup:
       "[ -e whatif-start ] || date +%T > whatif-start; for role in batch web eng; do framework in-$role $role; done",
   },
-  { command: /NAME-OR-ID/, given: "framework old", fill: [/NAME-OR-ID/, "'run old' --yes"] },
+  { command: /NAME-OR-ID/, setup: "framework old", fill: [/NAME-OR-ID/, "'run old' --yes"] },
   { command: /tepui run -it /, fill: [/^/, "in_terminal 'echo $((6 * 7)); exit' "], prints: "42" },
   { command: /\.\/server$/, fill: [/\.\/server/, "'echo ok > health; busybox httpd -f -p 18080 & sleep 1'"] },
   { command: /service logs -f web/, until: "==> web" },
@@ -51,8 +51,8 @@ export const RULES: readonly Rule[] = [
   { command: /ANY-AGENT/, fill: [/ANY-AGENT/, "--retry 20 --retry-all-errors --retry-delay 1 localhost"] },
   { command: /:9080/, on: "secured", fill: [/ localhost/, " 10.0.0.3"] },
   { command: /^curl .*:9080/, prints: "Welcome to nginx" },
-  { command: /job logs nightly/, given: "tepui job run --name nightly -- 'echo saved'", prints: "saved" },
-  { command: /^dig /, given: WEB, prints: "^_?web.*IN\\s+(A|SRV)\\s+[0-9]" },
+  { command: /job logs nightly/, setup: "tepui job run --name nightly -- 'echo saved'", prints: "saved" },
+  { command: /^dig /, setup: WEB, prints: "^_?web.*IN\\s+(A|SRV)\\s+[0-9]" },
   { command: /^dig /, on: "up", fill: [/@10\.0\.0\.1/, "@127.0.0.1 -p 5053"] },
   { command: /\?watch/, until: '"kind"' },
   { command: /AGENT-ID/, fill: [/AGENT-ID/, AGENT] },
@@ -60,9 +60,9 @@ export const RULES: readonly Rule[] = [
   { command: /--from \d\d:\d\d/, fill: [/--from \d\d:\d\d/, "--from $(cat whatif-start)"] },
   { command: /at=\d{4}-/, fill: [/at=[\dT:-]+Z/, "at='$(date -u +%FT%TZ)'"], prints: "TASK_RUNNING" },
   { command: /^prometheus /, until: "ready to receive web requests" },
-  { command: /completion fish/, given: "mkdir -p ~/.config/fish/completions" },
+  { command: /completion fish/, setup: "mkdir -p ~/.config/fish/completions" },
   { command: /^tepui (tokens|certificates|members) /, admin: true },
-  { command: /^tepui log export /, given: "mkdir -p backup", fill: [/\/backup/, "backup"] },
+  { command: /^tepui log export /, setup: "mkdir -p backup", fill: [/\/backup/, "backup"] },
   {
     command: /^tepui restore /,
     fill: [/\/backup\/\S+ --data-dir \S+/, "backup/tepui-* --data-dir restored"],

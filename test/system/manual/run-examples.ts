@@ -60,10 +60,10 @@ function stepOf(command: string, rules: readonly Rule[]): string {
     if (prints !== undefined) line = `prints ${quoted(prints)} ${quoted(line)}`;
     if (until !== undefined) line = `until_prints ${quoted(until)} ${quoted(line)}`;
   }
-  const given = rules.flatMap((rule) => rule.given ?? []);
+  const setup = rules.flatMap((rule) => rule.setup ?? []);
   // `set -e` alone would overlook a failure on the left of `&&`.
   const checked = `{ ${line}\n} <<< ${PASSWORD}\n[ $? = 0 ]`;
-  return [...given, `echo ${quoted(`$ ${command}`)}`, checked].join("\n");
+  return [...setup, `echo ${quoted(`$ ${command}`)}`, checked].join("\n");
 }
 
 function quoted(text: string): string {

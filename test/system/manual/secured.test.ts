@@ -1,6 +1,6 @@
 // The manual's examples on a `tepui setup` cluster of three machines whose hostnames do not resolve.
 import { afterAll, beforeAll } from "vitest";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import { followSteps, type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import type { Example } from "./examples.ts";
 import { installPrograms, PASSWORD, type Reader, testExamples } from "./run-examples.ts";
@@ -11,7 +11,7 @@ let reader: Reader;
 beforeAll(async () => {
   cluster = await startSetupCluster();
   const { servers, admin } = cluster;
-  const machine = present(servers[0], "a server");
+  const machine = assertDefined(servers[0], "a server");
   await installPrograms(machine, servers);
   for (const server of servers)
     await server.run(`echo kim ${PASSWORD} operator >> /etc/tepui-master/credentials`);

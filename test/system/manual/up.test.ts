@@ -1,6 +1,6 @@
 // Runs the manual's examples on `tepui up` with its default ports, on an isolated machine.
 import { afterAll, beforeAll } from "vitest";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Daemon, Machine } from "../../machines/machine.ts";
 import { createSite, type Site } from "../../machines/site.ts";
 import { eventually } from "../../support/cluster.ts";
@@ -12,7 +12,7 @@ let up: Daemon;
 
 beforeAll(async () => {
   site = await createSite("up", 1);
-  machine = present(site.servers[0], "a server");
+  machine = assertDefined(site.servers[0], "a server");
   await installPrograms(machine, site.servers);
   const data = `/var/lib/${site.name}`;
   up = machine.start("up", ["tepui", "up", "--example", "none", "--data-dir", data]);

@@ -7,19 +7,19 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { ensurePrograms } from "../../support/programs.ts";
-import { READ_OF_AGENTS, READ_OF_MASTERS } from "./mesos-collectors.ts";
+import { AGENT_METRICS, MASTER_METRICS } from "./mesos-collectors.ts";
 import { panelQueries, seriesOf } from "./queries.ts";
 
 const SHIPPED = join(import.meta.dirname, "../../../monitoring");
 let cluster: TestCluster;
-let folder: string;
+let dir: string;
 let targets: { readonly masters: string; readonly agents: string };
 
 beforeAll(async () => {
   await ensurePrograms(["prometheus"]);
-  folder = await mkdtemp(join(tmpdir(), "tepui-monitoring-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-monitoring-"));
   cluster = await startTestCluster({ masters: 3, agents: 1 });
   const { api } = await cluster.ready();
   targets = { masters: api, agents: cluster.agents[0]?.api ?? "" };
@@ -27,24 +27,24 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster.destroy();
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 test("exposes every metric that Mesos exporters and plugins read", async () => {
   const names = async (address: string) =>
     Object.keys((await getJson(`http://${address}/metrics/snapshot?timeout=4secs`)) as object);
-  expect(await names(targets.masters)).toEqual(expect.arrayContaining([...READ_OF_MASTERS]));
-  expect(await names(targets.agents)).toEqual(expect.arrayContaining([...READ_OF_AGENTS]));
+  expect(await names(targets.masters)).toEqual(expect.arrayContaining([...MASTER_METRICS]));
+  expect(await names(targets.agents)).toEqual(expect.arrayContaining([...AGENT_METRICS]));
 });
 
 test("metrics pass promtool and include everything that the dashboard and alerts query", async () => {
   const exposed = await Promise.all(Object.values(targets).map(metricsOf));
   for (const text of exposed) await promtool(["check", "metrics"], text);
   const known = new Set(exposed.join("\n").match(/(?<=^# TYPE )\w+/gm));
-  const asked = await Promise.all(
+  const queried = await Promise.all(
     ["grafana.json", "alerts.yml"].map((name) => readFile(join(SHIPPED, name), "utf8")),
   );
-  const names = new Set(asked.join("\n").match(/\b(tepui|process)_[a-z_]+/g));
+  const names = new Set(queried.join("\n").match(/\b(tepui|process)_[a-z_]+/g));
   expect(names.size).toBeGreaterThan(40);
   const parts = /_(bucket|count|sum)$/;
   expect([...names].filter((name) => !known.has(name) && !known.has(name.replace(parts, "")))).toEqual([]);
@@ -57,21 +57,21 @@ test("each alert fires only under its intended condition", async () => {
 
 test("Prometheus has data for every panel and alert", async () => {
   const port = cluster.port + 99;
-  const scheduler = new HandScheduler(cluster, { name: "seen", roles: ["seen"] });
+  const scheduler = new ManualScheduler(cluster, { name: "seen", roles: ["seen"] });
   await scheduler.start();
   const prometheus = await startPrometheus(port);
   try {
-    await giveItSomething(scheduler);
+    await generateMetrics(scheduler);
     const dashboard = await readFile(join(SHIPPED, "grafana.json"), "utf8");
     const { groups } = (await getData(port, "rules")) as RuleGroups;
     const alerts = groups.flatMap(({ rules }) => rules);
     expect(alerts.length).toBeGreaterThan(10);
-    const asked = [
+    const queried = [
       ...panelQueries(dashboard),
       ...alerts.flatMap(({ name, query }) => seriesOf(query).map((series) => [name, series] as const)),
     ];
     // This cluster has no certificates or tokens, so it has no expiry metrics.
-    let empty = asked.filter(([, query]) => !query.includes("tepui_expires_in_seconds"));
+    let empty = queried.filter(([, query]) => !query.includes("tepui_expires_in_seconds"));
     await eventually(
       "a result for each query",
       async () => {
@@ -84,7 +84,7 @@ test("Prometheus has data for every panel and alert", async () => {
     );
     expect(await countOf(port, "up == 1")).toBe(cluster.masters.length + cluster.agents.length);
   } finally {
-    await ended(prometheus);
+    await killAndWait(prometheus);
     await scheduler.stop();
   }
 });
@@ -106,13 +106,13 @@ async function startPrometheus(port: number): Promise<ChildProcess> {
       static_configs: [{ targets }],
     })),
   };
-  await writeFile(join(folder, "prometheus.yml"), JSON.stringify(config));
-  const words = [
-    `--config.file=${folder}/prometheus.yml`,
-    `--storage.tsdb.path=${folder}/data`,
+  await writeFile(join(dir, "prometheus.yml"), JSON.stringify(config));
+  const args = [
+    `--config.file=${dir}/prometheus.yml`,
+    `--storage.tsdb.path=${dir}/data`,
     `--web.listen-address=127.0.0.1:${port}`,
   ];
-  const prometheus = spawn("prometheus", words, { stdio: "ignore" });
+  const prometheus = spawn("prometheus", args, { stdio: "ignore" });
   await eventually("Prometheus to load its rules", async () => {
     const { groups } = (await getData(port, "rules")) as RuleGroups;
     return groups.length > 0;
@@ -121,7 +121,7 @@ async function startPrometheus(port: number): Promise<ChildProcess> {
 }
 
 /** Generates metrics: a running task, a finished task, a role with a quota limit, and a rejected call. */
-async function giveItSomething(scheduler: HandScheduler): Promise<void> {
+async function generateMetrics(scheduler: ManualScheduler): Promise<void> {
   const { api } = await cluster.ready();
   const limits = { cpus: { value: 3 }, mem: { value: 900 } };
   const update_quota = { quota_configs: [{ role: "seen", limits }] };
@@ -136,8 +136,12 @@ async function giveItSomething(scheduler: HandScheduler): Promise<void> {
 
 async function statusOf(api: string, call: object): Promise<number> {
   const headers = { "Content-Type": "application/json" };
-  const answer = await fetch(`http://${api}/api/v1`, { method: "POST", headers, body: JSON.stringify(call) });
-  return answer.status;
+  const response = await fetch(`http://${api}/api/v1`, {
+    method: "POST",
+    headers,
+    body: JSON.stringify(call),
+  });
+  return response.status;
 }
 
 async function metricsOf(address: string): Promise<string> {
@@ -145,11 +149,11 @@ async function metricsOf(address: string): Promise<string> {
 }
 
 /** @throws Error with promtool's findings */
-async function promtool(words: readonly string[], input = ""): Promise<void> {
-  const running = promisify(execFile)("promtool", words);
+async function promtool(args: readonly string[], input = ""): Promise<void> {
+  const running = promisify(execFile)("promtool", args);
   running.child.stdin?.end(input);
   const { stdout, stderr } = await running;
-  if (words.includes("metrics")) expect(stdout + stderr).toBe("");
+  if (args.includes("metrics")) expect(stdout + stderr).toBe("");
 }
 
 async function getData(port: number, path: string): Promise<unknown> {
@@ -165,7 +169,7 @@ async function countOf(port: number, query: string): Promise<number> {
   return result.length;
 }
 
-function ended(process: ChildProcess): Promise<void> {
+function killAndWait(process: ChildProcess): Promise<void> {
   return new Promise((resolve) => {
     process.once("exit", () => resolve());
     process.kill("SIGKILL");

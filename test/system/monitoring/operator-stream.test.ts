@@ -31,7 +31,7 @@ test("followers stream the same events as the leader and continue after it is ki
   );
   expect(eventsOf(packedHere)).toEqual(eventsOf(packed));
 
-  await leader.end("SIGKILL");
+  await leader.stop("SIGKILL");
   await leaders.untilEnd();
   await runTask("after", streams, 2);
   // One of the followers is now the leader.
@@ -47,9 +47,9 @@ test("followers stream the same events as the leader and continue after it is ki
 async function runTask(name: string, streams: readonly RecordStream[], count: number): Promise<void> {
   const { code } = await tepui(["run", "--master", cluster.apis.join(), "--name", name, "--", "true"]);
   expect(code).toBe(0);
-  const isTold = (stream: RecordStream) =>
+  const hasReported = (stream: RecordStream) =>
     typesOf(stream).filter((type) => type === "FRAMEWORK_REMOVED").length === count;
-  await eventually(`all streams to report ${name}`, () => streams.every(isTold));
+  await eventually(`all streams to report ${name}`, () => streams.every(hasReported));
 }
 
 /** Drops heartbeats, which each stream times separately. In protobuf a heartbeat is two bytes. */

@@ -8,25 +8,25 @@ import { Redis } from "ioredis";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, runTasks, type TaskRequest } from "../../../src/frameworks/sdk/index.ts";
 import {
-  caughtUp,
   eventually,
   freePorts,
   startTestCluster,
   statusOf,
   type TestCluster,
+  waitUntilCaughtUp,
 } from "../../support/cluster.ts";
 import { ensurePrograms } from "../../support/programs.ts";
-import { commonIndex, decoded, readMember } from "../../support/rebuild.ts";
+import { commonIndex, decodeEntries, readMember } from "../../support/rebuild.ts";
 
 const STREAM = "tepui:tepui:events";
-let folder: string;
+let dir: string;
 let redisPort: number;
 let server: ChildProcess;
 let cluster: TestCluster;
 
 beforeAll(async () => {
   await ensurePrograms(["redis-server"]);
-  folder = await mkdtemp(join(tmpdir(), "tepui-redis-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-redis-"));
   redisPort = (await freePorts()) + 99;
   server = startRedis();
   const masterFlags = ["--export-redis", `redis://127.0.0.1:${redisPort}`];
@@ -37,7 +37,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await cluster.destroy();
   server.kill("SIGKILL");
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 test("exports every event once and in order across a leader failover and a Redis restart", async () => {
@@ -57,16 +57,16 @@ test("exports every event once and in order across a leader failover and a Redis
   await framework.stop({ teardown: true });
   await exportedUpTo("FrameworkRemoved");
 
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   await cluster.stop({ keepTasks: false });
-  const wanted = await idsOfLog();
+  const expected = await idsOfLog();
   const stream = await readStream();
   expect(stream.length).toBeGreaterThan(100);
   // Events committed during shutdown may not have been exported.
   expect(stream.map(({ id, fields }) => `${id} ${fields.get("kind")}`)).toEqual(
-    wanted.slice(0, stream.length),
+    expected.slice(0, stream.length),
   );
-  expect(wanted.length - stream.length).toBeLessThan(10);
+  expect(expected.length - stream.length).toBeLessThan(10);
   for (const { fields } of stream) {
     const event = JSON.parse(fields.get("event") ?? "") as { kind: string };
     expect(event.kind).toBe(fields.get("kind"));
@@ -81,7 +81,7 @@ async function idsOfLog(): Promise<string[]> {
   const index = commonIndex(logs);
   const entries = (logs[0]?.entries ?? []).filter((entry) => entry.index <= index);
   return entries.flatMap((entry) =>
-    [...decoded([entry])].flatMap(({ events }) =>
+    [...decodeEntries([entry])].flatMap(({ events }) =>
       events.map(({ kind }, n) => `${entry.index}-${n + 1} ${kind}`),
     ),
   );
@@ -95,7 +95,7 @@ interface Exported {
 /** Persists only on SAVE. */
 function startRedis(port = redisPort): ChildProcess {
   const flags = ["--port", String(port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no"];
-  const files = ["--dir", folder, "--dbfilename", `${port}.rdb`];
+  const files = ["--dir", dir, "--dbfilename", `${port}.rdb`];
   return spawn("redis-server", [...flags, ...files], { stdio: "ignore" });
 }
 
@@ -111,9 +111,9 @@ async function redis<Value>(work: (client: Redis) => Promise<Value>, port = redi
 
 async function readStream(port = redisPort): Promise<Exported[]> {
   const rows = await redis((client) => client.xrange(STREAM, "-", "+"), port);
-  return rows.map(([id, words]) => {
+  return rows.map(([id, pairs]) => {
     const fields = new Map<string, string>();
-    for (let i = 0; i + 1 < words.length; i += 2) fields.set(words[i] ?? "", words[i + 1] ?? "");
+    for (let i = 0; i + 1 < pairs.length; i += 2) fields.set(pairs[i] ?? "", pairs[i + 1] ?? "");
     return { id, fields };
   });
 }
@@ -169,7 +169,7 @@ test("reports a gap and continues if the log was compacted while Redis was down"
 
 async function killLeader(): Promise<void> {
   const leader = await cluster.leader();
-  await leader.end("SIGKILL");
+  await leader.stop("SIGKILL");
   await cluster.leader();
   leader.start();
 }

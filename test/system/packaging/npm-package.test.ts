@@ -11,12 +11,12 @@ import { freePorts } from "../../support/cluster.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const run = promisify(execFile);
-let folder: string;
+let dir: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-package-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-package-"));
 });
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(dir, { recursive: true, force: true }));
 
 /** npm and the package's programs run with the Node that runs the test. */
 function environment(): NodeJS.ProcessEnv {
@@ -26,17 +26,17 @@ function environment(): NodeJS.ProcessEnv {
 /** Packs the main package, the SDK and create-tepui, and returns the tarball paths. */
 async function archives(): Promise<readonly string[]> {
   const packages = [".", "./packages/sdk", "./packages/create-tepui"];
-  const words = ["pack", "--silent", "--pack-destination", folder, ...packages];
-  const { stdout } = await run("npm", words, { cwd: root, env: environment() });
+  const args = ["pack", "--silent", "--pack-destination", dir, ...packages];
+  const { stdout } = await run("npm", args, { cwd: root, env: environment() });
   const { version } = JSON.parse(await readFile(join(root, "package.json"), "utf8"));
   const names = [`tepui-${version}.tgz`, `tepui-sdk-${version}.tgz`, `create-tepui-${version}.tgz`];
   expect(stdout.trim().split("\n").slice(-names.length)).toEqual(names);
-  return names.map((name) => join(folder, name));
+  return names.map((name) => join(dir, name));
 }
 
 /** Creates a git repository from the working tree, including uncommitted changes. */
 async function repository(): Promise<string> {
-  const made = join(folder, "repository");
+  const made = join(dir, "repository");
   await run("git", ["init", "--quiet", made]);
   const git = [
     "--git-dir",
@@ -55,7 +55,7 @@ async function repository(): Promise<string> {
 
 /** Creates a project with only this package installed. */
 async function projectWith(source: string): Promise<string> {
-  const user = await mkdtemp(join(folder, "user-"));
+  const user = await mkdtemp(join(dir, "user-"));
   const project = { name: "user", private: true, type: "module" };
   await writeFile(join(user, "package.json"), JSON.stringify(project));
   await install(user, source);
@@ -65,16 +65,16 @@ async function projectWith(source: string): Promise<string> {
 /** Scaffolds a project with a scheduler and its test. */
 async function newProject(): Promise<string> {
   const [tepui = "", sdk = "", creator = ""] = await archives();
-  const words = ["exec", "--yes", "--package", creator, "--", "create-tepui", "my-framework"];
-  await run("npm", words, { cwd: folder, env: environment() });
-  const user = join(folder, "my-framework");
+  const args = ["exec", "--yes", "--package", creator, "--", "create-tepui", "my-framework"];
+  await run("npm", args, { cwd: dir, env: environment() });
+  const user = join(dir, "my-framework");
   await install(user, tepui, sdk);
   return user;
 }
 
 async function install(user: string, ...sources: readonly string[]): Promise<void> {
-  const words = ["install", "--silent", "--no-audit", "--no-fund", ...sources];
-  await run("npm", words, { cwd: user, env: environment() });
+  const args = ["install", "--silent", "--no-audit", "--no-fund", ...sources];
+  await run("npm", args, { cwd: user, env: environment() });
 }
 
 /**
@@ -98,8 +98,8 @@ async function contentOf(user: string): Promise<ReadonlyMap<string, string>> {
 
 describe("installed from the packed archive", () => {
   let user: string;
-  const inUser = (program: string, ...words: string[]) =>
-    run(program, words, { cwd: user, env: environment() });
+  const inUser = (program: string, ...args: string[]) =>
+    run(program, args, { cwd: user, env: environment() });
 
   beforeAll(async () => {
     user = await newProject();
@@ -111,8 +111,8 @@ describe("installed from the packed archive", () => {
     const { stdout: help } = await inUser("npx", "tepui", "master", "--help");
     expect(help).toContain("--data-dir");
     const port = String(await freePorts());
-    const words = ["--once", "--port", port, "--runtime", "process"];
-    const { stdout } = await inUser("npx", "tepui", "up", ...words);
+    const args = ["--once", "--port", port, "--runtime", "process"];
+    const { stdout } = await inUser("npx", "tepui", "up", ...args);
     expect(stdout).toContain("all 40 tasks finished");
   }, 300_000);
 
@@ -125,8 +125,8 @@ describe("installed from the packed archive", () => {
     const wrong = 'import { Framework } from "tepui/sdk"; new Framework({ masters: [5050], name: "typed" });';
     await writeFile(join(user, "typed.ts"), wrong);
     const compiler = join(root, "node_modules/typescript-7/bin/tsc");
-    const words = ["--noEmit", "--module", "nodenext", "--types", "", "--skipLibCheck", "typed.ts"];
-    const refused = await inUser(process.execPath, compiler, ...words).catch((error: unknown) => error);
+    const args = ["--noEmit", "--module", "nodenext", "--types", "", "--skipLibCheck", "typed.ts"];
+    const refused = await inUser(process.execPath, compiler, ...args).catch((error: unknown) => error);
     expect(refused).toMatchObject({
       stdout: expect.stringMatching(/^typed\.ts\(1,\d+\): error TS2322: [^\n]*\n$/),
     });
@@ -139,7 +139,7 @@ describe("installed from the packed archive", () => {
 
   test("the guide's simulation test finds the scheduler's bug, and passes with the fix", async () => {
     const page = await readFile(join(root, "docs", "guides", "testing-a-framework.md"), "utf8");
-    const [copies = "", program = "", mended = ""] = [...page.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(
+    const [copies = "", program = "", fixed = ""] = [...page.matchAll(/^```js\n([\s\S]*?)^```$/gm)].map(
       ([, code = ""]) => code,
     );
     const run = async (scheduler: string): Promise<string> => {
@@ -156,7 +156,7 @@ describe("installed from the packed archive", () => {
     expect(found).toMatch(/simulation: seed "3", \d+ faults?.*\n\s+\{ fault: "/);
     const old = / {2}async #updated\(status\) \{[\s\S]*?\n {2}\}\n/;
     expect(copies).toMatch(old);
-    expect(await run(copies.replace(old, () => mended))).toContain("\nok 1 ");
+    expect(await run(copies.replace(old, () => fixed))).toContain("\nok 1 ");
   }, 120_000);
 
   test("installing from a git URL gives identical files", async () => {

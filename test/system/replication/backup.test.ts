@@ -8,15 +8,15 @@ import { eventually, getJson, startTestCluster, type TestCluster } from "../../s
 import { tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
-let folder: string;
+let dir: string;
 
 afterEach(async () => {
   await cluster.destroy();
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 test("a running master is exported and restored as a cluster of three", async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-backup-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-backup-"));
   cluster = await startTestCluster({ masters: 1, agents: 1, masterFlags: ["--snapshot-interval", "20"] });
   await cluster.ready();
   const framework = new Framework({ masters: cluster.apis, name: "kept", failoverTimeoutSeconds: 600 });
@@ -30,10 +30,10 @@ test("a running master is exported and restored as a cluster of three", async ()
   long.catch(() => undefined);
   await eventually("the task to run", () => isRunning);
 
-  const file = join(folder, "backup");
+  const file = join(dir, "backup");
   const exported = await tepui(["log", "export", join(cluster.dataDirectory, "m1"), file]);
   expect(exported.code, exported.stderr).toBe(0);
-  const plain = await tepui(["log", "import", file, join(folder, "plain")]);
+  const plain = await tepui(["log", "import", file, join(dir, "plain")]);
   expect(plain.stderr).toContain("tepui restore");
   await framework.stop();
   await cluster.stop({ keepTasks: true });
@@ -43,7 +43,7 @@ test("a running master is exported and restored as a cluster of three", async ()
     const first = port + (n - 1) * 10;
     return ["--member", `m${n}=127.0.0.1:${first + 2},127.0.0.1:${first}`];
   });
-  await rename(join(cluster.dataDirectory, "m1"), join(folder, "old"));
+  await rename(join(cluster.dataDirectory, "m1"), join(dir, "old"));
   for (const name of ["m1", "m2", "m3"]) {
     const restored = await tepui([
       "restore",

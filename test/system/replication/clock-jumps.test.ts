@@ -6,18 +6,18 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { launcherCommand } from "../../../src/host/launcher.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 
 const HOUR_MS = 3_600_000;
 
-let folder: string;
+let dir: string;
 let cluster: TestCluster;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-clock-"));
-  await setAhead(0);
+  dir = await mkdtemp(join(tmpdir(), "tepui-clock-"));
+  await setClockOffset(0);
   const clock = pathToFileURL(join(import.meta.dirname, "../../support/jumping-clock.mjs"));
-  clock.searchParams.set("ahead", join(folder, "ahead"));
+  clock.searchParams.set("ahead", join(dir, "ahead"));
   cluster = await startTestCluster({
     masters: 1,
     agents: 1,
@@ -28,23 +28,23 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await cluster.destroy();
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 /** The processes poll this file. */
-async function setAhead(ms: number): Promise<void> {
-  await writeFile(join(folder, "next"), String(ms));
-  await rename(join(folder, "next"), join(folder, "ahead"));
+async function setClockOffset(ms: number): Promise<void> {
+  await writeFile(join(dir, "next"), String(ms));
+  await rename(join(dir, "next"), join(dir, "ahead"));
 }
 
 /** Returns whether the master's Date header shows this offset. */
-async function isTold(ahead: number): Promise<boolean> {
+async function masterHasOffset(offsetMs: number): Promise<boolean> {
   const { headers } = await fetch(`http://${cluster.apis[0]}/health`);
-  return isNear(Date.parse(headers.get("date") ?? ""), ahead);
+  return isNear(Date.parse(headers.get("date") ?? ""), offsetMs);
 }
 
-function isNear(ms: number, ahead: number): boolean {
-  return Math.abs(ms - Date.now() - ahead) < HOUR_MS / 2;
+function isNear(ms: number, offsetMs: number): boolean {
+  return Math.abs(ms - Date.now() - offsetMs) < HOUR_MS / 2;
 }
 
 interface State {
@@ -61,24 +61,24 @@ async function frameworkCalled(name: string): Promise<State["frameworks"][number
 }
 
 test("a disconnected framework keeps its tasks when the clock jumps two hours forward and then back", async () => {
-  const away = new HandScheduler(cluster, { name: "away", failoverTimeoutSeconds: 600 });
+  const away = new ManualScheduler(cluster, { name: "away", failoverTimeoutSeconds: 600 });
   await away.start();
   await away.launch({ id: "works", cpus: 0.1, mem: 32, command: "sleep 1000" });
   await away.until("works", "TASK_RUNNING");
   await away.framework.stop();
 
-  for (const ahead of [2 * HOUR_MS, -HOUR_MS]) {
-    await setAhead(ahead);
-    await eventually("the clock to be set", () => isTold(ahead));
-    const name = `comes ${ahead}`;
-    const here = new HandScheduler(cluster, { name });
+  for (const offsetMs of [2 * HOUR_MS, -HOUR_MS]) {
+    await setClockOffset(offsetMs);
+    await eventually("the clock to be set", () => masterHasOffset(offsetMs));
+    const name = `comes ${offsetMs}`;
+    const here = new ManualScheduler(cluster, { name });
     await here.start();
     // The decline filter must still expire, so that offers resume.
     const offer = await eventually("an offer", () => here.take(() => true));
     await here.framework.decline([offer], 0.5);
     await eventually("the next offer", () => here.take(() => true));
     const registered = (await frameworkCalled(name))?.registered_time ?? 0;
-    expect(isNear(registered * 1_000, ahead)).toBe(true);
+    expect(isNear(registered * 1_000, offsetMs)).toBe(true);
     await here.stop();
     expect((await frameworkCalled("away"))?.tasks).toMatchObject([{ id: "works", state: "TASK_RUNNING" }]);
   }

@@ -7,7 +7,7 @@ import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { EXIT } from "../../../src/host/exit-codes.ts";
 import { createNodeDisk } from "../../../src/host/node-disk.ts";
 import { readHardStateFile } from "../../../src/log/index.ts";
-import { caughtUp, eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { eventually, startTestCluster, type TestCluster, waitUntilCaughtUp } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
@@ -37,25 +37,25 @@ test("a master repairs its corrupt log from its peers", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 1 });
   const leader = await cluster.ready();
   await work();
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   const victim = cluster.masters.find((master) => master !== leader) ?? leader;
-  const folder = join(cluster.dataDirectory, victim.name);
-  await victim.end("SIGKILL");
-  await damage(folder);
-  expect((await tepui(["log", "verify", folder])).code).toBe(EXIT.logDamaged);
+  const dir = join(cluster.dataDirectory, victim.name);
+  await victim.stop("SIGKILL");
+  await damage(dir);
+  expect((await tepui(["log", "verify", dir])).code).toBe(EXIT.logDamaged);
   victim.start();
   await eventually("the master to truncate its log", async () => {
-    const names = await readdir(join(folder, "log"));
+    const names = await readdir(join(dir, "log"));
     return names.some((name) => name.endsWith(".damaged"));
   });
   await work();
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   await eventually("the log repair to finish", async () => {
-    const { newest } = await readHardStateFile(createNodeDisk(folder), "log");
+    const { newest } = await readHardStateFile(createNodeDisk(dir), "log");
     return newest?.hardState.healing === false;
   });
-  await victim.end("SIGTERM");
-  const verified = await tepui(["log", "verify", folder]);
+  await victim.stop("SIGTERM");
+  const verified = await tepui(["log", "verify", dir]);
   expect(verified.code, verified.stdout).toBe(EXIT.done);
 });
 
@@ -63,19 +63,11 @@ test("a single master with a corrupt log refuses to start", async () => {
   cluster = await startTestCluster({ masters: 1, agents: 1 });
   const master = await cluster.ready();
   await work();
-  const folder = join(cluster.dataDirectory, master.name);
-  await master.end("SIGTERM");
-  await damage(folder);
+  const dir = join(cluster.dataDirectory, master.name);
+  await master.stop("SIGTERM");
+  await damage(dir);
   const [api, raft] = [master.api, `127.0.0.1:${cluster.port + 2}`];
-  const started = await tepui([
-    "master",
-    "--id",
-    "m1",
-    "--member",
-    `m1=${raft},${api}`,
-    "--data-dir",
-    folder,
-  ]);
+  const started = await tepui(["master", "--id", "m1", "--member", `m1=${raft},${api}`, "--data-dir", dir]);
   expect(started.code, started.stderr).toBe(EXIT.logDamaged);
   expect(started.stderr).toContain("tepui recover");
 });

@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { collectStatuses, goesBack, terminalStates } from "../../support/task-ledger.ts";
-import { type Running, startTepui, tepui } from "../../support/tepui.ts";
+import { collectStatuses, leavesTerminalState, terminalStates } from "../../support/task-ledger.ts";
+import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 
 const PORT_STEP = 10;
 const RAFT_OFFSET = 2;
@@ -19,7 +19,7 @@ interface View {
 }
 
 let cluster: TestCluster;
-const joined: Running[] = [];
+const joined: RunningCommand[] = [];
 
 beforeEach(async () => {
   cluster = await startTestCluster({ masters: 3, agents: 1, cpus: 8, mem: 4096, masterFlags: SNAPSHOTS });
@@ -41,7 +41,7 @@ function addresses(number: number): { readonly raft: string; readonly api: strin
 function launchJoining(number: number): void {
   const id = `m${number}`;
   const { raft, api } = addresses(number);
-  const words = [
+  const args = [
     "master",
     "--join",
     "--id",
@@ -52,12 +52,12 @@ function launchJoining(number: number): void {
     "warn",
     ...SNAPSHOTS,
   ];
-  joined.push(startTepui([...words, "--data-dir", join(cluster.dataDirectory, id)]));
+  joined.push(startTepui([...args, "--data-dir", join(cluster.dataDirectory, id)]));
 }
 
-async function members(...words: string[]): Promise<View> {
+async function members(...args: string[]): Promise<View> {
   const masters = [1, 2, 3, 4, 5].map((number) => addresses(number).api).join(",");
-  const ended = await tepui(["members", ...words, "--json", "--timeout", "60", "--master", masters]);
+  const ended = await tepui(["members", ...args, "--json", "--timeout", "60", "--master", masters]);
   expect(ended.stderr.replace(/^\[.*$/gm, "").trim(), ended.stdout).toBe("");
   expect(ended.code).toBe(0);
   return JSON.parse(ended.stdout) as View;
@@ -73,10 +73,10 @@ test("adds and removes members under load", async () => {
   framework.on("error", (error) => void errors.push(error));
   const statuses = collectStatuses(framework);
   await framework.start();
-  let over = false;
+  let isDone = false;
   let rounds = 0;
   const load = (async () => {
-    for (; !over; rounds++) {
+    for (; !isDone; rounds++) {
       const requests = Array.from({ length: 20 }, (_, i) => ({
         id: `t${rounds}-${i}`,
         cpus: 0.5,
@@ -100,11 +100,11 @@ test("adds and removes members under load", async () => {
   const without = await members("remove", old);
   expect(without.leader).not.toBe(old);
   expect(Object.keys(kinds(without))).toHaveLength(3);
-  await cluster.masters.find(({ name }) => name === old)?.end("SIGTERM");
+  await cluster.masters.find(({ name }) => name === old)?.stop("SIGTERM");
 
   const lost = cluster.masters.find(({ name }) => name !== old && name !== without.leader);
   if (lost === undefined) throw new Error("no follower to kill");
-  await lost.end("SIGKILL");
+  await lost.stop("SIGKILL");
   await rm(join(cluster.dataDirectory, lost.name), { recursive: true });
   await members("remove", lost.name);
   launchJoining(5);
@@ -119,13 +119,13 @@ test("adds and removes members under load", async () => {
 
   const seen = rounds;
   await eventually("the workload to continue under the final leader", () => rounds > seen + 1, 60_000);
-  over = true;
+  isDone = true;
   await load;
   await framework.stop({ teardown: true });
   expect(errors).toEqual([]);
-  for (const told of statuses.values()) {
-    expect(terminalStates(told)).toHaveLength(1);
-    expect(goesBack(told)).toBe(false);
+  for (const updates of statuses.values()) {
+    expect(terminalStates(updates)).toHaveLength(1);
+    expect(leavesTerminalState(updates)).toBe(false);
   }
   await eventually("all members to reach the same applied index", async () => {
     const apis = replaced.members.map(({ apiAddress }) => apiAddress);

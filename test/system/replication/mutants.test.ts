@@ -1,13 +1,13 @@
 // The simulation detects a sample of the mutants, starting from their known seeds. `npm run sim:mutants` runs all of them.
 import { expect, test } from "vitest";
 import { MUTANTS } from "../../../simulations/mutants/catalogue.ts";
-import { hunt } from "../../../simulations/mutants/hunting.ts";
+import { runMutant } from "../../../simulations/mutants/hunting.ts";
 
 /** One each for durability, membership, reads, rollback, replication and storage. */
 const SAMPLE = ["3a", "4a", "6a", "8b", "9a", "17a"];
 const BUDGET_S = 30;
 
 test.each(MUTANTS.filter(({ id }) => SAMPLE.includes(id)))("mutant $id is detected", async (mutant) => {
-  const outcome = await hunt(mutant, BUDGET_S);
+  const outcome = await runMutant(mutant, BUDGET_S);
   expect(outcome.kind).toBe("found");
 });

@@ -6,8 +6,14 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { EXIT } from "../../../src/host/exit-codes.ts";
-import { surveySurvivor } from "../../../src/host/recover-log.ts";
-import { caughtUp, eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { inspectSurvivor } from "../../../src/host/recover-log.ts";
+import {
+  eventually,
+  getJson,
+  startTestCluster,
+  type TestCluster,
+  waitUntilCaughtUp,
+} from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
@@ -53,7 +59,7 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
   });
   long.catch(() => undefined);
   await eventually("the task to run", () => isRunning);
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
 
   const [survivor, ...lost] = cluster.masters;
   if (survivor === undefined) throw new Error("there is no master");
@@ -61,22 +67,22 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
   const before = (await stateOf((await cluster.leader()).api)).frameworks[0];
   const oldGroup = await groupOf(survivor.api);
   const member = `m1=127.0.0.1:${cluster.port + 2},${survivor.api}`;
-  const words = ["recover", "--data-dir", dataDirectory, "--member", member];
-  const busy = await tepui([...words, "--yes"]);
-  expect(busy.code, busy.stderr).toBe(EXIT.folderInUse);
+  const args = ["recover", "--data-dir", dataDirectory, "--member", member];
+  const busy = await tepui([...args, "--yes"]);
+  expect(busy.code, busy.stderr).toBe(EXIT.dirInUse);
   expect(busy.stderr).toContain(`process ${survivor.pid()}`);
 
-  for (const each of lost) await each.end("SIGKILL");
-  await survivor.end("SIGTERM");
+  for (const each of lost) await each.stop("SIGKILL");
+  await survivor.stop("SIGTERM");
   const verified = await tepui(["log", "verify", dataDirectory]);
   expect(verified.stdout + verified.stderr).toContain("no problems found");
   expect(verified.code).toBe(EXIT.done);
 
-  const asked = await tepui(words);
-  expect(asked.code).toBe(EXIT.failed);
-  expect(asked.stdout).toMatch(/The log ends with entry \d+ of term \d+/);
-  expect(asked.stdout).toContain("1 frameworks, 1 agents and 1 active tasks");
-  const recovered = await tepui([...words, "--yes"]);
+  const unconfirmed = await tepui(args);
+  expect(unconfirmed.code).toBe(EXIT.failed);
+  expect(unconfirmed.stdout).toMatch(/The log ends with entry \d+ of term \d+/);
+  expect(unconfirmed.stdout).toContain("1 frameworks, 1 agents and 1 active tasks");
+  const recovered = await tepui([...args, "--yes"]);
   expect(recovered.code, recovered.stderr).toBe(EXIT.done);
   const backups = (await readdir(dataDirectory)).filter((name) => name.startsWith("log.before-recover-"));
   expect(backups.length).toBe(1);
@@ -102,12 +108,12 @@ test("a cluster is recovered from one of three masters, with its frameworks and 
     (await readFile(join(cluster.dataDirectory, "logs", `${returned?.name}.log`), "utf8")).includes(refused),
   );
   expect(await groupOf(returned?.api ?? "")).toBe(oldGroup);
-  await returned?.end("SIGTERM");
+  await returned?.stop("SIGTERM");
 
   await runTasks(framework, [{ id: "again", cpus: 0.1, mem: 32, command: "true" }]);
   await framework.stop({ teardown: true });
 
-  await survivor.end("SIGTERM");
+  await survivor.stop("SIGTERM");
   const again = await tepui(["log", "verify", dataDirectory]);
   expect(again.code, again.stdout).toBe(EXIT.done);
 });
@@ -120,13 +126,13 @@ test("exporting and importing a log preserves it", async () => {
   await runTasks(framework, [{ id: "one", cpus: 0.1, mem: 32, command: "true" }]);
   await framework.stop({ teardown: true });
   const from = join(cluster.dataDirectory, "m1");
-  const folder = await mkdtemp(join(tmpdir(), "tepui-import-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-import-"));
   try {
-    const file = join(folder, "log.tepui");
-    await cluster.masters[0]?.end("SIGTERM");
+    const file = join(dir, "log.tepui");
+    await cluster.masters[0]?.stop("SIGTERM");
     const exported = await tepui(["log", "export", from, file]);
     expect(exported.code, exported.stderr).toBe(EXIT.done);
-    const to = join(folder, "imported");
+    const to = join(dir, "imported");
     const imported = await tepui(["log", "import", file, to]);
     expect(imported.code, imported.stderr).toBe(EXIT.done);
     const [here, there] = [
@@ -135,12 +141,12 @@ test("exporting and importing a log preserves it", async () => {
     ];
     expect(there.stdout).toBe(here.stdout);
     expect(here.stdout).toContain("TaskLaunched");
-    expect((await surveySurvivor(to)).membership).toEqual((await surveySurvivor(from)).membership);
-    expect((await surveySurvivor(to)).membership?.groupId).toMatch(/^[0-9a-f]{32}$/);
+    expect((await inspectSurvivor(to)).membership).toEqual((await inspectSurvivor(from)).membership);
+    expect((await inspectSurvivor(to)).membership?.groupId).toMatch(/^[0-9a-f]{32}$/);
     const refused = await tepui(["log", "import", file, to]);
     expect(refused.code).toBe(EXIT.failed);
     expect(refused.stderr).toContain("not empty");
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(dir, { recursive: true });
   }
 });

@@ -7,14 +7,21 @@ import { Framework, runTasks, type TaskRequest } from "../../../src/frameworks/s
 import type { EventOf } from "../../../src/state/events.ts";
 import { digestOf } from "../../../src/state/snapshot.ts";
 import {
-  caughtUp,
   eventually,
   getJson,
   startTestCluster,
   statusOf,
   type TestCluster,
+  waitUntilCaughtUp,
 } from "../../support/cluster.ts";
-import { commonIndex, decoded, type MemberLog, readMember, rebuild, stateAt } from "../../support/rebuild.ts";
+import {
+  commonIndex,
+  decodeEntries,
+  type MemberLog,
+  readMember,
+  rebuild,
+  stateAt,
+} from "../../support/rebuild.ts";
 
 const MASTERS = ["m1", "m2", "m3"];
 const SNAPSHOT_INTERVAL = 40;
@@ -53,13 +60,13 @@ test("recorded digests match the snapshots, and a master that lost its disk catc
   const away = cluster.masters.find((master) => master !== leader) ?? leader;
   const framework = await subscribed();
   await runTasks(framework, batch("together", 3));
-  await away.end("SIGKILL");
+  await away.stop("SIGKILL");
   const missed = (await statusOf(leader)).commitIndex;
   await makeEntries(framework, 3 * SNAPSHOT_INTERVAL);
   // The leader retains recent entries for a lagging follower, so only an empty disk forces a snapshot.
   await rm(join(cluster.dataDirectory, away.name), { recursive: true });
   away.start();
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   await Promise.all([runTasks(framework, batch("killed", 10)), killLeader()]);
   await makeEntries(framework, SNAPSHOT_INTERVAL);
   const logs = await stopAndRead();
@@ -91,7 +98,7 @@ function checkDigests(logs: readonly MemberLog[]): void {
 }
 
 function digestsOf(log: MemberLog): (readonly [number, string])[] {
-  const events = [...decoded(log.entries)].flatMap((entry) => entry.events);
+  const events = [...decodeEntries(log.entries)].flatMap((entry) => entry.events);
   const isDigest = (event: { kind: string }): event is EventOf<"DigestRecorded"> =>
     event.kind === "DigestRecorded";
   return events.filter(isDigest).map(({ index, digest }) => [index, digest] as const);
@@ -99,7 +106,7 @@ function digestsOf(log: MemberLog): (readonly [number, string])[] {
 
 function eventsOf(log: MemberLog, index: number): number {
   const entries = log.entries.filter((entry) => entry.index <= index);
-  return [...decoded(entries)].reduce((sum, { events }) => sum + events.length, 0);
+  return [...decodeEntries(entries)].reduce((sum, { events }) => sum + events.length, 0);
 }
 
 async function subscribed(): Promise<Framework> {
@@ -129,7 +136,7 @@ async function makeEntries(framework: Framework, count: number): Promise<void> {
 
 async function killLeader(): Promise<void> {
   const leader = await cluster.leader();
-  await leader.end("SIGKILL");
+  await leader.stop("SIGKILL");
   await cluster.leader();
   leader.start();
 }
@@ -142,7 +149,7 @@ async function completedTasks(): Promise<number> {
 }
 
 async function stopAndRead(): Promise<MemberLog[]> {
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   await cluster.stop({ keepTasks: false });
   return Promise.all(MASTERS.map((name) => readMember(cluster.dataDirectory, name)));
 }

@@ -7,12 +7,12 @@ import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import type { LocalProcess } from "../../../src/host/local-cluster.ts";
 import { effectiveEntries } from "../../../src/host/log-folder.ts";
 import {
-  caughtUp,
   eventually,
   getJson,
   startTestCluster,
   statusOf,
   type TestCluster,
+  waitUntilCaughtUp,
 } from "../../support/cluster.ts";
 import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
 import { tepui } from "../../support/tepui.ts";
@@ -71,7 +71,7 @@ async function snapshotWithUncommittedEntries(leader: LocalProcess): Promise<str
   await eventually("uncommitted entries on the leader's disk", async () => {
     return (await logOf(dataDirectoryOf(leader))).length > commitIndex + 1;
   });
-  await Promise.all(cluster.masters.map((master) => master.end("SIGKILL")));
+  await Promise.all(cluster.masters.map((master) => master.stop("SIGKILL")));
   const snapshot = join(cluster.dataDirectory, "disk-snapshot");
   await cp(dataDirectoryOf(leader), snapshot, { recursive: true });
   return snapshot;
@@ -107,7 +107,7 @@ test.each([
   const exited: string[] = [];
   cluster.onUnexpectedExit(({ name }, code) => void exited.push(`${name} exited with ${code}`));
   expect(await setWeight(await cluster.leader(), "before")).toBe(200);
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   const follower = await cluster.leader();
   const snapshot = await snapshotWithUncommittedEntries(follower);
 
@@ -117,11 +117,11 @@ test.each([
   );
   expect(await setWeight(await cluster.leader(), "acknowledged")).toBe(200);
   await start([follower], restored);
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   const overwritten = await logOf(snapshot);
   expect(await logOf(dataDirectoryOf(follower))).not.toContain(overwritten.at(-1));
 
-  await follower.end("SIGKILL");
+  await follower.stop("SIGKILL");
   if (majority === restored) await expectRecoverToRefuse(snapshot, follower);
   await rm(dataDirectoryOf(follower), { recursive: true });
   await cp(snapshot, dataDirectoryOf(follower), { recursive: true });
@@ -135,7 +135,7 @@ test.each([
     return exited.length > 0 || new Set(logs.map(String)).size === 1;
   });
   expect(exited).toEqual([]);
-  await caughtUp(cluster);
+  await waitUntilCaughtUp(cluster);
   const weights = (await getJson(`http://${leader.api}/weights`)) as readonly { role: string }[];
   expect(weights.map(({ role }) => role).sort()).toEqual(["acknowledged", "after", "before"]);
   const output = await readFile(join(cluster.dataDirectory, "logs", `${follower.name}.log`), "utf8");

@@ -8,12 +8,12 @@ import type { LocalProcess } from "../../../src/host/local-cluster.ts";
 import { createNodeDisk } from "../../../src/host/node-disk.ts";
 import { readHardStateFile } from "../../../src/log/index.ts";
 import {
-  caughtUp,
   eventually,
   getJson,
   startTestCluster,
   statusOf,
   type TestCluster,
+  waitUntilCaughtUp,
 } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -24,11 +24,11 @@ let cluster: TestCluster;
 
 afterEach(() => cluster.destroy());
 
-const folderOf = (master: LocalProcess) => join(cluster.dataDirectory, master.name);
+const dirOf = (master: LocalProcess) => join(cluster.dataDirectory, master.name);
 
 async function segmentOf(master: LocalProcess): Promise<string> {
-  const names = await readdir(join(folderOf(master), "log"));
-  return join(folderOf(master), "log", names.find((name) => name.endsWith(".log")) as string);
+  const names = await readdir(join(dirOf(master), "log"));
+  return join(dirOf(master), "log", names.find((name) => name.endsWith(".log")) as string);
 }
 
 async function flipBit(master: LocalProcess): Promise<void> {
@@ -40,7 +40,7 @@ async function flipBit(master: LocalProcess): Promise<void> {
 }
 
 /** Zeroes the second half of the log, as if it had never reached the disk. */
-async function loseEnd(master: LocalProcess): Promise<void> {
+async function zeroLogTail(master: LocalProcess): Promise<void> {
   const path = await segmentOf(master);
   const bytes = await readFile(path);
   const sectors = Math.ceil(bytes.findLastIndex((byte) => byte !== 0) / SECTOR_BYTES);
@@ -48,11 +48,11 @@ async function loseEnd(master: LocalProcess): Promise<void> {
 }
 
 /** Sets the weights sequentially, so that each is a separate acknowledged entry. */
-async function change(leader: LocalProcess, from: number, to: number): Promise<void> {
+async function setWeights(leader: LocalProcess, from: number, to: number): Promise<void> {
   for (let weight = from; weight <= to; weight++) {
     const body = JSON.stringify([{ role: "changed", weight }]);
-    const answer = await fetch(`http://${leader.api}/weights`, { method: "PUT", body });
-    expect(answer.status, await answer.text()).toBe(200);
+    const response = await fetch(`http://${leader.api}/weights`, { method: "PUT", body });
+    expect(response.status, await response.text()).toBe(200);
   }
 }
 
@@ -61,13 +61,13 @@ async function weightAt(master: LocalProcess): Promise<unknown> {
 }
 
 async function killAll(): Promise<void> {
-  await Promise.all(cluster.masters.map((master) => master.end("SIGKILL")));
+  await Promise.all(cluster.masters.map((master) => master.stop("SIGKILL")));
 }
 
 test("two corrupt logs are repaired automatically if the third master's log is complete", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 0 });
-  await change(await cluster.leader(), 1, 8);
-  await caughtUp(cluster);
+  await setWeights(await cluster.leader(), 1, 8);
+  await waitUntilCaughtUp(cluster);
   const [one, two] = cluster.masters as [LocalProcess, LocalProcess];
   await killAll();
   await Promise.all([flipBit(one), flipBit(two)]);
@@ -76,7 +76,7 @@ test("two corrupt logs are repaired automatically if the third master's log is c
   expect(JSON.stringify(await weightAt(leader))).toContain('"weight":8');
   await eventually("both logs to be repaired", async () => {
     const found = await Promise.all(
-      [one, two].map((master) => readHardStateFile(createNodeDisk(folderOf(master)), "log")),
+      [one, two].map((master) => readHardStateFile(createNodeDisk(dirOf(master)), "log")),
     );
     return found.every(({ newest }) => newest?.hardState.healing === false);
   });
@@ -86,32 +86,32 @@ test("a master restored from an old copy of its data directory catches up in an 
   cluster = await startTestCluster({ masters: 3, agents: 0 });
   const leader = await cluster.leader();
   const old = cluster.masters.find((master) => master !== leader) as LocalProcess;
-  await old.end("SIGTERM");
+  await old.stop("SIGTERM");
   const copy = join(cluster.dataDirectory, "copy");
-  await cp(folderOf(old), copy, { recursive: true });
+  await cp(dirOf(old), copy, { recursive: true });
   old.start();
-  await change(leader, 1, 8);
-  await caughtUp(cluster);
+  await setWeights(leader, 1, 8);
+  await waitUntilCaughtUp(cluster);
   const { appliedIndex } = await statusOf(leader);
-  await old.end("SIGKILL");
-  await rm(folderOf(old), { recursive: true });
-  await cp(copy, folderOf(old), { recursive: true });
+  await old.stop("SIGKILL");
+  await rm(dirOf(old), { recursive: true });
+  await cp(copy, dirOf(old), { recursive: true });
   old.start();
   await eventually("the master to catch up", async () => (await statusOf(old)).appliedIndex >= appliedIndex);
-  const said = await readFile(join(cluster.dataDirectory, "logs", `${old.name}.log`), "utf8");
-  expect(said.split("raft.log-lost")).toHaveLength(2);
+  const output = await readFile(join(cluster.dataDirectory, "logs", `${old.name}.log`), "utf8");
+  expect(output.split("raft.log-lost")).toHaveLength(2);
 });
 
 test("committed entries that two masters have lost are not dropped by the third, and tepui recover keeps them", async () => {
   cluster = await startTestCluster({ masters: 3, agents: 0 });
-  await change(await cluster.leader(), 1, 8);
-  await caughtUp(cluster);
+  await setWeights(await cluster.leader(), 1, 8);
+  await waitUntilCaughtUp(cluster);
   const [one, two, whole] = cluster.masters as [LocalProcess, LocalProcess, LocalProcess];
   const { commitIndex } = await statusOf(whole);
   // Waits until the commit index is persisted, which happens shortly after the last write.
   await new Promise((resolve) => setTimeout(resolve, 800));
   await killAll();
-  await Promise.all([loseEnd(one), loseEnd(two)]);
+  await Promise.all([zeroLogTail(one), zeroLogTail(two)]);
   one.start();
   two.start();
   const leader = await cluster.leader();
@@ -120,14 +120,14 @@ test("committed entries that two masters have lost are not dropped by the third,
   whole.start();
   await eventually("both sides to stop", () => ended.has(whole.name) && ended.has(leader.name));
   expect(new Set(ended.values())).toEqual(new Set([EXIT.diverged]));
-  const said = await readFile(join(cluster.dataDirectory, "logs", `${whole.name}.log`), "utf8");
-  expect(said).toContain("tepui recover");
+  const output = await readFile(join(cluster.dataDirectory, "logs", `${whole.name}.log`), "utf8");
+  expect(output).toContain("tepui recover");
   const member = `${whole.name}=127.0.0.1:${Number(whole.api.split(":")[1]) + 2},${whole.api}`;
-  const recovered = await tepui(["recover", "--yes", "--data-dir", folderOf(whole), "--member", member]);
+  const recovered = await tepui(["recover", "--yes", "--data-dir", dirOf(whole), "--member", member]);
   expect(recovered.code, recovered.stderr).toBe(EXIT.done);
   const noted = Number(/Entries up to (\d+) are known/.exec(recovered.stdout)?.[1]);
   expect(noted).toBeGreaterThanOrEqual(commitIndex);
-  await Promise.all([one.end("SIGKILL"), two.end("SIGKILL")]);
+  await Promise.all([one.stop("SIGKILL"), two.stop("SIGKILL")]);
   whole.start();
   expect(JSON.stringify(await weightAt(await cluster.leader()))).toContain('"weight":8');
 });

@@ -11,7 +11,7 @@ import {
   parseCgroupMounts,
 } from "../../../src/agents/runtimes/cgroup-mounts.ts";
 import {
-  cgroupMembers,
+  cgroupPids,
   createCgroups,
   prepareParent,
   removeCgroups,
@@ -46,25 +46,25 @@ test.runIf(hierarchy !== null)(
   async () => {
     if (hierarchy === null) return;
     const parent = `tepui/${newContainerId()}`;
-    const [above, folder] = [join(hierarchy.mount, parent), join(hierarchy.mount, parent, "c")];
+    const [above, dir] = [join(hierarchy.mount, parent), join(hierarchy.mount, parent, "c")];
     await prepareParent(hierarchy, parent);
     await createCgroups([hierarchy], `${parent}/c`, LIMITS);
-    const processes = [folder, join(folder, "inside")].map((place) => ({
+    const processes = [dir, join(dir, "inside")].map((place) => ({
       place,
       process: spawn("sleep", ["1000"]),
     }));
     try {
       for (const [controller, file, value] of WRITTEN) {
         if (!hierarchy.controllers.includes(controller)) continue;
-        expect((await readFile(join(folder, file), "latin1")).trim()).toBe(value);
+        expect((await readFile(join(dir, file), "latin1")).trim()).toBe(value);
       }
       for (const { place, process } of processes) {
         await mkdir(place, { recursive: true });
         await writeFile(join(place, "cgroup.procs"), String(process.pid));
       }
       const pids = processes.map(({ process }) => process.pid);
-      expect((await cgroupMembers([folder])).toSorted()).toEqual(pids.toSorted());
-      await expect(removeCgroups([folder])).rejects.toThrow("EBUSY");
+      expect((await cgroupPids([dir])).toSorted()).toEqual(pids.toSorted());
+      await expect(removeCgroups([dir])).rejects.toThrow("EBUSY");
     } finally {
       await Promise.all(
         processes.map(({ process }) => {

@@ -10,14 +10,14 @@ import { MAX_ARGUMENT_BYTES } from "../../../src/agents/runtimes/limits.ts";
 import type { ResourceStatistics } from "../../../src/contract/types.ts";
 import { makeRuntime, type RuntimePlan } from "./make-runtime.ts";
 import {
+  createWorkspace,
   eventually,
-  makeRoom,
   newContainerId,
   processRuns,
-  type Room,
   readOutput,
   startWatched,
-  type Watched,
+  type WatchedRuntime,
+  type Workspace,
 } from "./support.ts";
 
 export interface ConformanceCase {
@@ -32,15 +32,15 @@ export interface ConformanceCase {
 const SIGKILL = 9;
 const PATH = "/usr/bin:/bin";
 
-export function describeRuntime(given: ConformanceCase): void {
-  describe(given.title, () => {
-    let room: Room;
-    let watched: Watched;
-    const restarted: Watched[] = [];
+export function describeRuntime(config: ConformanceCase): void {
+  describe(config.title, () => {
+    let workspace: Workspace;
+    let watched: WatchedRuntime;
+    const restarted: WatchedRuntime[] = [];
 
     beforeAll(async () => {
-      room = await makeRoom();
-      watched = await startWatched(makeRuntime(given.plan()));
+      workspace = await createWorkspace();
+      watched = await startWatched(makeRuntime(config.plan()));
     });
     afterEach(async () => {
       for (const other of restarted.splice(0)) await other.runtime.stop();
@@ -48,14 +48,14 @@ export function describeRuntime(given: ConformanceCase): void {
     });
     afterAll(async () => {
       await watched.runtime.stop();
-      await room.remove();
+      await workspace.remove();
     });
 
     const shell = (script: string, changes: Partial<ContainerSpec> = {}) =>
-      room.spec({ ...given.image(), ...changes, argv: ["/bin/sh", "-c", script] });
+      workspace.spec({ ...config.image(), ...changes, argv: ["/bin/sh", "-c", script] });
     /** Simulates an agent restart: a new runtime on the same state directory. */
-    const restart = async (): Promise<Watched> => {
-      const other = await startWatched(makeRuntime(given.plan()));
+    const restart = async (): Promise<WatchedRuntime> => {
+      const other = await startWatched(makeRuntime(config.plan()));
       restarted.push(other);
       return other;
     };
@@ -86,8 +86,8 @@ export function describeRuntime(given: ConformanceCase): void {
         'stty size; while read -r line; do echo "<$line>"; [ "$line" = end ] && { stty size; exit 6; }; done';
       const spec = await shell(script, { terminal: { rows: 33, columns: 101 } });
       const { pid } = await watched.runtime.launch(spec);
-      const type = async ({ runtime }: Watched, line: string) => {
-        const keyboard = runtime.keyboard?.(spec.id, pid);
+      const type = async ({ runtime }: WatchedRuntime, line: string) => {
+        const keyboard = runtime.terminalInput?.(spec.id, pid);
         keyboard?.keys.end(`${line}\r`);
         await eventually(async () => (await readOutput(spec, "stdout")).includes(`<${line}>`));
         return keyboard;
@@ -98,9 +98,9 @@ export function describeRuntime(given: ConformanceCase): void {
       await (await type(other, "two"))?.resize({ rows: 44, columns: 102 });
       await type(other, "end");
       expect(await other.exitOf(spec.id)).toMatchObject({ waitStatus: 6 * 256 });
-      const shown = (await readOutput(spec, "stdout")).replaceAll("\r", "");
-      expect(shown).toMatch(/33 101\n.*<end>\n44 102\n$/s);
-      expect(other.runtime.keyboard?.(spec.id, pid)).toBeUndefined();
+      const screen = (await readOutput(spec, "stdout")).replaceAll("\r", "");
+      expect(screen).toMatch(/33 101\n.*<end>\n44 102\n$/s);
+      expect(other.runtime.terminalInput?.(spec.id, pid)).toBeUndefined();
     });
 
     describe("exec in a running container", () => {
@@ -126,7 +126,7 @@ export function describeRuntime(given: ConformanceCase): void {
         expect(await errors).toBe("wrong\n");
         expect(await watched.exitOf(session.id)).toMatchObject({ waitStatus: 3 * 256 });
         await watched.runtime.remove(session.id);
-        expect(await watched.runtime.look(outer.id, 0)).toBe("running");
+        expect(await watched.runtime.inspect(outer.id, 0)).toBe("running");
       });
 
       test("runs check commands with their output discarded, and can kill a slow one", async () => {
@@ -173,7 +173,7 @@ export function describeRuntime(given: ConformanceCase): void {
         const [one, other] = [await enter(outer, "exec sleep 1000"), await enter(outer, "exec sleep 1000")];
         await watched.runtime.signal(one.id, "SIGTERM");
         expect(await watched.exitOf(one.id)).toMatchObject({ waitStatus: 15 });
-        expect(await watched.runtime.look(outer.id, 0)).toBe("running");
+        expect(await watched.runtime.inspect(outer.id, 0)).toBe("running");
         await watched.runtime.signal(outer.id, "SIGKILL");
         await watched.exitOf(outer.id);
         expect(await watched.exitOf(other.id)).toMatchObject({ waitStatus: 9 });
@@ -182,7 +182,7 @@ export function describeRuntime(given: ConformanceCase): void {
 
     test("handles special characters in the sandbox path", async () => {
       const plain = await shell("echo out; echo err >&2; echo data > file");
-      const sandbox = join(room.directory, `half-50% %2F "it's" $x;?#&`, plain.id);
+      const sandbox = join(workspace.directory, `half-50% %2F "it's" $x;?#&`, plain.id);
       await mkdir(sandbox, { recursive: true });
       const spec = { ...plain, sandbox };
       expect((await run(spec)).waitStatus).toBe(0);
@@ -194,7 +194,7 @@ export function describeRuntime(given: ConformanceCase): void {
     test("passes environment variables unchanged", async () => {
       const values = { PLAIN: "a b", QUOTED: `it's "$HOME" \\ \`x\``, LINES: "one\ntwo", "dotted.name": "ü" };
       const environment = { PATH: "/usr/bin:/bin", ...values };
-      const spec = await room.spec({ ...given.image(), argv: ["env", "-0"], environment });
+      const spec = await workspace.spec({ ...config.image(), argv: ["env", "-0"], environment });
       expect((await run(spec)).waitStatus).toBe(0);
       const output = (await readOutput(spec, "stdout")).split("\0");
       for (const [name, value] of Object.entries(values)) expect(output).toContain(`${name}=${value}`);
@@ -218,7 +218,7 @@ export function describeRuntime(given: ConformanceCase): void {
 
     test("passes arguments through unchanged", async () => {
       const argv = ["/bin/sh", "-c", 'for a in "$@"; do echo "[$a]"; done', "x", "", "a b", "'$(id)'", "*"];
-      const spec = await room.spec({ ...given.image(), argv });
+      const spec = await workspace.spec({ ...config.image(), argv });
       await run(spec);
       expect(await readOutput(spec, "stdout")).toBe("[]\n[a b]\n['$(id)']\n[*]\n");
     });
@@ -226,7 +226,10 @@ export function describeRuntime(given: ConformanceCase): void {
     test("accepts a command of the maximum length", async () => {
       const pieces = Array.from({ length: 11 }, () => "x".repeat(MAX_ARGUMENT_BYTES));
       const script = 'for piece; do printf %s "$piece"; done | wc -c';
-      const spec = await room.spec({ ...given.image(), argv: ["/bin/sh", "-c", script, "sh", ...pieces] });
+      const spec = await workspace.spec({
+        ...config.image(),
+        argv: ["/bin/sh", "-c", script, "sh", ...pieces],
+      });
       await run(spec);
       expect(Number(await readOutput(spec, "stdout"))).toBe(11 * MAX_ARGUMENT_BYTES);
     });
@@ -238,31 +241,31 @@ export function describeRuntime(given: ConformanceCase): void {
     });
 
     test("finds the program in the PATH of the command's environment", async () => {
-      const spec = await room.spec({ ...given.image(), argv: ["sh", "-c", "exit 0"] });
+      const spec = await workspace.spec({ ...config.image(), argv: ["sh", "-c", "exit 0"] });
       expect((await run(spec)).waitStatus).toBe(0);
     });
 
     test("mounts volumes in the sandbox and keeps their data when the container is removed", async () => {
-      const source = join(room.directory, "volume");
+      const source = join(workspace.directory, "volume");
       await mkdir(source);
       const volume = { source, mounted: false, readOnly: false, owned: true };
       const volumes = ["data", "a/b/data"].map((target) => ({ ...volume, target }));
       const spec = await shell("echo one > data/file && cat a/b/data/file && id -u", {
         volumes,
-        user: given.otherUser.name,
+        user: config.otherUser.name,
       });
       // Non-root users must be able to reach the volume's path.
-      await chmod(room.directory, 0o755);
+      await chmod(workspace.directory, 0o755);
       expect((await run(spec)).waitStatus).toBe(0);
-      expect(await readOutput(spec, "stdout")).toBe(`one\n${given.otherUser.uid}\n`);
+      expect(await readOutput(spec, "stdout")).toBe(`one\n${config.otherUser.uid}\n`);
       await watched.runtime.remove(spec.id);
       expect(await readFile(join(source, "file"), "utf8")).toBe("one\n");
-      expect((await stat(source)).uid).toBe(given.otherUser.uid);
+      expect((await stat(source)).uid).toBe(config.otherUser.uid);
     });
 
     test("rejects a missing or unmounted volume by name and leaks nothing", async () => {
       const volume = {
-        source: join(room.directory, "missing"),
+        source: join(workspace.directory, "missing"),
         readOnly: false,
         owned: true,
         target: "data",
@@ -277,7 +280,7 @@ export function describeRuntime(given: ConformanceCase): void {
     });
 
     test("mounts host and sandbox directories at the requested paths", async () => {
-      const source = join(room.directory, "of the host");
+      const source = join(workspace.directory, "of the host");
       await mkdir(source);
       const host = { kind: "host", source, target: "a/host", readOnly: false, isMade: false } as const;
       const spec = await shell("echo one > a/host/file; echo two > own/file; cat cache/file");
@@ -328,14 +331,14 @@ export function describeRuntime(given: ConformanceCase): void {
     });
 
     test("runs as the named user, with that user's groups", async () => {
-      const spec = await shell("id -u; id -G", { user: given.otherUser.name });
+      const spec = await shell("id -u; id -G", { user: config.otherUser.name });
       expect((await run(spec)).waitStatus).toBe(0);
       const [uid] = (await readOutput(spec, "stdout")).split("\n");
-      expect(uid).toBe(`${given.otherUser.uid}`);
+      expect(uid).toBe(`${config.otherUser.uid}`);
     });
 
     test("reports a container's disk usage inside and outside its sandbox", async () => {
-      const beside = given.image().image === undefined ? "." : "/tmp";
+      const beside = config.image().image === undefined ? "." : "/tmp";
       const spec = await shell(
         `head -c 3000000 /dev/zero >a; head -c 2000000 /dev/zero >${beside}/b; sleep 600`,
       );
@@ -415,7 +418,7 @@ export function describeRuntime(given: ConformanceCase): void {
 
     test("rejects a missing program and leaks nothing", async () => {
       for (const name of ["no-such-program", "/no/such/program", "/etc/passwd"]) {
-        const spec = await room.spec({ ...given.image(), argv: [name] });
+        const spec = await workspace.spec({ ...config.image(), argv: [name] });
         expect(await rejection(spec)).toMatchObject({
           code: "command-not-found",
           message: expect.stringContaining(name),
@@ -455,11 +458,11 @@ export function describeRuntime(given: ConformanceCase): void {
       const spec = await shell("while [ ! -e go ]; do sleep 0.05; done");
       const { pid } = await watched.runtime.launch(spec);
       const other = await restart();
-      expect(await other.runtime.look(spec.id, pid)).toBe("running");
+      expect(await other.runtime.inspect(spec.id, pid)).toBe("running");
       await writeFile(join(spec.sandbox, "go"), "");
       await watched.exitOf(spec.id);
-      expect(await other.runtime.look(spec.id, pid)).toBe("ended");
-      expect(await other.runtime.look(newContainerId(), 0)).toBe("ended");
+      expect(await other.runtime.inspect(spec.id, pid)).toBe("ended");
+      expect(await other.runtime.inspect(newContainerId(), 0)).toBe("ended");
       expect(other.exits).toEqual([]);
     });
 
@@ -471,7 +474,7 @@ export function describeRuntime(given: ConformanceCase): void {
       const ended = await shell("sleep 0.3; exit 9");
       const killed = await shell("while :; do sleep 0.05; done");
       const going = await shell("trap 'exit 4' TERM; echo up; while :; do sleep 0.05; done");
-      const pids = await launchInKilledAgent(given.plan(), [ended, killed, going]);
+      const pids = await launchInKilledAgent(config.plan(), [ended, killed, going]);
       expect(pids).toHaveLength(3);
       process.kill(pids[1] ?? 0, "SIGKILL");
       await new Promise((resolve) => setTimeout(resolve, 1500));
@@ -489,7 +492,7 @@ export function describeRuntime(given: ConformanceCase): void {
     test("reports an out-of-memory kill that happened while the agent was down", async () => {
       const limits = { cpuMillis: 500, cpuHard: false, memoryBytes: 32 * 1024 * 1024 };
       const spec = await shell("sleep 0.5; x=$(head -c 200000000 /dev/zero | tr '\\0' 'x')", { limits });
-      await launchInKilledAgent(given.plan(), [spec]);
+      await launchInKilledAgent(config.plan(), [spec]);
       await new Promise((resolve) => setTimeout(resolve, 2500));
       const other = await restart();
       await other.runtime.recover(spec.id);

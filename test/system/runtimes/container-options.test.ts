@@ -7,20 +7,20 @@ import { commandSpec } from "../../../src/agents/container-spec.ts";
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
 import { cdiGpus } from "../../../src/agents/runtimes/containerd/cdi.ts";
 import { type ContainerdDaemon, startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
-import { unsupportedBy } from "../../../src/agents/unsupported.ts";
+import { unsupportedFeatures } from "../../../src/agents/unsupported.ts";
 import type { CommandInfo, ContainerInfo, Parameter, TaskInfo } from "../../../src/contract/types.ts";
 import { buildBusyboxArchive } from "../../../src/host/busybox-image.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { makeRuntime } from "./make-runtime.ts";
-import { eventually, newContainerId, realClock, startWatched, type Watched } from "./support.ts";
+import { eventually, newContainerId, realClock, startWatched, type WatchedRuntime } from "./support.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "tepui-wishes-"));
 const plain = join(directory, "busybox.tar");
 const withEntry = join(directory, "entry.tar");
-const common = { directory: join(directory, "daemon"), tracer: silentTracer, clock: realClock };
+const common = { directory: join(directory, "daemon"), logger: silentLogger, clock: realClock };
 let daemon: ContainerdDaemon;
-let watched: Watched;
+let watched: WatchedRuntime;
 
 /** A CDI spec with harmless fake devices. */
 const CDI_FILE = `
@@ -50,23 +50,23 @@ beforeAll(async () => {
   const settings = { Entrypoint: ["/bin/echo", "entry"], Cmd: ["command"], WorkingDir: "/srv/app" };
   await buildBusyboxArchive(withEntry, settings);
   daemon = await startContainerd(common);
-  const seccompFolder = join(directory, "seccomp");
-  await mkdir(seccompFolder);
+  const seccompDir = join(directory, "seccomp");
+  await mkdir(seccompDir);
   const rule = { names: ["mkdir", "mkdirat"], action: "SCMP_ACT_ERRNO" };
   await writeFile(
-    join(seccompFolder, "no-folders.json"),
+    join(seccompDir, "no-folders.json"),
     JSON.stringify({ defaultAction: "SCMP_ACT_ALLOW", syscalls: [rule] }),
   );
-  const cdiFolder = join(directory, "cdi");
-  await mkdir(cdiFolder);
-  await writeFile(join(cdiFolder, "example.yaml"), CDI_FILE);
+  const cdiDir = join(directory, "cdi");
+  await mkdir(cdiDir);
+  await writeFile(join(cdiDir, "example.yaml"), CDI_FILE);
   const allowedDevices = [{ source: "/dev/zero", target: "/dev/allowed", access: "r" }];
   watched = await startWatched(
     makeRuntime({
       name: "containerd",
       directory: join(directory, "books"),
       address: daemon.address,
-      isolation: { seccompFolder, cdiFolders: [cdiFolder], allowedDevices },
+      isolation: { seccompDir, cdiDirs: [cdiDir], allowedDevices },
     }),
   );
 });
@@ -100,7 +100,7 @@ async function specOf(
     resources: [{ name: "mem", type: "SCALAR", scalar: { value: 64 } }],
     ...more,
   };
-  expect(unsupportedBy(task, "containerd")).toEqual([]);
+  expect(unsupportedFeatures(task, "containerd")).toEqual([]);
   const sandbox = join(directory, "sandboxes", id);
   await mkdir(sandbox, { recursive: true });
   const settings = {
@@ -193,15 +193,15 @@ test("Docker parameters behave as they do in Docker", async () => {
 });
 
 test("an image's entrypoint, command and working directory follow the Mesos and Docker rules", async () => {
-  const words = async (command: CommandInfo, container: ContainerInfo) =>
+  const outputOf = async (command: CommandInfo, container: ContainerInfo) =>
     (await run(command, container)).output.trim();
-  expect(await words({ shell: false }, mesos({}, withEntry))).toBe("entry command");
-  expect(await words({ shell: false, arguments: ["a", "b"] }, mesos({}, withEntry))).toBe("entry a b");
-  expect(await words({ value: "pwd" }, mesos({}, withEntry))).toBe("/srv/app");
+  expect(await outputOf({ shell: false }, mesos({}, withEntry))).toBe("entry command");
+  expect(await outputOf({ shell: false, arguments: ["a", "b"] }, mesos({}, withEntry))).toBe("entry a b");
+  expect(await outputOf({ value: "pwd" }, mesos({}, withEntry))).toBe("/srv/app");
   // Without an entrypoint, Mesos keeps the first element of the image's command and Docker keeps none.
-  expect(await words({ shell: false, arguments: ["-c", "echo mesos"] }, mesos())).toBe("mesos");
-  expect(await words({ shell: false, arguments: ["echo", "docker"] }, docker({}))).toBe("docker");
-  expect(await words({ shell: false, arguments: ["x"] }, docker({ entrypoint: "/bin/echo" }))).toBe("x");
+  expect(await outputOf({ shell: false, arguments: ["-c", "echo mesos"] }, mesos())).toBe("mesos");
+  expect(await outputOf({ shell: false, arguments: ["echo", "docker"] }, docker({}))).toBe("docker");
+  expect(await outputOf({ shell: false, arguments: ["x"] }, docker({ entrypoint: "/bin/echo" }))).toBe("x");
 });
 
 test("mounts host, sandbox, image and secret volumes", async () => {
@@ -239,13 +239,13 @@ test("mounts host, sandbox, image and secret volumes", async () => {
   expect(await readFile(join(sandbox, "own/cache/x"), "utf8")).toBe("kept\n");
   // Other users can read the sandbox, so only the secret's empty mount point may remain there.
   expect(await readFile(join(sandbox, "key"), "utf8")).toBe("");
-  const kept = await readdir(join(directory, "books"));
-  expect(kept.filter((name) => name.endsWith(".files"))).toEqual([]);
+  const stateFiles = await readdir(join(directory, "books"));
+  expect(stateFiles.filter((name) => name.endsWith(".files"))).toEqual([]);
 });
 
 test("exposes CDI devices and allowlisted devices", async () => {
-  const folders = [join(directory, "cdi")];
-  expect(await cdiGpus(folders)).toEqual({ gpus: ["example.com/gpu=0", "example.com/gpu=1"], faults: [] });
+  const dirs = [join(directory, "cdi")];
+  expect(await cdiGpus(dirs)).toEqual({ gpus: ["example.com/gpu=0", "example.com/gpu=1"], errors: [] });
   const script = "ls /dev/gpu* /dev/allowed /usr/lib/gpu; echo $GPU $DRIVER; cat /dev/gpu0 | wc -c";
   const resources = [{ name: "gpus", type: "SCALAR", scalar: { value: 1 } } as const];
   expect((await run({ value: script }, mesos(), { resources })).output.split("\n")).toEqual([
@@ -271,8 +271,8 @@ test("adds GPUs to a running container and removes released ones", async () => {
   const { pid } = await watched.runtime.launch(having(...names.slice(0, 1)));
   const output = () => readFile(join(spec.sandbox, "stdout"), "utf8");
   await eventually(async () => (await output()).includes("cannot make one"));
-  await watched.runtime.showGpus?.(having(...names), pid);
-  await watched.runtime.showGpus?.(having(...names.slice(1)), pid);
+  await watched.runtime.updateGpus?.(having(...names), pid);
+  await watched.runtime.updateGpus?.(having(...names.slice(1)), pid);
   await watched.exitOf(spec.id);
   await watched.runtime.remove(spec.id);
   expect((await output()).split("\n")).toEqual(["/dev/gpu0", "550", "cannot make one", "3", "/dev/gpu1", ""]);

@@ -9,23 +9,30 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
 import { createContainerdRuntime } from "../../../src/agents/runtimes/containerd/containerd-runtime.ts";
-import { listOwn } from "../../../src/agents/runtimes/containerd/containers.ts";
+import { listAgentContainers } from "../../../src/agents/runtimes/containerd/containers.ts";
 import { type ContainerdDaemon, startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
 import { createContainer, deleteContainer } from "../../../src/agents/runtimes/containerd/methods.ts";
 import { openSession } from "../../../src/agents/runtimes/containerd/session.ts";
 import { MAX_MESSAGE_BYTES, OUTPUT_BLOCK_BYTES } from "../../../src/agents/runtimes/limits.ts";
 import { readStat } from "../../../src/agents/runtimes/proc.ts";
 import { buildBusyboxArchive } from "../../../src/host/busybox-image.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { describeRuntime } from "./conformance.ts";
 import { makeRuntime } from "./make-runtime.ts";
-import { eventually, makeRoom, type Room, readOutput, realClock, startWatched } from "./support.ts";
+import {
+  createWorkspace,
+  eventually,
+  readOutput,
+  realClock,
+  startWatched,
+  type Workspace,
+} from "./support.ts";
 
 const run = promisify(execFile);
 const directory = await mkdtemp(join(tmpdir(), "tepui-ctd-"));
 const image = join(directory, "a folder to be made", "busybox.tar");
-const common = { directory: join(directory, "daemon"), tracer: silentTracer, clock: realClock };
+const common = { directory: join(directory, "daemon"), logger: silentLogger, clock: realClock };
 let daemon: ContainerdDaemon;
 
 beforeAll(async () => {
@@ -51,22 +58,22 @@ describeRuntime({
 });
 
 describe("containerd", () => {
-  let room: Room;
+  let workspace: Workspace;
   beforeAll(async () => {
-    room = await makeRoom();
+    workspace = await createWorkspace();
   });
-  afterAll(() => room.remove());
+  afterAll(() => workspace.remove());
 
   test("prunes unused images and imports them again on demand", async () => {
     const first = await startWatched(makeRuntime(plan()));
-    const spec = await room.spec({ image, argv: ["/bin/sh", "-c", "exec sleep 1000"] });
+    const spec = await workspace.spec({ image, argv: ["/bin/sh", "-c", "exec sleep 1000"] });
     await first.runtime.launch(spec);
     await first.runtime.stop();
     const watched = await startWatched(makeRuntime(plan()));
     expect(await watched.runtime.pruneImages?.([])).toEqual([]);
     await watched.runtime.remove(spec.id);
     expect(await watched.runtime.pruneImages?.([])).toEqual([expect.stringContaining("tepui.archive/")]);
-    const again = await room.spec({ image, argv: ["/bin/true"] });
+    const again = await workspace.spec({ image, argv: ["/bin/true"] });
     await watched.runtime.launch(again);
     expect(await watched.exitOf(again.id)).toMatchObject({ waitStatus: 0 });
     expect(await watched.runtime.pruneImages?.([])).toEqual([]);
@@ -76,7 +83,10 @@ describe("containerd", () => {
 
   test("mounts the sandbox as working directory and hides the host's files", async () => {
     const watched = await startWatched(makeRuntime(plan()));
-    const spec = await room.spec({ image, argv: ["/bin/sh", "-c", "pwd; ls -d /work /home /boot; echo $$"] });
+    const spec = await workspace.spec({
+      image,
+      argv: ["/bin/sh", "-c", "pwd; ls -d /work /home /boot; echo $$"],
+    });
     await watched.runtime.launch(spec);
     await watched.exitOf(spec.id);
     expect(await readOutput(spec, "stdout")).toBe("/mnt/mesos/sandbox\n1\n");
@@ -86,11 +96,11 @@ describe("containerd", () => {
 
   test("mounts volumes at absolute paths and read-only", async () => {
     const watched = await startWatched(makeRuntime(plan()));
-    const source = join(room.directory, "volume");
+    const source = join(workspace.directory, "volume");
     await mkdir(source);
     await writeFile(join(source, "file"), "data\n");
     const volume = { source, mounted: false, owned: false };
-    const spec = await room.spec({
+    const spec = await workspace.spec({
       image,
       argv: ["/bin/sh", "-c", "cat /srv/data/file; echo x >> /srv/data/file; echo y >> ro/file; cat ro/file"],
       volumes: [
@@ -109,15 +119,15 @@ describe("containerd", () => {
   test("counts output that is dropped on a full disk and keeps the container running", async () => {
     const watched = await startWatched(makeRuntime(plan()));
     const script = "head -c 3000000 /dev/zero; echo more >&2; exit 5";
-    const spec = await room.spec({ image, argv: ["/bin/sh", "-c", script] });
+    const spec = await workspace.spec({ image, argv: ["/bin/sh", "-c", script] });
     await run("mount", ["-t", "tmpfs", "-o", "size=1m", "tmpfs", spec.sandbox]);
     try {
       await watched.runtime.launch(spec);
       expect((await watched.exitOf(spec.id)).waitStatus).toBe(5 * 256);
-      const said = /at least (\d+) bytes of output are missing here\]\n$/.exec(
+      const notice = /at least (\d+) bytes of output are missing here\]\n$/.exec(
         await readOutput(spec, "stdout"),
       );
-      expect(Number(said?.[1])).toBeGreaterThan(3_000_000 - 1024 * 1024 - OUTPUT_BLOCK_BYTES);
+      expect(Number(notice?.[1])).toBeGreaterThan(3_000_000 - 1024 * 1024 - OUTPUT_BLOCK_BYTES);
       await watched.runtime.remove(spec.id);
     } finally {
       await run("umount", [spec.sandbox]);
@@ -134,7 +144,7 @@ describe("containerd", () => {
       [reference, `${reference}:latest`],
       ["/no/such/image.tar", "/no/such/image.tar"],
     ] as const) {
-      const spec = await room.spec({ image: missing, argv: ["true"] });
+      const spec = await workspace.spec({ image: missing, argv: ["true"] });
       await expect(watched.runtime.launch(spec)).rejects.toMatchObject({
         code: "image-not-found",
         message: expect.stringContaining(advice),
@@ -147,7 +157,7 @@ describe("containerd", () => {
 
   test("rejects an invalid archive and names it", async () => {
     const watched = await startWatched(makeRuntime(plan()));
-    const spec = await room.spec({ image: "/etc/passwd", argv: ["true"] });
+    const spec = await workspace.spec({ image: "/etc/passwd", argv: ["true"] });
     await expect(watched.runtime.launch(spec)).rejects.toMatchObject({
       code: "launch-failed",
       message: expect.stringContaining("/etc/passwd"),
@@ -157,15 +167,15 @@ describe("containerd", () => {
 
   test("lists containers that exceed the size of one message", async () => {
     const { address } = daemon;
-    const books = join(room.directory, "many");
-    const registries = { hostsFolder: "/none", dockerConfig: null };
-    const place = { address, namespace: "tepui", snapshotter: undefined, directory: books };
-    const session = await openSession({ ...place, registries, isolation: {}, tracer: silentTracer });
+    const stateDir = join(workspace.directory, "many");
+    const registries = { hostsDir: "/none", dockerConfig: null };
+    const place = { address, namespace: "tepui", snapshotter: undefined, directory: stateDir };
+    const session = await openSession({ ...place, registries, isolation: {}, logger: silentLogger });
     const ids = ["a", "b", "c", "d", "e"];
     const spec = { typeUrl: "test", value: Buffer.alloc(MAX_MESSAGE_BYTES / 4) };
     const common = { labels: { "tepui.agent": session.agentKey }, runtime: { name: "none" }, spec };
     for (const id of ids) await session.connection.call(createContainer, { container: { id, ...common } });
-    expect(await listOwn(session)).toEqual(ids);
+    expect(await listAgentContainers(session)).toEqual(ids);
     for (const id of ids) await session.connection.call(deleteContainer, { id });
     session.connection.close();
   });
@@ -186,7 +196,7 @@ describe("containerd", () => {
     const watched = await startWatched(makeRuntime(plan()));
     const script = (code: number) => `while [ ! -e go ]; do sleep 0.05; done; exit ${code}`;
     const specs = await Promise.all(
-      [3, 4, 5].map((code) => room.spec({ image, argv: ["/bin/sh", "-c", script(code)] })),
+      [3, 4, 5].map((code) => workspace.spec({ image, argv: ["/bin/sh", "-c", script(code)] })),
     );
     const [first, second, third] = specs as [ContainerSpec, ContainerSpec, ContainerSpec];
     const { pid } = await watched.runtime.launch(first);
@@ -195,9 +205,9 @@ describe("containerd", () => {
     await watched.runtime.launch(third);
     await daemon.kill();
     for (const { sandbox } of [first, second]) await writeFile(join(sandbox, "go"), "");
-    const book = join(plan().directory, `${first.id}.json`);
-    await eventually(async () => (await readFile(book, "utf8")).includes("ended"));
-    await forget(first.id, shim);
+    const stateFile = join(plan().directory, `${first.id}.json`);
+    await eventually(async () => (await readFile(stateFile, "utf8")).includes("ended"));
+    await deleteShim(first.id, shim);
     daemon = await startContainerd(common);
     for (const [code, spec] of [
       [3, first],
@@ -214,16 +224,16 @@ describe("containerd", () => {
 
   test("reports an exit that happened while both containerd and the agent were down", async () => {
     const before = await startWatched(makeRuntime(plan()));
-    const words = "while [ ! -e go ]; do sleep 0.05; done; exit 3";
-    const spec = await room.spec({ image, argv: ["/bin/sh", "-c", words] });
+    const script = "while [ ! -e go ]; do sleep 0.05; done; exit 3";
+    const spec = await workspace.spec({ image, argv: ["/bin/sh", "-c", script] });
     const { pid } = await before.runtime.launch(spec);
     const shim = (await readStat(pid))?.parent ?? 0;
     await before.runtime.stop();
     await daemon.kill();
     await writeFile(join(spec.sandbox, "go"), "");
-    const book = join(plan().directory, `${spec.id}.json`);
-    await eventually(async () => (await readFile(book, "utf8")).includes("ended"));
-    await forget(spec.id, shim);
+    const stateFile = join(plan().directory, `${spec.id}.json`);
+    await eventually(async () => (await readFile(stateFile, "utf8")).includes("ended"));
+    await deleteShim(spec.id, shim);
     daemon = await startContainerd(common);
     const after = await startWatched(makeRuntime(plan()));
     await after.runtime.recover(spec.id);
@@ -237,7 +247,7 @@ describe("containerd", () => {
  * Emulates containerd 1.7 and later, which at startup deletes the shim of an exited container. That version cannot be
  * installed here.
  */
-async function forget(id: string, shim: number): Promise<void> {
+async function deleteShim(id: string, shim: number): Promise<void> {
   const bundle = join(common.directory, "state/io.containerd.runtime.v2.task/tepui", id);
   process.kill(shim, "SIGKILL");
   await run("umount", [join(bundle, "rootfs")]);
@@ -248,7 +258,7 @@ async function forget(id: string, shim: number): Promise<void> {
  * Emulates runc 1.2 and later, which ignores `kill --all` and cannot be installed here. The wrapper comes first in the
  * PATH of the daemon and its shims.
  */
-async function standInForNewerRunc(folder: string): Promise<void> {
+async function standInForNewerRunc(dir: string): Promise<void> {
   const { stdout } = await run("/bin/sh", ["-c", "PATH=$PATH:/usr/sbin:/sbin command -v runc"]);
   const script = `#!/bin/sh
 for word; do
@@ -257,7 +267,7 @@ for word; do
 done
 exec ${stdout.trim()} "$@"
 `;
-  await mkdir(folder);
-  await writeFile(join(folder, "runc"), script, { mode: 0o755 });
-  process.env.PATH = `${folder}:${process.env.PATH}`;
+  await mkdir(dir);
+  await writeFile(join(dir, "runc"), script, { mode: 0o755 });
+  process.env.PATH = `${dir}:${process.env.PATH}`;
 }

@@ -3,7 +3,7 @@ import type { Runtime, RuntimeName } from "../../../src/agents/runtime.ts";
 import { createContainerdRuntime } from "../../../src/agents/runtimes/containerd/containerd-runtime.ts";
 import type { Isolation } from "../../../src/agents/runtimes/containerd/isolation.ts";
 import { createProcessRuntime } from "../../../src/agents/runtimes/process/process-runtime.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { realClock } from "./support.ts";
 
 export interface RuntimePlan {
@@ -15,7 +15,7 @@ export interface RuntimePlan {
 }
 
 export function makeRuntime(plan: RuntimePlan): Runtime {
-  const common = { directory: plan.directory, tracer: silentTracer, clock: realClock };
+  const common = { directory: plan.directory, logger: silentLogger, clock: realClock };
   return plan.name === "process"
     ? createProcessRuntime(common)
     : createContainerdRuntime({ ...common, address: plan.address, isolation: plan.isolation ?? {} });

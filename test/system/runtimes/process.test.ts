@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { describeRuntime } from "./conformance.ts";
 import { makeRuntime } from "./make-runtime.ts";
-import { makeRoom, startWatched } from "./support.ts";
+import { createWorkspace, startWatched } from "./support.ts";
 
 const directory = await mkdtemp(join(tmpdir(), "tepui-process-"));
 
@@ -16,9 +16,9 @@ describeRuntime({
 });
 
 test("detects the exit of a task whose shim was killed, with and without an agent restart", async () => {
-  const room = await makeRoom();
-  const plan = { name: "process", directory: join(room.directory, "books"), address: "" } as const;
-  const specs = await Promise.all([1, 2].map(() => room.spec({ argv: ["sleep", "600"] })));
+  const workspace = await createWorkspace();
+  const plan = { name: "process", directory: join(workspace.directory, "books"), address: "" } as const;
+  const specs = await Promise.all([1, 2].map(() => workspace.spec({ argv: ["sleep", "600"] })));
   let { runtime, exitOf } = await startWatched(makeRuntime(plan));
   for (const [restarts, spec] of specs.entries()) {
     const { pid } = await runtime.launch(spec);
@@ -33,18 +33,21 @@ test("detects the exit of a task whose shim was killed, with and without an agen
     await runtime.remove(spec.id);
   }
   await runtime.stop();
-  await room.remove();
+  await workspace.remove();
 });
 
 test("tasks and exec commands get default SIGINT and SIGPIPE handling, although the launching shell ignores them", async () => {
-  const room = await makeRoom();
-  const plan = { name: "process", directory: join(room.directory, "books"), address: "" } as const;
+  const workspace = await createWorkspace();
+  const plan = { name: "process", directory: join(workspace.directory, "books"), address: "" } as const;
   const { runtime, exitOf } = await startWatched(makeRuntime(plan));
-  const around = await room.spec({ argv: ["sleep", "600"] });
+  const around = await workspace.spec({ argv: ["sleep", "600"] });
   await runtime.launch(around);
   for (const more of [{}, { inside: around.id }]) {
     for (const waitStatus of [2, 13]) {
-      const spec = await room.spec({ argv: ["/bin/sh", "-c", `kill -${waitStatus} $$; exit 3`], ...more });
+      const spec = await workspace.spec({
+        argv: ["/bin/sh", "-c", `kill -${waitStatus} $$; exit 3`],
+        ...more,
+      });
       await runtime.launch(spec);
       expect(await exitOf(spec.id)).toMatchObject({ waitStatus });
       await runtime.remove(spec.id);
@@ -52,7 +55,7 @@ test("tasks and exec commands get default SIGINT and SIGPIPE handling, although 
   }
   await runtime.remove(around.id);
   await runtime.stop();
-  await room.remove();
+  await workspace.remove();
 });
 
 async function parentOf(pid: number): Promise<number> {

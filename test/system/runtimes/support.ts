@@ -20,14 +20,14 @@ export function newContainerId(): ContainerId {
   return asId<ContainerId>(randomUUID());
 }
 
-export interface Room {
+export interface Workspace {
   readonly directory: string;
   /** A spec with a new id and an existing sandbox that users other than root can reach. */
   spec(changes: Partial<ContainerSpec> & { readonly argv: readonly string[] }): Promise<ContainerSpec>;
   remove(): Promise<void>;
 }
 
-export async function makeRoom(): Promise<Room> {
+export async function createWorkspace(): Promise<Workspace> {
   const directory = await mkdtemp(join(tmpdir(), "tepui-runtime-"));
   return {
     directory,
@@ -53,13 +53,13 @@ export function readOutput(spec: ContainerSpec, name: "stdout" | "stderr"): Prom
 }
 
 /** A started runtime and the exits that it has reported. */
-export interface Watched {
+export interface WatchedRuntime {
   readonly runtime: Runtime;
   readonly exits: ContainerExit[];
   exitOf(id: ContainerId): Promise<ContainerExit>;
 }
 
-export async function startWatched(runtime: Runtime): Promise<Watched> {
+export async function startWatched(runtime: Runtime): Promise<WatchedRuntime> {
   const exits: ContainerExit[] = [];
   const waiting: (() => void)[] = [];
   await runtime.start((exit) => {

@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, type Offer, type TaskRequest, taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { amount } from "../../support/hand-scheduler.ts";
+import { offeredAmount } from "../../support/hand-scheduler.ts";
 
 const TOTAL = { cpus: 9, mem: 18 * 1024 };
 const DEMANDS = { A: { cpus: 1, mem: 4 * 1024 }, B: { cpus: 3, mem: 1024 } } as const;
@@ -23,11 +23,11 @@ test.each([
   ["in separate roles", { A: "analytics", B: "web" }],
   ["both in one role", { A: "shared", B: "shared" }],
 ])("3 tasks of A, 2 of B: %s", async (_, roles) => {
-  let begun = false;
-  const a = new Greedy("A", roles.A, () => begun);
-  const b = new Greedy("B", roles.B, () => begun);
+  let started = false;
+  const a = new Greedy("A", roles.A, () => started);
+  const b = new Greedy("B", roles.B, () => started);
   await Promise.all([a.framework.start(), b.framework.start()]);
-  begun = true;
+  started = true;
 
   await eventually("all five tasks to run", () => a.running.size === 3 && b.running.size === 2);
   await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
@@ -56,13 +56,13 @@ class Greedy {
   private readonly name: string;
   private count = 0;
 
-  constructor(name: "A" | "B", role: string, begun: () => boolean) {
+  constructor(name: "A" | "B", role: string, started: () => boolean) {
     this.name = name;
     this.demand = DEMANDS[name];
     this.framework = new Framework({ masters: cluster.apis, name, roles: [role] });
     this.framework
       .on("offers", async (offers) => {
-        for (const offer of offers) await this.use(offer, begun());
+        for (const offer of offers) await this.use(offer, started());
       })
       .on("update", ({ state, task_id }) => {
         if (state === "TASK_RUNNING") this.running.add(task_id.value);
@@ -71,9 +71,9 @@ class Greedy {
       .on("error", (error) => void this.errors.push(error));
   }
 
-  private async use(offer: Offer, begun: boolean): Promise<void> {
+  private async use(offer: Offer, started: boolean): Promise<void> {
     const { cpus, mem } = this.demand;
-    if (!begun || amount(offer, "cpus") < cpus || amount(offer, "mem") < mem) {
+    if (!started || offeredAmount(offer, "cpus") < cpus || offeredAmount(offer, "mem") < mem) {
       await this.framework.decline([offer], 0);
       return;
     }
@@ -111,8 +111,8 @@ async function usedOfAgent(): Promise<Amounts> {
 }
 
 async function allocatedByRole(): Promise<Record<string, Amounts>> {
-  const answer = await postJson(`http://${cluster.apis[0]}/api/v1`, { type: "GET_ROLES" });
-  const { roles } = (answer as { get_roles: { roles: { name: string; resources: Offer["resources"] }[] } })
+  const response = await postJson(`http://${cluster.apis[0]}/api/v1`, { type: "GET_ROLES" });
+  const { roles } = (response as { get_roles: { roles: { name: string; resources: Offer["resources"] }[] } })
     .get_roles;
   return Object.fromEntries(
     roles.map(({ name, resources = [] }) => {

@@ -2,11 +2,11 @@
 // persistence across a failover.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { type Running, startTepui, tepui } from "../../support/tepui.ts";
+import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 import { type Json, RecordStream } from "../../unit/api/support/client.ts";
 
 let cluster: TestCluster;
-let second: Running | undefined;
+let second: RunningCommand | undefined;
 
 beforeEach(async () => {
   const agentFlags = ["--attributes", "rack:r1"];
@@ -73,15 +73,15 @@ test("offers only agents that satisfy the constraints, before and after an updat
   );
 
   const update_framework = { framework_info: { ...INFO, id }, offer_constraints: inRack("r1") };
-  const answer = await fetch(`http://${leader.api}/api/v1/scheduler`, {
+  const response = await fetch(`http://${leader.api}/api/v1/scheduler`, {
     method: "POST",
     headers: { ...headers, "Mesos-Stream-Id": stream.streamId() },
     body: JSON.stringify({ type: "UPDATE_FRAMEWORK", framework_id: id, update_framework }),
   });
-  expect([answer.status, await answer.text()]).toEqual([200, ""]);
+  expect([response.status, await response.text()]).toEqual([200, ""]);
   expect(await racksOffered(stream)).toEqual(["r1"]);
 
-  await leader.end("SIGKILL");
+  await leader.stop("SIGKILL");
   stream.close();
   const next = await cluster.leader();
   const frameworks = (await postJson(`http://${next.api}/api/v1`, { type: "GET_FRAMEWORKS" })) as Json;

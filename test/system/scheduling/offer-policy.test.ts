@@ -24,12 +24,12 @@ interface Report {
 }
 
 let cluster: TestCluster;
-let folder: string;
+let dir: string;
 let hosts: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-policy-"));
-  hosts = join(folder, "hosts");
+  dir = await mkdtemp(join(tmpdir(), "tepui-policy-"));
+  hosts = join(dir, "hosts");
   await writeFile(hosts, `${HOST}\n`);
   cluster = await startTestCluster({
     masters: 1,
@@ -44,7 +44,7 @@ beforeEach(async () => {
 
 afterEach(async () => {
   await cluster.destroy();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 test("why and whatif use the recorded policy", async () => {
@@ -57,8 +57,8 @@ test("why and whatif use the recorded policy", async () => {
   await Promise.all([takes.start(), refuses.start()]);
   await eventually("a task on each agent", () => launched.length === 2);
 
-  const asked = [await whyWhenQuiet("takes"), await whyWhenQuiet("refuses")];
-  expect(reasonsOf(asked[1])).toEqual(["below-minimum", "below-minimum"]);
+  const liveReports = [await whyWhenQuiet("takes"), await whyWhenQuiet("refuses")];
+  expect(reasonsOf(liveReports[1])).toEqual(["below-minimum", "below-minimum"]);
   await writeFile(hosts, "elsewhere.example\n");
   const unlisted = await eventually("the host allowlist to be reloaded", async () => {
     const report = await whyWhenQuiet("refuses");
@@ -69,8 +69,8 @@ test("why and whatif use the recorded policy", async () => {
 
   const data = `${cluster.dataDirectory}/${leader.name}`;
   for (const [name, report] of [
-    ["takes", asked[0]],
-    ["refuses", asked[1]],
+    ["takes", liveReports[0]],
+    ["refuses", liveReports[1]],
     ["refuses", unlisted],
   ] as const) {
     const at = new Date(report?.at ?? 0).toISOString();

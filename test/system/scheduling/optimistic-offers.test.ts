@@ -5,12 +5,12 @@ import { getJson, startTestCluster, type TestCluster } from "../../support/clust
 import { tepui } from "../../support/tepui.ts";
 import { type Json, RecordStream } from "../../unit/api/support/client.ts";
 
-const PATIENCE_MS = 3_000;
+const OPTIMISTIC_AFTER_MS = 3_000;
 
 let cluster: TestCluster;
 
 beforeEach(async () => {
-  const masterFlags = ["--optimistic-offers-after", String(PATIENCE_MS / 1_000)];
+  const masterFlags = ["--optimistic-offers-after", String(OPTIMISTIC_AFTER_MS / 1_000)];
   cluster = await startTestCluster({ masters: 3, agents: 1, cpus: 2, mem: 512, masterFlags });
   await cluster.ready();
 });
@@ -66,20 +66,20 @@ test("a hoarding framework does not starve others, and its late launch is lost",
   const waiting = await subscribe(api, "waiting");
 
   const [early] = (await getJson(`http://${api}/tepui/v1/why?subject=waiting`)) as Json;
-  expect(early.roles[0].waiting.seesAllFrom - early.roles[0].waiting.since).toBe(PATIENCE_MS);
+  expect(early.roles[0].waiting.seesAllFrom - early.roles[0].waiting.since).toBe(OPTIMISTIC_AFTER_MS);
   const [holder] = early.agents[0].holders;
-  expect(holder).toMatchObject({ name: "hoarder", sharedFrom: holder.offeredSince + PATIENCE_MS });
+  expect(holder).toMatchObject({ name: "hoarder", sharedFrom: holder.offeredSince + OPTIMISTIC_AFTER_MS });
 
-  const [shown] = (await waiting.stream.nextOf("OFFERS")).offers.offers;
-  expect(shown.agent_id).toEqual(held.agent_id);
-  expect(shown.id).not.toEqual(held.id);
-  expect(shown.resources.find(({ name }: Json) => name === "cpus").scalar.value).toBe(2);
+  const [optimistic] = (await waiting.stream.nextOf("OFFERS")).offers.offers;
+  expect(optimistic.agent_id).toEqual(held.agent_id);
+  expect(optimistic.id).not.toEqual(held.id);
+  expect(optimistic.resources.find(({ name }: Json) => name === "cpus").scalar.value).toBe(2);
 
   const { stdout } = await tepui(["why", "waiting", "--master", api]);
   expect(stdout).toContain("it has held an optimistic offer on");
   expect(stdout).toMatch(/"hoarder" has held offers of cpus:2; .* for .*, now also offered to others/);
 
-  expect(await call(waiting, accept(shown, "quick"))).toBe(202);
+  expect(await call(waiting, accept(optimistic, "quick"))).toBe(202);
   expect((await hoarder.stream.nextOf("RESCIND")).rescind.offer_id).toEqual(held.id);
   const { status } = (await waiting.stream.nextOf("UPDATE")).update;
   expect(status).toMatchObject({ task_id: { value: "quick" } });

@@ -7,7 +7,7 @@ import { eventually, getJson, startTestCluster, type TestCluster } from "../../s
 const TASK_CPUS = 0.5;
 const CLUSTER_CPUS = 8;
 const GUARANTEED_CPUS = 2;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 let cluster: TestCluster;
 
@@ -24,16 +24,16 @@ interface Role {
 }
 
 /** Samples the CPUs that each role consumes and checks them against the limits that may be in effect. */
-class Watch {
+class QuotaMonitor {
   readonly problems: string[] = [];
-  looks = 0;
+  samples = 0;
   /** By role. While an update is in flight, the higher limit applies. */
   readonly limits = new Map<string, number>();
   last = new Map<string, number>();
 
   /** Consumption above a lowered limit may only decrease. */
-  look(consumed: ReadonlyMap<string, number>): void {
-    this.looks++;
+  sample(consumed: ReadonlyMap<string, number>): void {
+    this.samples++;
     for (const [role, limit] of this.limits) {
       const cpus = consumed.get(role) ?? 0;
       const most = Math.max(limit, this.last.get(role) ?? 0);
@@ -47,39 +47,39 @@ class Watch {
 }
 
 test("enforces quota limits and guarantees across leader failovers", async () => {
-  const watch = new Watch();
-  await setLimit(watch, "web", 2);
-  await setLimit(watch, "batch", 1.5);
+  const monitor = new QuotaMonitor();
+  await setLimit(monitor, "web", 2);
+  await setLimit(monitor, "batch", 1.5);
   await setGuarantee("db");
-  const watching = { isOver: false };
-  const watched = watchRoles(watch, watching);
+  const watching = { isDone: false };
+  const watched = watchRoles(monitor, watching);
   const greedy = ["web", "web", "batch", "batch", "other"].map((role, n) =>
     greedyFramework(`${role}-${n}`, role),
   );
   await Promise.all(greedy.map((framework) => framework.start()));
-  await consumes(watch, "web", (cpus) => cpus === 2);
-  await consumes(watch, "batch", (cpus) => cpus === 1.5);
+  await consumes(monitor, "web", (cpus) => cpus === 2);
+  await consumes(monitor, "batch", (cpus) => cpus === 1.5);
 
-  await setLimit(watch, "web", 1);
-  await consumes(watch, "web", (cpus) => cpus <= 1);
+  await setLimit(monitor, "web", 1);
+  await consumes(monitor, "web", (cpus) => cpus <= 1);
   await killLeader();
-  await setLimit(watch, "batch", 1);
-  await consumes(watch, "batch", (cpus) => cpus <= 1);
-  await setLimit(watch, "web", 1.5);
+  await setLimit(monitor, "batch", 1);
+  await consumes(monitor, "batch", (cpus) => cpus <= 1);
+  await setLimit(monitor, "web", 1.5);
   await killLeader();
-  await consumes(watch, "web", (cpus) => cpus > 1);
+  await consumes(monitor, "web", (cpus) => cpus > 1);
 
-  const free = CLUSTER_CPUS - [...watch.last.values()].reduce((all, cpus) => all + cpus, 0);
+  const free = CLUSTER_CPUS - [...monitor.last.values()].reduce((all, cpus) => all + cpus, 0);
   expect(free).toBeGreaterThanOrEqual(GUARANTEED_CPUS);
   const guaranteed = greedyFramework("db", "db");
   await guaranteed.start();
-  await consumes(watch, "db", (cpus) => cpus >= GUARANTEED_CPUS);
+  await consumes(monitor, "db", (cpus) => cpus >= GUARANTEED_CPUS);
 
-  watching.isOver = true;
+  watching.isDone = true;
   await watched;
   await Promise.all([...greedy, guaranteed].map((framework) => framework.stop({ teardown: true })));
-  expect(watch.problems).toEqual([]);
-  expect(watch.looks).toBeGreaterThan(20);
+  expect(monitor.problems).toEqual([]);
+  expect(monitor.samples).toBeGreaterThan(20);
 });
 
 /** Fills every offer with two-second tasks. */
@@ -110,39 +110,39 @@ function cpusOf({ resources = [] }: Offer): number {
   return resources.reduce((all, { name, scalar }) => all + (name === "cpus" ? (scalar?.value ?? 0) : 0), 0);
 }
 
-async function watchRoles(watch: Watch, watching: { readonly isOver: boolean }): Promise<void> {
-  while (!watching.isOver) {
-    await consumed(watch).catch(() => undefined);
+async function watchRoles(monitor: QuotaMonitor, watching: { readonly isDone: boolean }): Promise<void> {
+  while (!watching.isDone) {
+    await consumed(monitor).catch(() => undefined);
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
 }
 
 /** Reads the consumption from the leader. Throws if there is no leader. */
-async function consumed(watch: Watch): Promise<ReadonlyMap<string, number>> {
+async function consumed(monitor: QuotaMonitor): Promise<ReadonlyMap<string, number>> {
   const leader = await cluster.leader();
   const { roles } = (await getJson(`http://${leader.api}/roles`)) as { readonly roles: readonly Role[] };
   const cpus = new Map(roles.map(({ name, quota }) => [name, quota?.consumed?.cpus ?? 0]));
-  watch.look(cpus);
+  monitor.sample(cpus);
   return cpus;
 }
 
-function consumes(watch: Watch, role: string, isRight: (cpus: number) => boolean): Promise<unknown> {
+function consumes(monitor: QuotaMonitor, role: string, isRight: (cpus: number) => boolean): Promise<unknown> {
   return eventually(
     `the expected consumption of ${role}`,
     async () => {
-      const cpus = (await consumed(watch)).get(role) ?? 0;
+      const cpus = (await consumed(monitor)).get(role) ?? 0;
       return isRight(cpus) ? true : undefined;
     },
-    PATIENCE_MS,
-    () => JSON.stringify([...watch.last]),
+    TIMEOUT_MS,
+    () => JSON.stringify([...monitor.last]),
   );
 }
 
-async function setLimit(watch: Watch, role: string, cpus: number): Promise<void> {
-  const before = watch.limits.get(role) ?? CLUSTER_CPUS;
-  watch.limits.set(role, Math.max(before, cpus));
+async function setLimit(monitor: QuotaMonitor, role: string, cpus: number): Promise<void> {
+  const before = monitor.limits.get(role) ?? CLUSTER_CPUS;
+  monitor.limits.set(role, Math.max(before, cpus));
   await updateQuota({ role, limits: { cpus: { value: cpus } } });
-  watch.limits.set(role, cpus);
+  monitor.limits.set(role, cpus);
 }
 
 function setGuarantee(role: string): Promise<unknown> {
@@ -167,7 +167,7 @@ function updateQuota(quota: object): Promise<unknown> {
 
 async function killLeader(): Promise<void> {
   const victim = await cluster.leader();
-  await victim.end("SIGKILL");
+  await victim.stop("SIGKILL");
   victim.start();
   await cluster.ready();
 }

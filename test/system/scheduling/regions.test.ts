@@ -3,14 +3,14 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
-import { type Running, startTepui, tepui } from "../../support/tepui.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 
 const domain = (region: string) =>
   JSON.stringify({ fault_domain: { region: { name: region }, zone: { name: `${region}-1` } } });
 
 let cluster: TestCluster;
-let stranger: Running | undefined;
+let agentWithoutDomain: RunningCommand | undefined;
 
 beforeAll(async () => {
   cluster = await startTestCluster({
@@ -25,18 +25,18 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  stranger?.child.kill("SIGKILL");
-  await stranger?.ended;
+  agentWithoutDomain?.child.kill("SIGKILL");
+  await agentWithoutDomain?.ended;
   await cluster.destroy();
 });
 
 test("offers an agent in a remote region only to region-aware frameworks", async () => {
-  const unaware = new HandScheduler(cluster, { name: "unaware" });
+  const unaware = new ManualScheduler(cluster, { name: "unaware" });
   await unaware.start();
   const why = await tepui(["why", "unaware", "--master", cluster.apis.join(",")]);
   expect(why.stderr).toBe("");
   expect(why.stdout).toContain("is in the remote region us, and the framework is not REGION_AWARE");
-  const aware = new HandScheduler(cluster, { name: "aware", regionAware: true });
+  const aware = new ManualScheduler(cluster, { name: "aware", regionAware: true });
   await aware.start();
   const offer = await aware.launch({ id: "far", cpus: 0.5, mem: 32, command: "true" });
   expect(JSON.stringify(offer.domain)).toBe(domain("us"));
@@ -49,23 +49,23 @@ test("offers an agent in a remote region only to region-aware frameworks", async
 });
 
 test("rejects an agent without a required domain, and the agent keeps retrying", async () => {
-  const words = ["agent", "--master", cluster.apis.join(","), "--port", "0", "--log-level", "debug"];
-  stranger = startTepui([
-    ...words,
+  const args = ["agent", "--master", cluster.apis.join(","), "--port", "0", "--log-level", "debug"];
+  agentWithoutDomain = startTepui([
+    ...args,
     "--work-dir",
     join(cluster.dataDirectory, "stranger"),
     "--runtime",
     "process",
   ]);
-  const closings = () => stranger?.stderr().match(/master lost/g)?.length ?? 0;
+  const closings = () => agentWithoutDomain?.stderr().match(/master lost/g)?.length ?? 0;
   await eventually(
     "the agent to be rejected twice",
     () => closings() > 1,
     undefined,
-    () => stranger?.stderr() ?? "",
+    () => agentWithoutDomain?.stderr() ?? "",
   );
-  expect(stranger.child.exitCode).toBeNull();
-  expect(stranger.stderr()).toContain("has no domain, but the masters require one");
+  expect(agentWithoutDomain.child.exitCode).toBeNull();
+  expect(agentWithoutDomain.stderr()).toContain("has no domain, but the masters require one");
   const state = (await getJson(`http://${cluster.apis[0]}/state`)) as {
     readonly domain: unknown;
     readonly slaves: readonly { readonly domain: unknown }[];

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 
 const RESERVED = {
   name: "cpus",
@@ -21,8 +21,8 @@ beforeEach(async () => {
 afterEach(() => cluster.destroy());
 
 test("a reservation is usable in the same ACCEPT, outlives the task, and can be unreserved by an operator", async () => {
-  const scheduler = new HandScheduler(cluster, { name: "reserving", roles: ["db"] });
-  const offers = new Promise<Parameters<HandScheduler["framework"]["accept"]>[0]>((resolve) =>
+  const scheduler = new ManualScheduler(cluster, { name: "reserving", roles: ["db"] });
+  const offers = new Promise<Parameters<ManualScheduler["framework"]["accept"]>[0]>((resolve) =>
     scheduler.framework.on("offers", resolve),
   );
   await scheduler.start();
@@ -48,12 +48,12 @@ test("a reservation is usable in the same ACCEPT, outlives the task, and can be 
     type: "UNRESERVE_RESOURCES",
     unreserve_resources: { agent_id: offer.agent_id, resources: [RESERVED] },
   };
-  const answer = await fetch(`${api()}/api/v1`, {
+  const response = await fetch(`${api()}/api/v1`, {
     method: "POST",
     headers: { "Content-Type": "application/json" },
     body: JSON.stringify(call),
   });
-  expect([answer.status, await answer.text()]).toEqual([202, ""]);
+  expect([response.status, await response.text()]).toEqual([202, ""]);
   await eventually("the reservation to be released", async () => Object.keys(await reserved()).length === 0);
   expect(scheduler.errors).toEqual([]);
 });

@@ -7,18 +7,18 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { tepui } from "../../support/tepui.ts";
 
 const LOG = fileURLToPath(new URL("../../histories/v3", import.meta.url));
-let folder: string;
+let dir: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-whatif-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-whatif-"));
 });
 
-afterAll(() => rm(folder, { recursive: true }));
+afterAll(() => rm(dir, { recursive: true }));
 
 test("replays a recorded log under plain DRF and prints tables, assumptions and a chart", async () => {
-  const file = join(folder, "shares.svg");
-  const words = ["whatif", "--log", LOG, "--from", "140", "--to", "520", "--policy", "drf"];
-  const { stdout, stderr, code } = await tepui([...words, "--svg", file]);
+  const file = join(dir, "shares.svg");
+  const args = ["whatif", "--log", LOG, "--from", "140", "--to", "520", "--policy", "drf"];
+  const { stdout, stderr, code } = await tepui([...args, "--svg", file]);
   expect({ stderr, code }).toEqual({ stderr: "", code: 0 });
   expect(stdout).toContain(
     'Alternative policy: equal weights and no quotas, roleSorter "drf", frameworkSorter "drf".',
@@ -30,29 +30,31 @@ test("replays a recorded log under plain DRF and prints tables, assumptions and 
   expect(stdout).toContain("Assumptions:");
   expect(stdout).toContain("Simulated role shares are off by");
   expect(await readFile(file, "utf8")).toMatch(/^<svg [\s\S]*<\/svg>\n$/);
-  const json = await tepui([...words, "--json"]);
+  const json = await tepui([...args, "--json"]);
   const report = JSON.parse(json.stdout) as { baseline: { rows: unknown[] }; from: number; until: number };
   expect(report.baseline.rows.length).toBeGreaterThan(0);
   expect(report.until).toBeGreaterThan(report.from);
 });
 
 test("explains invalid arguments", async () => {
-  const told = async (...words: string[]) => {
-    const { stderr, code } = await tepui(["whatif", ...words]);
+  const errorOf = async (...args: string[]) => {
+    const { stderr, code } = await tepui(["whatif", ...args]);
     expect(code).toBe(1);
     return stderr;
   };
-  expect(await told("--log", folder, "--from", "1", "--policy", "drf")).toContain(
+  expect(await errorOf("--log", dir, "--from", "1", "--policy", "drf")).toContain(
     "specify the data directory of a master",
   );
-  expect(await told("--log", LOG, "--from", "999999", "--policy", "drf")).toMatch(
+  expect(await errorOf("--log", LOG, "--from", "999999", "--policy", "drf")).toMatch(
     /outside the log, which ends at entry \d+/,
   );
-  expect(await told("--log", LOG, "--from", "97", "--weights", "nobody=2")).toMatch(
+  expect(await errorOf("--log", LOG, "--from", "97", "--weights", "nobody=2")).toMatch(
     /no framework has the role "nobody".*known roles/,
   );
-  expect(await told("--log", LOG, "--from", "97")).toContain("with --policy, --weights, --quota or one of");
-  expect(await told("--log", LOG, "--from", "97", "--quota", "dev=cpus:4/cpus:2")).toContain(
+  expect(await errorOf("--log", LOG, "--from", "97")).toContain(
+    "with --policy, --weights, --quota or one of",
+  );
+  expect(await errorOf("--log", LOG, "--from", "97", "--quota", "dev=cpus:4/cpus:2")).toContain(
     "the guarantee for cpus exceeds the limit",
   );
 });

@@ -13,12 +13,12 @@ import { tepui } from "../../support/tepui.ts";
 const ADMIN = { TEPUI_PRINCIPAL: "kim", TEPUI_SECRET: "kims-secret" };
 
 let cluster: TestCluster;
-let folder: string;
+let dir: string;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-access-"));
-  const credentials = join(folder, "credentials");
-  const credential = join(folder, "credential");
+  dir = await mkdtemp(join(tmpdir(), "tepui-access-"));
+  const credentials = join(dir, "credentials");
+  const credential = join(dir, "credential");
   await writeFile(credentials, "kim kims-secret admin\nagents agents-secret agent\n", { mode: 0o600 });
   await writeFile(credential, "agents agents-secret\n", { mode: 0o600 });
   Object.assign(process.env, ADMIN);
@@ -32,13 +32,13 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster.destroy();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 test("returns 401 to unauthenticated clients on every non-public route and call", async () => {
   const master = `http://${cluster.apis[0]}`;
   const agent = `http://${agentApi()}`;
-  const asked: (readonly [string, Promise<Response>])[] = [
+  const requests: (readonly [string, Promise<Response>])[] = [
     ...Object.keys(MASTER_PATHS).map((name) => {
       const [method = "", path = ""] = name.split(" ");
       return [name, fetch(master + path, { method: method === "ANY" ? "GET" : method })] as const;
@@ -56,8 +56,8 @@ test("returns 401 to unauthenticated clients on every non-public route and call"
     ),
   ];
   const open: string[] = [];
-  for (const [name, answer] of asked) {
-    const { status, headers } = await answer;
+  for (const [name, response] of requests) {
+    const { status, headers } = await response;
     if (status !== 401) open.push(name);
     else expect(headers.get("www-authenticate"), name).toMatch(/^Basic realm=/);
   }
@@ -96,27 +96,27 @@ test("an executor's token is valid only for that executor", async () => {
 
   const subscribe = async (executor: string, headers: Readonly<Record<string, string>>): Promise<number> => {
     const ids = { framework_id: { value: framework.id() }, executor_id: { value: executor } };
-    const answer = await post(
+    const response = await post(
       `http://${agentApi()}/api/v1/executor`,
       { type: "SUBSCRIBE", subscribe: {}, ...ids },
       headers,
     );
-    await answer.body?.cancel();
-    return answer.status;
+    await response.body?.cancel();
+    return response.status;
   };
   const bearer = { Authorization: `Bearer ${token}` };
   expect(await subscribe("one", {})).toBe(401);
   expect(await subscribe("two", bearer)).toBe(403);
   expect(await subscribe("one", bearer)).toBe(200);
-  const order = { type: "PRUNE_IMAGES" };
-  expect((await post(`http://${agentApi()}/api/v1`, order, bearer)).status).toBe(403);
+  const pruneCall = { type: "PRUNE_IMAGES" };
+  expect((await post(`http://${agentApi()}/api/v1`, pruneCall, bearer)).status).toBe(403);
   expect((await post(`http://${cluster.apis[0]}/api/v1`, { type: "GET_STATE" }, bearer)).status).toBe(401);
   await framework.stop({ teardown: true });
 });
 
 test("a token has its role's permissions until it is revoked, and the log records the principal", async () => {
-  const run = async (words: string, env: Readonly<Record<string, string>> = ADMIN) =>
-    await tepui([...words.split(" "), "--master", cluster.apis[0] ?? ""], { env });
+  const run = async (args: string, env: Readonly<Record<string, string>> = ADMIN) =>
+    await tepui([...args.split(" "), "--master", cluster.apis[0] ?? ""], { env });
   const token = (await run("tokens create vera --role viewer")).stdout.trim();
   const vera = { TEPUI_TOKEN: token };
   const [set, can] = await Promise.all([run("weights set dev=2", vera), run("can-i set weight dev", vera)]);

@@ -51,9 +51,9 @@ async function request(user: string, url: string, method = "GET", body?: object)
   return { status: response.status, text: await response.text() };
 }
 
-function cli(user: string, ...words: string[]) {
+function cli(user: string, ...args: string[]) {
   const env = { TEPUI_PRINCIPAL: user, TEPUI_SECRET: `${user}-secret`, TEPUI_MASTER: cluster.apis.join() };
-  return tepui(words, { env });
+  return tepui(args, { env });
 }
 
 beforeAll(async () => {

@@ -16,12 +16,12 @@ const ACCOUNTS: Record<string, object> = {
 
 let server: Server;
 let cluster: TestCluster;
-let folder: string;
+let dir: string;
 /** The account that the simulated browser signs in with. */
 let person = "kim";
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-sign-in-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-sign-in-"));
   server = createServer();
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   const issuer = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -45,7 +45,7 @@ afterEach(async () => {
   await cluster?.destroy();
   server.closeAllConnections();
   server.close();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 function providerAt(issuer: string) {
@@ -74,11 +74,11 @@ function providerAt(issuer: string) {
       return grant;
     },
   });
-  const answer = provider.callback();
-  return (request: Parameters<typeof answer>[0], response: Parameters<typeof answer>[1]) =>
+  const handler = provider.callback();
+  return (request: Parameters<typeof handler>[0], response: Parameters<typeof handler>[1]) =>
     request.url?.startsWith("/person/")
       ? void provider.interactionFinished(request, response, { login: { accountId: person }, consent: {} })
-      : void answer(request, response);
+      : void handler(request, response);
 }
 
 /** Follows redirects and keeps cookies, like a browser. */
@@ -87,13 +87,13 @@ async function browse(address: string): Promise<string> {
   let url = address;
   for (let steps = 0; steps < 10; steps++) {
     const cookie = [...cookies].map((pair) => pair.join("=")).join("; ");
-    const answer = await fetch(url, { redirect: "manual", headers: { cookie } });
-    for (const line of answer.headers.getSetCookie()) {
+    const response = await fetch(url, { redirect: "manual", headers: { cookie } });
+    for (const line of response.headers.getSetCookie()) {
       const [, name = "", value = ""] = /^([^=]+)=([^;]*)/.exec(line) ?? [];
       cookies.set(name, value);
     }
-    const next = answer.headers.get("location");
-    if (next === null) return await answer.text();
+    const next = response.headers.get("location");
+    if (next === null) return await response.text();
     url = new URL(next, url).href;
   }
   throw new Error(`too many redirects: ${url}`);
@@ -101,7 +101,7 @@ async function browse(address: string): Promise<string> {
 
 async function signIn(name: string): Promise<void> {
   person = name;
-  const env = { XDG_CONFIG_HOME: join(folder, name), DISPLAY: "" };
+  const env = { XDG_CONFIG_HOME: join(dir, name), DISPLAY: "" };
   const login = startTepui(["login", "--sso", "--master", cluster.apis[0] ?? ""], { env });
   const address = await eventually(
     "the sign-in URL",
@@ -117,7 +117,7 @@ test("maps an OIDC account to a principal with its group's role, or the viewer r
   const canI = async (name: string) =>
     (
       await tepui(["can-i", "set", "weight", "dev", "--master", cluster.apis[0] ?? ""], {
-        env: { XDG_CONFIG_HOME: join(folder, name) },
+        env: { XDG_CONFIG_HOME: join(dir, name) },
       })
     ).stdout;
   expect(await canI("kim")).toContain("yes, as kim@example.org");

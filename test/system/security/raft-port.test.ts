@@ -11,19 +11,23 @@ import { parseAddress } from "../../../src/host/tcp-network.ts";
 import { readTlsFiles, type TlsPaths } from "../../../src/host/tls/files.ts";
 import { createTlsNetwork } from "../../../src/host/tls/network.ts";
 import { asId, type MemberId } from "../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { encodeHandshake } from "../../../src/raft/peers/handshake.ts";
-import { type Authority, lasting, makeAuthority } from "../../support/certificates.ts";
+import {
+  type CertificateAuthority,
+  createCertificateAuthority,
+  staticTlsFiles,
+} from "../../support/certificates.ts";
 import { eventually, freePorts, getJson } from "../../support/cluster.ts";
-import { type Running, startTepui, tepui } from "../../support/tepui.ts";
+import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 
 const IDS = ["m1", "m2", "m3"];
 const CLUSTER = "guarded";
 /** The number of connections that send random bytes. */
-const VOLLEYS = 30;
+const GARBAGE_CONNECTIONS = 30;
 const ATTEMPTS_MAX = 3;
 /** The delay between the bytes of a slow client. */
-const DAWDLE_MS = 200;
+const SLOW_BYTE_MS = 200;
 
 interface Status {
   readonly self: string;
@@ -32,25 +36,25 @@ interface Status {
   readonly role: string;
 }
 
-let folder: string;
-let authority: Authority;
+let dir: string;
+let certificateAuthority: CertificateAuthority;
 const certificates = new Map<string, TlsPaths>();
-const masters: Running[] = [];
+const masters: RunningCommand[] = [];
 let port: number;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-port-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-port-"));
   port = await freePorts();
-  authority = await makeAuthority(folder, "cluster");
-  for (const id of IDS) certificates.set(id, await authority.issue(id));
-  for (const id of IDS) masters.push(startTepui(words(id)));
+  certificateAuthority = await createCertificateAuthority(dir, "cluster");
+  for (const id of IDS) certificates.set(id, await certificateAuthority.issue(id));
+  for (const id of IDS) masters.push(startTepui(masterArgs(id)));
   await leader();
 });
 
 afterAll(async () => {
   for (const { child } of masters) child.kill("SIGKILL");
   await Promise.all(masters.map(({ ended }) => ended));
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 function raftOf(id: string): string {
@@ -61,12 +65,12 @@ function apiOf(id: string): string {
   return `127.0.0.1:${port + 10 * IDS.indexOf(id)}`;
 }
 
-function words(id: string): string[] {
+function masterArgs(id: string): string[] {
   const members = IDS.map((member) => `${member}=${raftOf(member)},${apiOf(member)}`).join(";");
   const { cert, key, ca } = certificateOf(id);
   return [
     ...["master", "--id", id, "--member", members, "--cluster", CLUSTER, "--log-level", "warn"],
-    ...["--data-dir", join(folder, id), "--raft-cert", cert, "--raft-key", key, "--raft-ca", ca],
+    ...["--data-dir", join(dir, id), "--raft-cert", cert, "--raft-key", key, "--raft-ca", ca],
   ];
 }
 
@@ -95,32 +99,35 @@ function closed(socket: Socket): Promise<void> {
 }
 
 /** Sends one byte at a time until the connection is closed. */
-async function dawdle({ socket, over }: Stranger): Promise<void> {
-  const timer = setInterval(() => socket.write(Buffer.from([0])), DAWDLE_MS);
+async function sendSlowly({ socket, over }: RawConnection): Promise<void> {
+  const timer = setInterval(() => socket.write(Buffer.from([0])), SLOW_BYTE_MS);
   await over;
   clearInterval(timer);
 }
 
-interface Stranger {
+interface RawConnection {
   readonly socket: Socket;
   /** Resolves when the socket closes. */
   readonly over: Promise<void>;
 }
 
-function plain(address: string): Stranger {
+function plain(address: string): RawConnection {
   const socket = createConnection(parseAddress(address));
   return { socket, over: closed(socket) };
 }
 
-async function secure(paths: TlsPaths, address: string): Promise<Stranger> {
+async function secure(paths: TlsPaths, address: string): Promise<RawConnection> {
   const files = await readTlsFiles(paths, "m2", Date.now());
   const socket = connect({ ...parseAddress(address), ...files, checkServerIdentity: () => undefined });
   return { socket, over: closed(socket) };
 }
 
 /** Sends a handshake as member `from` with this certificate, and returns the reason why the connection closed. */
-async function greet(paths: TlsPaths, owner: string, from: string, to: string): Promise<string> {
-  const network = createTlsNetwork(lasting(await readTlsFiles(paths, owner, Date.now())), silentTracer);
+async function handshake(paths: TlsPaths, owner: string, from: string, to: string): Promise<string> {
+  const network = createTlsNetwork(
+    staticTlsFiles(await readTlsFiles(paths, owner, Date.now())),
+    silentLogger,
+  );
   const names = { from: asId<MemberId>(from), to: asId<MemberId>(to) };
   const greeting = encodeHandshake({ clusterName: CLUSTER, ...names, address: "127.0.0.1:1", groupId: null });
   return new Promise((resolve) => {
@@ -143,19 +150,19 @@ test("closes invalid connections without a change of leader or term", async () =
 async function attack(): Promise<boolean> {
   const before = await leader();
   const address = raftOf(before.self);
-  const stranger = await (await makeAuthority(folder, "stranger")).issue("m2");
-  const noise = Array.from({ length: VOLLEYS }, (_, i) => {
+  const foreignCertificate = await (await createCertificateAuthority(dir, "stranger")).issue("m2");
+  const noise = Array.from({ length: GARBAGE_CONNECTIONS }, (_, i) => {
     const { socket, over } = plain(address);
     socket.write(randomBytes(1 + 997 * i));
     return over;
   });
-  const outsider = await secure({ ...stranger, ca: certificateOf("m2").ca }, address);
+  const outsider = await secure({ ...foreignCertificate, ca: certificateOf("m2").ca }, address);
   const half = await secure(certificateOf("m2"), address);
   half.socket.write(Buffer.concat([Buffer.from([0, 0, 0, 200]), randomBytes(20)]));
   const huge = await secure(certificateOf("m2"), address);
   huge.socket.write(Buffer.from([0x03, 0xff, 0xff, 0xff, 1, 2, 3]));
   await Promise.all([...noise, outsider.over, half.over, huge.over]);
-  await Promise.all([dawdle(plain(address)), dawdle(await secure(certificateOf("m2"), address))]);
+  await Promise.all([sendSlowly(plain(address)), sendSlowly(await secure(certificateOf("m2"), address))]);
   const after = await leader();
   return after.self !== before.self || after.term !== before.term;
 }
@@ -163,15 +170,15 @@ async function attack(): Promise<boolean> {
 test("a certificate authenticates only its own member", async () => {
   const { self } = await leader();
   const [liar = "", other = ""] = IDS.filter((id) => id !== self);
-  expect(await greet(certificateOf(liar), liar, other, self)).toBe("closed by the peer");
-  expect(await greet(certificateOf(liar), liar, "m9", self)).toBe("closed by the peer");
+  expect(await handshake(certificateOf(liar), liar, other, self)).toBe("closed by the peer");
+  expect(await handshake(certificateOf(liar), liar, "m9", self)).toBe("closed by the peer");
   const again = await leader();
   expect(again.self).toBe(self);
 });
 
 test("a master refuses to start with another member's certificate, or on a non-loopback address without one", async () => {
   const start = async (...flags: string[]) => {
-    const data = ["--data-dir", join(folder, "none"), "--id", "x", "--log-level", "error"];
+    const data = ["--data-dir", join(dir, "none"), "--id", "x", "--log-level", "error"];
     const { code, stderr } = await tepui(["master", ...data, ...flags]);
     return { code, stderr };
   };

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { headerOf } from "../../../src/contract/authorization.ts";
+import { formatAuthorization } from "../../../src/contract/authorization.ts";
 import type { Secret } from "../../../src/contract/types.ts";
 import { Store } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, TEPUI_COMMAND, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { tepui } from "../../support/tepui.ts";
 
 const BY_REFERENCE = "referenced-sesame-4711";
@@ -104,7 +104,7 @@ test("any framework passes secrets by value, or refers to its own store and to n
   const credentials = credentialsOf("other");
   const store = new Store({ masters: cluster.apis, name: "mine", credentials });
   await store.change({ put: { token: { value: BY_REFERENCE, secret: true } } });
-  const scheduler = new HandScheduler(cluster, { name: "other", credentials });
+  const scheduler = new ManualScheduler(cluster, { name: "other", credentials });
   onTestFinished(() => scheduler.stop());
   await scheduler.start();
   const launch = (id: string, secret: Secret) => {
@@ -133,7 +133,7 @@ test("any framework passes secrets by value, or refers to its own store and to n
 
 test("no value is in the master's files, the debug logs, /state or an export of the log", async () => {
   const texts = [await contentsOf("m1"), await contentsOf("logs")];
-  const headers = { Authorization: headerOf({ kind: "basic", ...credentialsOf("root") }) };
+  const headers = { Authorization: formatAuthorization({ kind: "basic", ...credentialsOf("root") }) };
   texts.push(await (await fetch(`http://${cluster.apis[0]}/state`, { headers })).text());
   const dataDirectory = join(cluster.dataDirectory, "m1");
   expect(await tepui(["log", "export", dataDirectory, join(directory, "export")])).toMatchObject({ code: 0 });

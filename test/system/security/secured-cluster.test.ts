@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Environment } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, startUnit } from "../../machines/setup-cluster.ts";
 import { eventually } from "../../support/cluster.ts";
@@ -58,7 +58,7 @@ test("a container on the host's network resolves names through its agent, also a
   const inClient = (script: string) => run(`tepui exec client -- sh -c '${script}'`);
   const server = /^nameserver (127\.\S+)/.exec(await inClient("cat /etc/resolv.conf"))?.[1];
   const hostname = (await inClient("hostname")).trim();
-  const machine = present(
+  const machine = assertDefined(
     cluster.servers.find((each) => each.hostname === hostname),
     `the machine ${hostname}`,
   );
@@ -129,13 +129,13 @@ test("the manual's rules keep two teams apart, and the audit log names who delet
 test("an unreachable machine is reported as the cause and stays listed", async () => {
   const { leader } = JSON.parse(await run("tepui members list --json"));
   // The leader and its connections to the other agents stay, so only missed pings can reveal the loss.
-  const { hostname } = present(
+  const { hostname } = assertDefined(
     cluster.servers.findLast((_, i) => leader !== `m${i + 1}`),
     "a follower's machine",
   );
   const app = { id: "pinned", cmd: "exec sleep 600", cpus: 0.1, constraints: [["hostname", "IS", hostname]] };
   await run(`echo '${JSON.stringify(app)}' > pinned.json && tepui service apply pinned.json`);
-  await cluster.network.setCable(hostname, false);
+  await cluster.network.setLink(hostname, false);
   // The active services process may be on that machine, too.
   expect(await run("tepui service ls")).toContain("pinned");
   await eventually(
@@ -146,7 +146,7 @@ test("an unreachable machine is reported as the cause and stays listed", async (
   expect(await run("tepui why pinned")).toContain(hostname);
   expect(await run("tepui service show pinned")).not.toMatch(/\bhealthy\b/);
   expect(await run("tepui agents list")).toContain(hostname);
-  await cluster.network.setCable(hostname, true);
+  await cluster.network.setLink(hostname, true);
   await eventually(
     "the agent to return",
     async () => (await run("tepui why pinned")).includes("no problem"),
@@ -156,11 +156,14 @@ test("an unreachable machine is reported as the cause and stays listed", async (
 
 test("the CLI and the services keep working when the leader's machine becomes unreachable", async () => {
   const { leader } = JSON.parse(await run("tepui members list --json"));
-  const { hostname, address } = present(cluster.servers[Number(leader.slice(1)) - 1], "the leader's machine");
+  const { hostname, address } = assertDefined(
+    cluster.servers[Number(leader.slice(1)) - 1],
+    "the leader's machine",
+  );
   // As behind a router: packets to the machine vanish, and no ARP failure reports it.
   for (const machine of [cluster.workstation, ...cluster.servers].filter((each) => each.address !== address))
     await machine.run(`ip neigh replace ${address} lladdr 02:00:00:00:00:01 dev eth0 nud permanent`);
-  await cluster.network.setCable(hostname, false);
+  await cluster.network.setLink(hostname, false);
   const env = { ...operator, TEPUI_MASTER: `${address},${operator.TEPUI_MASTER}` };
   await eventually(
     "a new service",

@@ -6,27 +6,31 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseAddress, tcpNetwork } from "../../../src/host/tcp-network.ts";
-import { namesOf, readTlsFiles, type TlsPaths } from "../../../src/host/tls/files.ts";
+import { certificateNames, readTlsFiles, type TlsPaths } from "../../../src/host/tls/files.ts";
 import { createTlsNetwork } from "../../../src/host/tls/network.ts";
-import { type Listener, type Network, silentTracer } from "../../../src/kernel/ports.ts";
-import { type Authority, lasting, makeAuthority } from "../../support/certificates.ts";
+import { type Listener, type Network, silentLogger } from "../../../src/kernel/ports.ts";
+import {
+  type CertificateAuthority,
+  createCertificateAuthority,
+  staticTlsFiles,
+} from "../../support/certificates.ts";
 
-let folder: string;
-let authority: Authority;
+let dir: string;
+let ca: CertificateAuthority;
 let m1: TlsPaths;
 let m2: TlsPaths;
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-tls-"));
-  authority = await makeAuthority(folder, "cluster");
-  m1 = await authority.issue("m1");
-  m2 = await authority.issue("host2.example", ["other", "m2"]);
+  dir = await mkdtemp(join(tmpdir(), "tepui-tls-"));
+  ca = await createCertificateAuthority(dir, "cluster");
+  m1 = await ca.issue("m1");
+  m2 = await ca.issue("host2.example", ["other", "m2"]);
 });
 
-afterAll(() => rm(folder, { recursive: true, force: true }));
+afterAll(() => rm(dir, { recursive: true, force: true }));
 
 async function networkOf(paths: TlsPaths, member: string): Promise<Network> {
-  return createTlsNetwork(lasting(await readTlsFiles(paths, member, Date.now())), silentTracer);
+  return createTlsNetwork(staticTlsFiles(await readTlsFiles(paths, member, Date.now())), silentLogger);
 }
 
 interface Server {
@@ -81,11 +85,11 @@ test("members with the same CA connect and see each other's names", async () => 
 
 test("both sides reject a certificate from another CA", async () => {
   const { listener, seen } = await server();
-  const stranger = await (await makeAuthority(folder, "stranger")).issue("m2");
-  const wholly = await dial(await networkOf(stranger, "m2"), listener.address, () => false);
+  const foreign = await (await createCertificateAuthority(dir, "stranger")).issue("m2");
+  const wholly = await dial(await networkOf(foreign, "m2"), listener.address, () => false);
   expect(wholly).toMatch(/^closed: .*(certificate|issuer)/);
   // This peer trusts the cluster's CA, but its own certificate is from another.
-  const half = await networkOf({ ...stranger, ca: m1.ca }, "m2");
+  const half = await networkOf({ ...foreign, ca: m1.ca }, "m2");
   expect(await dial(half, listener.address, () => false)).toMatch(/^closed: /);
   expect(seen).toEqual([]);
   await listener.close();
@@ -118,13 +122,13 @@ test("rejects mismatched, unreadable or expired TLS files with the reason", asyn
     readTlsFiles({ ...m1, ...paths }, member, nowMs);
   await expect(read({}, "m3")).rejects.toThrow(/issued to m1, not to this member: "m3" must be/);
   await expect(read({ key: m2.key })).rejects.toThrow(/is not the key of/);
-  await expect(read({ ca: join(folder, "none") })).rejects.toThrow(/--raft-ca .*none cannot be read/);
+  await expect(read({ ca: join(dir, "none") })).rejects.toThrow(/--raft-ca .*none cannot be read/);
   await expect(read({ cert: m1.key })).rejects.toThrow(/--raft-cert .* is not usable/);
   await expect(read({}, "m1", Date.now() + 365 * 86_400_000)).rejects.toThrow(/expired at/);
 });
 
 test("ignores names that are embedded in quoted or nested certificate fields", () => {
-  const names = namesOf({
+  const names = certificateNames({
     subject: "C=XX\nCN=host\nOU=CN=m9",
     subjectAltName: 'DNS:"x, DNS:m1, y", DNS:m2, IP Address:10.0.0.1, URI:DNS:m3',
   });

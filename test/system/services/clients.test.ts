@@ -6,15 +6,15 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, freePorts, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { ensurePrograms } from "../../support/programs.ts";
-import { type Ended, tepui } from "../../support/tepui.ts";
+import { type CommandResult, tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
-let service: (...words: readonly string[]) => Promise<Ended>;
+let service: (...args: readonly string[]) => Promise<CommandResult>;
 
 beforeAll(async () => {
   cluster = await startTestCluster({ masters: 1, agents: 1, hasServices: true });
   const { api } = await cluster.ready();
-  service = (command, ...words) => tepui(["service", command ?? "", "--master", api, ...words]);
+  service = (command, ...args) => tepui(["service", command ?? "", "--master", api, ...args]);
   await eventually("the services to be discovered", async () => (await service("ls")).code === 0);
 });
 
@@ -31,8 +31,8 @@ test("tepui service runs, updates, rolls back and deletes an app", async () => {
   expect(applied.stderr).toContain('unknown field /instance is ignored; did you mean "instances"?');
   expect((await service("ls")).stdout).toMatch(/^\/web +2\/2 +sleep 2000 /m);
   expect((await service("rollback", "web")).code).toBe(0);
-  const shown = await service("show", "--json", "web");
-  expect(JSON.parse(shown.stdout)).toMatchObject({ cmd: "sleep 1000", instances: 2, tasksRunning: 2 });
+  const details = await service("show", "--json", "web");
+  expect(JSON.parse(details.stdout)).toMatchObject({ cmd: "sleep 1000", instances: 2, tasksRunning: 2 });
   expect(await service("rm", "web")).toMatchObject({ code: 0, stdout: "/web is deleted\n" });
 });
 
@@ -40,8 +40,8 @@ test("tepui why finds a pending service or job by name before it has any task", 
   const { api, name } = await cluster.leader();
   expect((await service("run", "--name", "huge", "--cpus", "50", "-d", "--", "true")).code).toBe(0);
   await tepui(["job", "run", "--master", api, "--name", "heavy", "--mem", "9999", "-d", "--", "true"]);
-  const first = async (...words: readonly string[]) =>
-    (await tepui(["why", "--master", api, ...words])).stdout.split("\n")[1];
+  const first = async (...args: readonly string[]) =>
+    (await tepui(["why", "--master", api, ...args])).stdout.split("\n")[1];
   const reason = "  insufficient resources: no agent has 50 CPUs; the largest has 4";
   await eventually("the service to be pending", async () => (await first("huge")) === reason);
   expect(await first("/huge", "--data-dir", join(cluster.dataDirectory, name))).toBe(reason);
@@ -52,8 +52,8 @@ test("tepui why finds a pending service or job by name before it has any task", 
   const full = "  insufficient resources: no agent has 3 CPUs free; the most is 1";
   await eventually("one of two instances to be pending", async () => (await first("many")) === full);
   await service("rm", "many");
-  const onPage = await getJson(`http://${api}/tepui/v1/history/why?subject=huge&brief=true`);
-  expect(onPage).toMatchObject([
+  const history = await getJson(`http://${api}/tepui/v1/history/why?subject=huge&brief=true`);
+  expect(history).toMatchObject([
     { of: "huge", framework: { name: "marathon" }, room: { kind: "too-large" } },
   ]);
   const at = new Date().toISOString();
@@ -81,8 +81,8 @@ test("Debian's python3-marathon creates, updates, scales, rolls back and deletes
 
 test("tepui ingress forwards an agent port to instances on dynamic ports", async () => {
   const { api } = await cluster.leader();
-  const words = ["ingress", "--everywhere", "--listen", "127.0.0.1", "--master", api];
-  expect(await tepui(words)).toMatchObject({ code: 0, stdout: "/ingress is running\n" });
+  const args = ["ingress", "--everywhere", "--listen", "127.0.0.1", "--master", api];
+  expect(await tepui(args)).toMatchObject({ code: 0, stdout: "/ingress is running\n" });
   const port = await freePorts();
   const server = "echo $PORT0 > index.html; exec python3 -m http.server $PORT0";
   const publish = ["-p", `${port}:80`, "--ingress", "--cpus", "0.1", "--mem", "32"];
@@ -90,8 +90,8 @@ test("tepui ingress forwards an agent port to instances on dynamic ports", async
   expect(run).toMatchObject({ code: 0 });
   const ports = new Set<string>();
   await eventually("both instances to respond", async () => {
-    const answer = await fetch(`http://127.0.0.1:${port}`, { headers: { Connection: "close" } });
-    ports.add(await answer.text());
+    const response = await fetch(`http://127.0.0.1:${port}`, { headers: { Connection: "close" } });
+    ports.add(await response.text());
     return ports.size === 2;
   });
   expect(ports).not.toContain(`${port}\n`);

@@ -3,7 +3,7 @@ import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { type Ended, tepui } from "../../support/tepui.ts";
+import { type CommandResult, tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
 let api: string;
@@ -17,11 +17,11 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.destroy());
 
-function service(command: string, ...args: readonly string[]): Promise<Ended> {
+function service(command: string, ...args: readonly string[]): Promise<CommandResult> {
   return tepui(["service", command, "--services", cluster.services?.api ?? "", ...args]);
 }
 
-async function apply(definition: object): Promise<Ended> {
+async function apply(definition: object): Promise<CommandResult> {
   const file = join(cluster.dataDirectory, "definition.json");
   await writeFile(file, JSON.stringify(definition));
   return await service("apply", file);

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { fc } from "../../support/seeded.ts";
-import { type Ended, tepui } from "../../support/tepui.ts";
+import { type CommandResult, tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
 
@@ -38,7 +38,7 @@ async function call(method: string, path: string, body?: unknown) {
   };
 }
 
-function cli(noun: string, verb: string, ...words: readonly string[]): Promise<Ended> {
+function cli(noun: string, verb: string, ...args: readonly string[]): Promise<CommandResult> {
   return tepui([
     noun,
     verb,
@@ -46,16 +46,16 @@ function cli(noun: string, verb: string, ...words: readonly string[]): Promise<E
     cluster.services?.api ?? "",
     "--master",
     cluster.apis[0] ?? "",
-    ...words,
+    ...args,
   ]);
 }
 
 test("a Chronos job round-trips and runs with the request's arguments", async () => {
   const job = { name: "Echo_1", command: "echo", shell: "true", schedule: "R0//P1D", disk: 0 };
   expect((await call("POST", "/v1/scheduler/iso8601", job)).status).toBe(204);
-  const shown = (await call("GET", "/v1/scheduler/job/Echo_1")).json();
-  expect((await call("POST", "/v1/scheduler/iso8601", shown)).status).toBe(204);
-  expect((await call("GET", "/v1/scheduler/job/Echo_1")).json()).toEqual(shown);
+  const returned = (await call("GET", "/v1/scheduler/job/Echo_1")).json();
+  expect((await call("POST", "/v1/scheduler/iso8601", returned)).status).toBe(204);
+  expect((await call("GET", "/v1/scheduler/job/Echo_1")).json()).toEqual(returned);
   await call("PUT", `/v1/scheduler/job/Echo_1?arguments=${encodeURIComponent('-x "a  b" ;$HOME')}`);
   await eventually(
     "its output",
@@ -131,8 +131,8 @@ test("apps, pods and groups round-trip unchanged", async () => {
     expect(await call("POST", "/v2/pods", pod)).toMatchObject({ status: 201 });
     const before = await withoutVersions(`/v2/groups/g${at}`);
     for (const path of [`/v2/apps/g${at}/app`, `/v2/pods/g${at}/pod`, `/v2/groups/g${at}`]) {
-      const shown = (await call("GET", path)).json();
-      expect(await call("PUT", `${path}?force=true`, shown.app ?? shown)).toMatchObject({
+      const returned = (await call("GET", path)).json();
+      expect(await call("PUT", `${path}?force=true`, returned.app ?? returned)).toMatchObject({
         status: 200,
         warning: null,
       });

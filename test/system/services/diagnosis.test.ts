@@ -81,8 +81,8 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
   ["huge", { cpus: 50 }, "insufficient resources", /no agent has 50 CPUs; the largest has 4/],
 ];
 
-const cli = async (...words: readonly string[]) =>
-  (await tepui(words, { env: { TEPUI_MASTER: cluster.apis.join() } })).stdout;
+const cli = async (...args: readonly string[]) =>
+  (await tepui(args, { env: { TEPUI_MASTER: cluster.apis.join() } })).stdout;
 const create = (id: string, app: object) =>
   postJson(`http://${cluster.services?.api}/v2/apps`, { id, cmd: "sleep 1000", cpus: 0.1, mem: 32, ...app });
 
@@ -203,7 +203,7 @@ test("reports a lost agent as soon as the master notices", async () => {
   for (const name of ["web", "data/db"])
     await diagnosed(name, ({ running, causes }) => running === 1 && causes.length === 0);
   expect(await cli("why", "web")).toBe("Service /web: 1 of 1 running, no problem found.\n");
-  await cluster.agents[0]?.end("SIGKILL");
+  await cluster.agents[0]?.stop("SIGKILL");
   try {
     await expectEveryClient("web", "agent unreachable", /has been (disconnected|unreachable)/);
     expect(await cli("service", "show", "web")).not.toContain("healthy");

@@ -3,7 +3,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { Store, type StoreNews } from "../../../src/frameworks/sdk/index.ts";
+import { Store, type StoreWatchEvent } from "../../../src/frameworks/sdk/index.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -30,12 +30,12 @@ test("two writers lose no change and a watcher misses none while the leader is k
   const watched = follow(reader, CHANGES);
   let killed: Promise<boolean> | undefined;
   const counted = (count: number): void => {
-    if (count >= KILL_AT) killed ??= leader.end("SIGKILL");
+    if (count >= KILL_AT) killed ??= leader.stop("SIGKILL");
   };
   await Promise.all([countTo(a, CHANGES, counted), countTo(b, CHANGES, counted)]);
-  const news = await watched;
+  const event = await watched;
   expect(killed).toBeDefined();
-  expect(news.map(({ put }) => Number(put[0]?.value))).toEqual(
+  expect(event.map(({ put }) => Number(put[0]?.value))).toEqual(
     Array.from({ length: CHANGES }, (_, i) => i + 1),
   );
   await b.change({ put: { password: { value: "sesame", secret: true } } });
@@ -68,11 +68,11 @@ async function countTo(store: Store, end: number, counted: (count: number) => vo
   }
 }
 
-async function follow(store: Store, end: number): Promise<Extract<StoreNews, { kind: "changed" }>[]> {
-  const changes: Extract<StoreNews, { kind: "changed" }>[] = [];
-  for await (const news of store.watch("count", 0)) {
-    if (news.kind !== "changed") throw new Error("the watch missed a change");
-    changes.push(news);
+async function follow(store: Store, end: number): Promise<Extract<StoreWatchEvent, { kind: "changed" }>[]> {
+  const changes: Extract<StoreWatchEvent, { kind: "changed" }>[] = [];
+  for await (const event of store.watch("count", 0)) {
+    if (event.kind !== "changed") throw new Error("the watch missed a change");
+    changes.push(event);
     if (changes.length === end) break;
   }
   return changes;

@@ -3,29 +3,29 @@ import { Resolver } from "node:dns/promises";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { freeNamesPorts } from "../../../src/host/local-cluster.ts";
+import { findDnsPorts } from "../../../src/host/local-cluster.ts";
 import { eventually, freePorts, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { type Running, startTepui } from "../../support/tepui.ts";
+import { type RunningCommand, startTepui } from "../../support/tepui.ts";
 
 /** Instances listen on 127.0.0.1 only, so this hostname reaches none of them, and needs no name server to fail. */
 const AGENT_HOSTNAME = "127.0.0.9";
 
 let cluster: TestCluster;
-let ingress: Running;
+let ingress: RunningCommand;
 let api: string;
 let servicePort: number;
 const resolver = new Resolver({ timeout: 1_000, tries: 2 });
 
 beforeAll(async () => {
   const port = await freePorts();
-  const namesPorts = await freeNamesPorts(1, port);
+  const dnsPorts = await findDnsPorts(1, port);
   cluster = await startTestCluster({
-    ...{ masters: 1, agents: 1, hasServices: true, port, namesPorts },
+    ...{ masters: 1, agents: 1, hasServices: true, port, dnsPorts },
     masterFlags: ["--dns-forwarders", "none"],
     agentFlags: ["--hostname", AGENT_HOSTNAME, "--ip", "127.0.0.1"],
   });
   await cluster.ready();
-  resolver.setServers([`127.0.0.1:${namesPorts[0]?.dns}`]);
+  resolver.setServers([`127.0.0.1:${dnsPorts[0]?.dns}`]);
   api = cluster.services?.api ?? "";
   servicePort = port + 50;
   ingress = startTepui(["ingress", "--listen", "127.0.0.1", "--services", api]);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createCalendar } from "../../../src/frameworks/jobs/calendar.ts";
-import { readSchedule } from "../../../src/frameworks/jobs/definitions/read.ts";
+import { parseSchedule } from "../../../src/frameworks/jobs/definitions/read.ts";
 import { unpackVersion } from "../../support/old-version.ts";
 
 test("dc2333f2 runs a new schedule at the same times, or not at all if five fields cannot express it", async () => {
@@ -15,7 +15,7 @@ test("dc2333f2 runs a new schedule at the same times, or not at all if five fiel
     join(directory, "src/frameworks/jobs/calendar.ts")
   );
   const nextRuns = (cron: string) => {
-    const read = readSchedule({ id: "s", cron });
+    const read = parseSchedule({ id: "s", cron });
     if (!read.ok) throw new Error(`${cron} is refused`);
     return [createCalendar(), old.createCalendar()].map((calendar) =>
       calendar.next(read.value, Date.parse("2027-01-01T00:00Z")),

@@ -4,41 +4,41 @@ import { mkdtemp, rename, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { contentOf, effectiveEntries } from "../../../src/host/log-folder.ts";
+import { decodeLogEntry, effectiveEntries } from "../../../src/host/log-folder.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { eventually, startTestCluster, statusOf, type TestCluster } from "../../support/cluster.ts";
-import { HandScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
 
 const OLD_VERSION = "af42ffb";
 
-let folder: string;
+let dir: string;
 let cluster: TestCluster;
-let scheduler: HandScheduler;
-const fallen: string[] = [];
+let scheduler: ManualScheduler;
+const exited: string[] = [];
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-upgrade-"));
-  await install(await unpackVersion(OLD_VERSION, join(folder, "old")));
-  const command = commandOf(join(folder, "installed"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-upgrade-"));
+  await install(await unpackVersion(OLD_VERSION, join(dir, "old")));
+  const command = commandOf(join(dir, "installed"));
   const masterFlags = ["--snapshot-interval", "20"];
   cluster = await startTestCluster({ masters: 3, agents: 1, masterFlags, command });
-  cluster.onUnexpectedExit(({ name }) => void fallen.push(name));
+  cluster.onUnexpectedExit(({ name }) => void exited.push(name));
   await cluster.ready();
-  scheduler = new HandScheduler(cluster, { name: "goes on" });
+  scheduler = new ManualScheduler(cluster, { name: "goes on" });
   await scheduler.start();
 });
 
 afterAll(async () => {
   await scheduler?.stop();
   await cluster?.destroy();
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 /** Selects the version of the processes that start from now on. */
 async function install(version: string): Promise<void> {
-  await symlink(version, join(folder, "next"));
-  await rename(join(folder, "next"), join(folder, "installed"));
+  await symlink(version, join(dir, "next"));
+  await rename(join(dir, "next"), join(dir, "installed"));
 }
 
 /** Returns the formats in a master's FormatRaised events, in log order. */
@@ -46,7 +46,7 @@ async function formatsOf(master: string): Promise<readonly number[]> {
   const formats: number[] = [];
   for await (const record of effectiveEntries(join(cluster.dataDirectory, master))) {
     if (record.kind === "damage") throw new Error(record.why);
-    for (const event of contentOf(record.entry)?.events ?? [])
+    for (const event of decodeLogEntry(record.entry)?.events ?? [])
       if (event.kind === "FormatRaised") formats.push(event.format);
   }
   return formats;
@@ -60,10 +60,10 @@ test("a rolling upgrade loses no task and raises the format after the last maste
     command: "while [ ! -e go ]; do sleep 0.1; done",
   });
   await scheduler.until("stays", "TASK_RUNNING");
-  let isOver = false;
+  let isDone = false;
   const launched: string[] = [];
   const launching = (async () => {
-    for (let count = 0; !isOver; count++) {
+    for (let count = 0; !isDone; count++) {
       const id = `task-${count}`;
       // A call interrupted by a failover may or may not have taken effect, so only acknowledged launches count.
       const launch = scheduler.launch({ id, cpus: 0.1, mem: 32, command: "exit 0" });
@@ -77,7 +77,7 @@ test("a rolling upgrade loses no task and raises the format after the last maste
   await install(CHECKOUT);
   for (const master of cluster.masters) {
     expect(await formatsOf("m1")).toEqual([]);
-    await master.end("SIGTERM");
+    await master.stop("SIGTERM");
     master.start();
     const before = launched.length;
     await eventually(`${master.name} to catch up`, async () => {
@@ -88,17 +88,17 @@ test("a rolling upgrade loses no task and raises the format after the last maste
   }
   await eventually("the format to be raised", async () => (await formatsOf("m1")).includes(FORMAT_VERSION));
 
-  isOver = true;
+  isDone = true;
   await launching;
   for (const id of launched) await scheduler.until(id, "TASK_FINISHED");
 
   const [agent] = cluster.agents;
-  await agent?.end("SIGTERM");
+  await agent?.stop("SIGTERM");
   agent?.start();
   await cluster.ready();
   expect(scheduler.states("stays").at(-1)).toBe("TASK_RUNNING");
   await scheduler.framework.kill("stays");
   await scheduler.until("stays", "TASK_KILLED");
   expect(scheduler.errors).toEqual([]);
-  expect(fallen).toEqual([]);
+  expect(exited).toEqual([]);
 });

@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
-import { type Running, startTepui, tepui } from "../../support/tepui.ts";
+import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 
 const OLD_VERSION = "dc2333f2";
 const SERVICES_PORT_OFFSET = 98;
 
 let directory: string;
 let cluster: TestCluster;
-let services: Running;
+let services: RunningCommand;
 
 async function install(version: string): Promise<void> {
   await symlink(version, join(directory, "next"));
@@ -77,7 +77,7 @@ test("values go to an old master, references to a new one, and the old agent run
   expect(await runWithSecret("before")).toContain('"type":"VALUE"');
   await install(CHECKOUT);
   for (const master of cluster.masters) {
-    await master.end("SIGTERM");
+    await master.stop("SIGTERM");
     master.start();
   }
   await cluster.ready();

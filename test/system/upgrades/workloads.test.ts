@@ -4,7 +4,7 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, startUnit } from "../../machines/setup-cluster.ts";
@@ -40,7 +40,7 @@ const services = (path: string) =>
 
 async function restart(server: Machine, unit: keyof typeof UNIT_FILES): Promise<void> {
   const key = `${server.hostname}/${unit}`;
-  await present(units.get(key), key).stop();
+  await assertDefined(units.get(key), key).stop();
   units.set(key, await startUnit(server, UNIT_FILES[unit]));
 }
 
@@ -113,7 +113,7 @@ test(
     await run("tepui job rm probe");
     expect(await definitions()).toMatchObject(before.definitions as object);
     const log = () =>
-      present(cluster.servers[0], "a server").run("tepui log cat --json /var/lib/tepui/master");
+      assertDefined(cluster.servers[0], "a server").run("tepui log cat --json /var/lib/tepui/master");
     await eventually("the format to be raised", async () =>
       (await log()).includes(`"format":${FORMAT_VERSION}`),
     );

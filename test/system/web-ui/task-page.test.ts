@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
-import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
 import { getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 const CHATTY_COMMAND = "echo first; echo begun > note; while true; do echo tick; sleep 0.2; done";
 
-let folder: string;
+let dir: string;
 let cluster: TestCluster;
 let framework: Framework;
 let browser: Browser;
@@ -19,14 +19,13 @@ let browser: Browser;
 const browserErrors: string[] = [];
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-task-page-"));
-  const authority = await createAuthority("test", Date.now());
-  const { cert, key } = await issue(authority, { name: "all", hosts: ["127.0.0.1"] }, Date.now());
+  dir = await mkdtemp(join(tmpdir(), "tepui-task-page-"));
+  const authority = await createCa("test", Date.now());
+  const { cert, key } = await issueCertificate(authority, { name: "all", hosts: ["127.0.0.1"] }, Date.now());
   const known = "kim kims-secret admin\neve eves-secret viewer\nagents agents-secret agent\n";
   const files = { ca: authority.cert, cert, key, known, agent: "agents agents-secret\n" };
-  const file = (name: keyof typeof files) => join(folder, name);
-  for (const [name, text] of Object.entries(files))
-    await writeFile(join(folder, name), text, { mode: 0o600 });
+  const file = (name: keyof typeof files) => join(dir, name);
+  for (const [name, text] of Object.entries(files)) await writeFile(join(dir, name), text, { mode: 0o600 });
   Object.assign(process.env, { TEPUI_PRINCIPAL: "kim", TEPUI_SECRET: "kims-secret" });
   const tls = ["--tls-cert", file("cert"), "--tls-key", file("key"), "--tls-ca", file("ca")];
   cluster = await startTestCluster({
@@ -51,7 +50,7 @@ afterAll(async () => {
   await browser?.close();
   await framework?.stop();
   await cluster?.destroy();
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 });
 
 async function taskPageAs(username: string, password: string, task = "loud"): Promise<Page> {

@@ -182,7 +182,7 @@ test("reconnects after the master restarts", async () => {
   await open("agents");
   await page.getByText("connected").first().waitFor();
   const [master] = cluster.masters;
-  await master?.end("SIGKILL");
+  await master?.stop("SIGKILL");
   await page.getByText("Lost connection to this master.").waitFor();
   master?.start();
   await page.getByText("Lost connection to this master.").waitFor({ state: "detached" });

@@ -1,41 +1,45 @@
 // Authentication: which principal a credential resolves to, and the responses to a missing or invalid one.
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { callerOfClaims } from "../../../src/access/claims.ts";
-import { credentialsOfJson } from "../../../src/access/credentials.ts";
-import { admit, denialOf, type Shown } from "../../../src/access/gate.ts";
-import { identify, type Proof, type Register } from "../../../src/access/identify.ts";
-import { newToken } from "../../../src/access/tokens.ts";
+import { principalFromClaims } from "../../../src/access/claims.ts";
+import { parseCredentialsJson } from "../../../src/access/credentials.ts";
+import { authenticateRequest, findDenial, type RequestCredential } from "../../../src/access/gate.ts";
+import { type Authenticator, authenticate, type PresentedCredential } from "../../../src/access/identify.ts";
+import { generateToken } from "../../../src/access/tokens.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 
 const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
-const TOKEN = newToken(seededRandom(1), digest);
-const TICKET = newToken(seededRandom(2), digest);
-const NEWER = newToken(seededRandom(3), digest);
+const TOKEN = generateToken(seededRandom(1), digest);
+const TICKET = generateToken(seededRandom(2), digest);
+const NEWER = generateToken(seededRandom(3), digest);
 const TOKENS = new Map([
   [TOKEN.id, { principal: "ci", role: "operator", hash: TOKEN.hash }],
   [TICKET.id, { principal: "kim", role: null, hash: TICKET.hash, onlyAt: "a1" }],
   [NEWER.id, { principal: "ci", role: "auditor", hash: NEWER.hash }],
 ]);
 
-const local: Register = {
+const local: Authenticator = {
   digest,
   credentials: () => {
     const list = [
       { principal: "web", secret: "s3cret" },
       { principal: "odd", secret: TOKEN.text },
     ];
-    const parsed = credentialsOfJson(list, digest);
+    const parsed = parseCredentialsJson(list, digest);
     return parsed.ok ? parsed.value : new Map();
   },
-  tokenCalled: (id) => TOKENS.get(id) ?? null,
-  certificateHolds: ({ id }) => id !== "revoked",
-  holderOf: async (token) => (token === "a.signed.jwt" ? { name: "lee" } : null),
+  findToken: (id) => TOKENS.get(id) ?? null,
+  isCertificateValid: ({ id }) => id !== "revoked",
+  verifyJwt: async (token) => (token === "a.signed.jwt" ? { name: "lee" } : null),
 };
 
-const basic = (principal: string, secret: string): Proof => ({ kind: "basic", principal, secret });
-const bearer = (token: string): Proof => ({ kind: "bearer", token });
-const certificate = (id: string): Proof => ({
+const basic = (principal: string, secret: string): PresentedCredential => ({
+  kind: "basic",
+  principal,
+  secret,
+});
+const bearer = (token: string): PresentedCredential => ({ kind: "bearer", token });
+const certificate = (id: string): PresentedCredential => ({
   kind: "certificate",
   id,
   name: "a1",
@@ -59,26 +63,26 @@ test.each([
   ["a certificate", certificate("valid"), { name: "a1", role: "agent" }],
   ["a revoked certificate", certificate("revoked"), null],
 ])("resolves %s", async (_, credential, expected) => {
-  expect(await identify(local, credential)).toStrictEqual(expected);
+  expect(await authenticate(local, credential)).toStrictEqual(expected);
 });
 
 test("uses the fallback only for credentials that are not known locally", async () => {
-  const chained: Register = { ...local, askOthers: async () => ({ name: "remote" }) };
-  expect(await identify(chained, bearer(TOKEN.text))).toEqual(CI);
-  expect(await identify(chained, basic("eve", "other"))).toEqual({ name: "remote" });
-  expect(await identify(chained, certificate("revoked"))).toBeNull();
+  const chained: Authenticator = { ...local, authenticateRemotely: async () => ({ name: "remote" }) };
+  expect(await authenticate(chained, bearer(TOKEN.text))).toEqual(CI);
+  expect(await authenticate(chained, basic("eve", "other"))).toEqual({ name: "remote" });
+  expect(await authenticate(chained, certificate("revoked"))).toBeNull();
 });
 
-test.each<[Shown, string]>([
+test.each<[RequestCredential, string]>([
   ["nothing", "requires authentication"],
   ["nonsense", "neither Basic nor Bearer"],
   [basic("web", "wrong"), "unknown, expired or revoked"],
 ])("responds with 401 to %j, unless authentication is optional", async (credential, message) => {
-  expect(await admit(local, credential, true)).toMatchObject({
-    isAdmitted: false,
+  expect(await authenticateRequest(local, credential, true)).toMatchObject({
+    isAccepted: false,
     denial: { status: 401, text: expect.stringContaining(message) },
   });
-  expect(await admit(local, credential, false)).toEqual({ isAdmitted: true, caller: null });
+  expect(await authenticateRequest(local, credential, false)).toEqual({ isAccepted: true, principal: null });
 });
 
 test.each([
@@ -86,8 +90,8 @@ test.each([
   [{ name: "kim" }, { id: "c1" }, "'kim' is not authorized for run_tasks on 'c1': "],
   [null, {}, "An anonymous client is not authorized for run_tasks: "],
 ])("a 403 response names the principal %j and the object %j", (client, subject, message) => {
-  const denial = denialOf({ permissive: false, rules: new Map() }, client, [
-    { permission: "run_tasks", subject },
+  const denial = findDenial({ permissive: false, rules: new Map() }, client, [
+    { permission: "run_tasks", object: subject },
   ]);
   expect(denial).toEqual({ status: 403, text: expect.stringContaining(message) });
 });
@@ -108,5 +112,5 @@ test.each([
   [{ fid: "f", cid: "c" }, null],
   [{ fid: "f", eid: "e" }, null],
 ])("maps the JWT claims %j to %j", (claims, expected) => {
-  expect(callerOfClaims(claims)).toEqual(expected);
+  expect(principalFromClaims(claims)).toEqual(expected);
 });

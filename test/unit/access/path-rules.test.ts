@@ -1,25 +1,30 @@
 // How view_services and change_services rules apply to the tasks, sandboxes and stores of services and jobs.
 import { expect, test } from "vitest";
-import { type Acls, readAcls } from "../../../src/access/acls.ts";
-import type { Permission, Subject } from "../../../src/access/actions.ts";
-import type { Caller } from "../../../src/access/callers.ts";
+import { type Acls, parseAcls } from "../../../src/access/acls.ts";
+import type { AclObject, Permission } from "../../../src/access/actions.ts";
+import type { Principal } from "../../../src/access/callers.ts";
 import { pathOfSecret } from "../../../src/access/service-rules.ts";
-import { isVisible, mayDoToAll, verdictOn } from "../../../src/access/verdicts.ts";
-import { executorSubject, taskSubject, workloadsOf } from "../../../src/access/workloads.ts";
+import { authorize, isAllowedForAll, isVisible } from "../../../src/access/verdicts.ts";
+import { executorAclObject, taskAclObject, workloadsOf } from "../../../src/access/workloads.ts";
 
 function parse(json: unknown): Acls {
-  const parsed = readAcls(json);
+  const parsed = parseAcls(json);
   if (!parsed.ok) throw new Error(parsed.error);
   return parsed.value;
 }
 
-const KIM: Caller = { name: "kim" };
+const KIM: Principal = { name: "kim" };
 const allow = (...services: string[]) => ({
   principals: "kim",
   services: services.length > 0 ? services : "ANY",
 });
 const deny = (...services: string[]) => ({ ...allow(...services), principals: "NONE" });
-const at = (path: string): Subject => ({ workloads: "services", principal: "marathon", user: "root", path });
+const at = (path: string): AclObject => ({
+  workloads: "services",
+  principal: "marathon",
+  user: "root",
+  path,
+});
 const BY_PATH = {
   view_services: [deny("/shop/vault"), allow("/docs/%", "/wiki")],
   change_services: [deny("/bank/%"), allow("/shop/%")],
@@ -43,27 +48,27 @@ test.each<[Permission, string, boolean, boolean]>([
   ["kill_nested_containers", "/shop/vault", false, false],
 ])("%s on %s", (permission, path, ...expected) => {
   const results = [false, true].map(
-    (permissive) => verdictOn(parse({ ...BY_PATH, permissive }), KIM, permission, at(path)).isAllowed,
+    (permissive) => authorize(parse({ ...BY_PATH, permissive }), KIM, permission, at(path)).isAllowed,
   );
   expect(results).toEqual(expected);
 });
 
 test("a denial wins if the path's rule and the action's own rule disagree", () => {
   const withTasks = (users: string) => parse({ ...BY_PATH, view_tasks: [{ principals: "kim", users }] });
-  expect(verdictOn(withTasks("NONE"), KIM, "view_tasks", at("/wiki")).isAllowed).toBe(false);
-  expect(verdictOn(withTasks("ANY"), KIM, "view_tasks", at("/shop/vault"))).toEqual({
+  expect(authorize(withTasks("NONE"), KIM, "view_tasks", at("/wiki")).isAllowed).toBe(false);
+  expect(authorize(withTasks("ANY"), KIM, "view_tasks", at("/shop/vault"))).toEqual({
     isAllowed: false,
     reason: "rule 1 of view_services in the ACLs (principals NONE; services /shop/vault)",
   });
 });
 
-test.each<[string, Caller | null, Subject, boolean]>([
+test.each<[string, Principal | null, AclObject, boolean]>([
   ["an anonymous client", null, at("/shop/web"), false],
   ["the framework that owns the task", { name: "marathon" }, at("/shop/web"), true],
   ["a task of another framework", KIM, { principal: "spark", path: "/shop/web" }, true],
   ["a task without a path", KIM, { workloads: "services" }, true],
 ])("a rule that hides all services, applied to %s", (_, client, subject, expected) => {
-  expect(verdictOn(parse({ view_services: [deny()] }), client, "view_tasks", subject).isAllowed).toBe(
+  expect(authorize(parse({ view_services: [deny()] }), client, "view_tasks", subject).isAllowed).toBe(
     expected,
   );
 });
@@ -71,7 +76,7 @@ test.each<[string, Caller | null, Subject, boolean]>([
 test("an agent applies the masters' rules after its own", () => {
   const client = { ...KIM, serviceRules: { view: [{ isAllowed: false }], change: [] } };
   const own = parse({ view_services: [allow("/wiki")] });
-  const results = ["/wiki", "/other"].map((path) => verdictOn(own, client, "view_tasks", at(path)).isAllowed);
+  const results = ["/wiki", "/other"].map((path) => authorize(own, client, "view_tasks", at(path)).isAllowed);
   expect(results).toEqual([true, false]);
 });
 
@@ -85,7 +90,7 @@ test.each([
   [{ view_services: [allow(), deny("/bank")] }, true],
   [{ view_services: [allow()], permissive: false }, false],
 ])("any denied path closes the services' store: %j", (json, expected) => {
-  expect(verdictOn(parse(json), KIM, "use_stores", workloadsOf("marathon")).isAllowed).toBe(expected);
+  expect(authorize(parse(json), KIM, "use_stores", workloadsOf("marathon")).isAllowed).toBe(expected);
 });
 
 test.each<[object, Permission, string, boolean]>([
@@ -102,7 +107,7 @@ test.each<[object, Permission, string, boolean]>([
 const tasks = (principals: string, users: string) => ({ principals, users });
 const EXECUTOR = { name: "e", executor: { frameworkId: "f", executorId: "e", containerId: "c" } };
 
-test.each<[object, Caller | null, Permission, boolean]>([
+test.each<[object, Principal | null, Permission, boolean]>([
   [{}, null, "view_tasks", true],
   [{ permissive: false }, KIM, "view_tasks", false],
   [{}, EXECUTOR, "view_tasks", false],
@@ -119,7 +124,7 @@ test.each<[object, Caller | null, Permission, boolean]>([
 ])(
   "per-object checks are skipped only if none can fail: %j, %j, %s",
   (json, client, permission, expected) => {
-    expect(mayDoToAll(parse(json), client, permission)).toBe(expected);
+    expect(isAllowedForAll(parse(json), client, permission)).toBe(expected);
   },
 );
 
@@ -133,14 +138,14 @@ test.each([
   ["jobs", "shop.report", undefined],
   ["spark", `shop_web.instance-${UUID}._app.1`, undefined],
 ])("in the framework %s, the task %s has the path %s", (framework, id, path) => {
-  expect(taskSubject(workloadsOf(framework), id).path).toBe(path);
+  expect(taskAclObject(workloadsOf(framework), id).path).toBe(path);
 });
 
 test.each([
   [`instance-shop_pod.instance-${UUID}`, "/shop/pod"],
   [`instance-pool.instance-${UUID}._app.1`, "/instance-pool"],
 ])("the executor %s has the path %s", (id, path) => {
-  expect(executorSubject(workloadsOf("marathon"), id).path).toBe(path);
+  expect(executorAclObject(workloadsOf("marathon"), id).path).toBe(path);
 });
 
 test.each(["shop/db/password", "//shop/db/password"])("normalizes the path of the secret %s", (source) => {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { EXAMPLES, questionIn } from "../../../src/access/questions.ts";
+import { parsePermissionQuery, QUERY_EXAMPLES } from "../../../src/access/questions.ts";
 
 test.each([
   ["kill task web", { permission: "kill_nested_containers", named: "task", name: "web" }],
@@ -10,10 +10,10 @@ test.each([
   ["run_tasks root", { permission: "run_tasks", named: "user", name: "root" }],
   ["dance", null],
   ["kill time", null],
-])("parses %s", (words, question) => {
-  expect(questionIn(words.split(" "))).toEqual(question);
+])("parses %s", (words, query) => {
+  expect(parsePermissionQuery(words.split(" "))).toEqual(query);
 });
 
 test("parses every example query", () => {
-  expect(EXAMPLES.map((words) => questionIn(words.split(" "))).includes(null)).toBe(false);
+  expect(QUERY_EXAMPLES.map((words) => parsePermissionQuery(words.split(" "))).includes(null)).toBe(false);
 });

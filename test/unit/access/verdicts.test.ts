@@ -1,23 +1,23 @@
 import { expect, test } from "vitest";
-import { type Acls, readAcls } from "../../../src/access/acls.ts";
-import type { Permission, Subject } from "../../../src/access/actions.ts";
-import type { Caller } from "../../../src/access/callers.ts";
-import { verdictOn } from "../../../src/access/verdicts.ts";
+import { type Acls, parseAcls } from "../../../src/access/acls.ts";
+import type { AclObject, Permission } from "../../../src/access/actions.ts";
+import type { Principal } from "../../../src/access/callers.ts";
+import { authorize } from "../../../src/access/verdicts.ts";
 
 function acls(json: unknown): Acls {
-  const read = readAcls(json);
+  const read = parseAcls(json);
   if (!read.ok) throw new Error(read.error);
   return read.value;
 }
 
 function isAllowed(
   rules: Acls | null,
-  caller: Caller | string | null,
-  what: Permission,
-  subject: Subject = {},
+  principal: Principal | string | null,
+  description: Permission,
+  object: AclObject = {},
 ) {
-  const who = typeof caller === "string" ? { name: caller } : caller;
-  return verdictOn(rules, who, what, subject).isAllowed;
+  const who = typeof principal === "string" ? { name: principal } : principal;
+  return authorize(rules, who, description, object).isAllowed;
 }
 
 const FOO = { values: ["foo"] };
@@ -35,7 +35,7 @@ test("the first matching rule decides", () => {
   expect(isAllowed(rules, "ops", "teardown_frameworks", { principal: "bank" })).toBe(false);
   expect(isAllowed(rules, "ops", "teardown_frameworks", { principal: "web" })).toBe(true);
   expect(isAllowed(rules, "web", "teardown_frameworks", { principal: "web" })).toBe(false);
-  expect(verdictOn(rules, { name: "web" }, "teardown_frameworks", {}).reason).toBe(
+  expect(authorize(rules, { name: "web" }, "teardown_frameworks", {}).reason).toBe(
     "rule 3 of teardown_frameworks in the ACLs (principals NONE; framework_principals ANY)",
   );
 });
@@ -48,7 +48,7 @@ test("a request for all services returns the rules by path", () => {
       { principals: NONE, services: ANY },
     ],
   });
-  expect(verdictOn(rules, { name: "foo" }, "change_services", {}).services).toEqual([
+  expect(authorize(rules, { name: "foo" }, "change_services", {}).services).toEqual([
     { isAllowed: true, paths: ["/shop/%"], reason: expect.stringContaining("rule 1 of change_services") },
     { isAllowed: false, reason: expect.stringContaining("rule 3 of change_services") },
   ]);
@@ -107,9 +107,12 @@ test("launching a nested container requires both of Mesos' ACLs", () => {
 });
 
 test("the principal's role decides when no ACL matches", () => {
-  const caller = (role: Caller["role"]): Caller => ({ name: "kim", ...(role === undefined ? {} : { role }) });
-  const may = (role: Caller["role"], what: Permission, subject: Subject = {}): boolean =>
-    isAllowed(null, caller(role), what, subject);
+  const principal = (role: Principal["role"]): Principal => ({
+    name: "kim",
+    ...(role === undefined ? {} : { role }),
+  });
+  const may = (role: Principal["role"], description: Permission, object: AclObject = {}): boolean =>
+    isAllowed(null, principal(role), description, object);
   expect([may("admin", "manage_tokens"), may("operator", "manage_tokens")]).toEqual([true, false]);
   expect([may("operator", "drain_agents"), may("viewer", "drain_agents")]).toEqual([true, false]);
   expect([may("viewer", "view_tasks"), may("viewer", "access_sandboxes")]).toEqual([true, false]);
@@ -118,7 +121,7 @@ test("the principal's role decides when no ACL matches", () => {
   expect(may("framework", "view_tasks", { principal: "kim" })).toBe(true);
   expect(may("framework", "view_tasks", { principal: "lee" })).toBe(false);
   const rules = acls({ drain_agents: [{ principals: { values: ["kim"] }, agents: ANY }] });
-  expect(isAllowed(rules, caller("viewer"), "drain_agents")).toBe(true);
+  expect(isAllowed(rules, principal("viewer"), "drain_agents")).toBe(true);
 });
 
 test("an executor has full access to its own container and no other", () => {
@@ -148,9 +151,9 @@ test.each([
     '"principals": "values" must be a non-empty list',
   ],
   [{ run_tasks: [{ principals: 7, users: ANY }] }, '"principals": "values" must be a non-empty list'],
-])("rejects an invalid ACL and names the error: %j", (json, words) => {
-  const read = readAcls(json);
-  expect(read.ok ? "" : read.error).toContain(words);
+])("rejects an invalid ACL and names the error: %j", (json, expectedText) => {
+  const read = parseAcls(json);
+  expect(read.ok ? "" : read.error).toContain(expectedText);
 });
 
 test("bare strings and lists are equivalent to entities", () => {

@@ -1,39 +1,42 @@
 // Filters responses for a client that may not view everything.
 import { expect, test } from "vitest";
-import type { Permission, Subject } from "../../../src/access/actions.ts";
-import { visibleTo } from "../../../src/access/visible.ts";
+import type { AclObject, Permission } from "../../../src/access/actions.ts";
+import { filterResponse } from "../../../src/access/visible.ts";
 
-function seenWith(...permissions: readonly Permission[]) {
-  const viewer = { sees: (asked: Permission) => permissions.includes(asked), framework: () => undefined };
-  return (answer: unknown, name = "") => visibleTo(viewer, answer, name);
+function filterWith(...permissions: readonly Permission[]) {
+  const viewer = {
+    canView: (request: Permission) => permissions.includes(request),
+    framework: () => undefined,
+  };
+  return (response: unknown, name = "") => filterResponse(viewer, response, name);
 }
 
 test("standalone containers require an additional permission", () => {
   const own = { container_id: { value: "alone" } };
   const tasks = { container_id: { value: "task" }, framework_id: { value: "f" } };
-  expect(seenWith("view_containers")({ containers: [own, tasks] })).toEqual({ containers: [tasks] });
+  expect(filterWith("view_containers")({ containers: [own, tasks] })).toEqual({ containers: [tasks] });
   // It could be nested in a task's container, which has no framework id either.
-  expect(seenWith("view_standalone_containers")({ containers: [own] })).toEqual({ containers: [] });
-  expect(seenWith("view_containers", "view_standalone_containers")([own], "containers")).toEqual([own]);
+  expect(filterWith("view_standalone_containers")({ containers: [own] })).toEqual({ containers: [] });
+  expect(filterWith("view_containers", "view_standalone_containers")([own], "containers")).toEqual([own]);
   const older = [
     { container_id: "alone", framework_id: "" },
     { container_id: "task", framework_id: "f" },
   ];
-  expect(seenWith("view_containers")(older, "containers")).toEqual(older.slice(1));
+  expect(filterWith("view_containers")(older, "containers")).toEqual(older.slice(1));
 });
 
 /** May view the role `eng`, and objects of the user `kim` or the principal `web` except the service `/bank`. */
 function filtered(response: unknown): unknown {
-  const owners: Readonly<Record<string, Subject>> = {
+  const owners: Readonly<Record<string, AclObject>> = {
     own: { user: "kim" },
     other: { user: "lee" },
     services: { user: "kim", workloads: "services" },
   };
-  const sees = (permission: Permission, { role, user, principal, path }: Subject): boolean => {
+  const sees = (permission: Permission, { role, user, principal, path }: AclObject): boolean => {
     if (permission === "view_roles" || permission === "get_quotas") return role === "eng";
     return path === undefined ? user === "kim" || principal === "web" : path !== "/bank";
   };
-  return visibleTo({ sees, framework: (id) => owners[id] }, response);
+  return filterResponse({ canView: sees, framework: (id) => owners[id] }, response);
 }
 
 const instanceId = (name: string): string => `${name}.instance-0a1b2c3d-0000-4000-8000-0123456789ab`;

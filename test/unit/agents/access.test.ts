@@ -3,43 +3,43 @@ import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { readAcls } from "../../../src/access/acls.ts";
-import { type Caller, callerCalled } from "../../../src/access/callers.ts";
-import { admit } from "../../../src/access/gate.ts";
+import { parseAcls } from "../../../src/access/acls.ts";
+import { createPrincipal, type Principal } from "../../../src/access/callers.ts";
+import { authenticateRequest } from "../../../src/access/gate.ts";
 import { startAgentHttp } from "../../../src/agents/edge/http.ts";
-import { headerOf } from "../../../src/contract/authorization.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
-import { ask, call } from "../api/support/client.ts";
+import { formatAuthorization } from "../../../src/contract/authorization.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
+import { call, sendRequest } from "../api/support/client.ts";
 import { FRAMEWORK, framework, Rig, runCommand, settings } from "./rig/rig.ts";
 
 const EXECUTOR = { frameworkId: "f", executorId: "e", containerId: "its-own" };
 
 /** Serves the agent with an authenticator that accepts a principal's name as its token. */
-async function served(rig: Rig, acls: object = {}) {
-  const rules = readAcls(acls);
+async function serve(rig: Rig, acls: object = {}) {
+  const rules = parseAcls(acls);
   if (!rules.ok) throw new Error(rules.error);
   const workDirectory = await mkdtemp(join(tmpdir(), "tepui-agent-access-"));
   const register = {
     digest: (text: string) => text,
     credentials: () => new Map(),
-    tokenCalled: () => null,
-    certificateHolds: () => true,
-    holderOf: async (name: string): Promise<Caller> =>
+    findToken: () => null,
+    isCertificateValid: () => true,
+    verifyJwt: async (name: string): Promise<Principal> =>
       name.startsWith("executor")
         ? { name, executor: { ...EXECUTOR, containerId: name.split(":")[1] ?? EXECUTOR.containerId } }
-        : callerCalled(name, "framework"),
+        : createPrincipal(name, "framework"),
   };
   const agent = await rig.startAgent();
   const http = await startAgentHttp({
     agent,
     version: "0.1.0",
-    tracer: silentTracer,
+    logger: silentLogger,
     host: "127.0.0.1",
     port: 0,
     workDirectory,
     access: {
       asks: { readonly: true, readwrite: true, executor: true },
-      admit: (shown, isAsked) => admit(register, shown, isAsked),
+      admit: (shown, isAsked) => authenticateRequest(register, shown, isAsked),
       acls: () => rules.value,
     },
   });
@@ -50,47 +50,53 @@ async function served(rig: Rig, acls: object = {}) {
   return { agent, port: http.port, workDirectory };
 }
 
-function as(name: string): Readonly<Record<string, string>> {
-  return { Authorization: headerOf({ kind: "bearer", token: name }) };
+function authHeaders(name: string): Readonly<Record<string, string>> {
+  return { Authorization: formatAuthorization({ kind: "bearer", token: name }) };
 }
 
 test("restricts listings, sandboxes and containers to their own framework", async () => {
   const rig = new Rig();
-  const { agent, port, workDirectory } = await served(rig);
+  const { agent, port, workDirectory } = await serve(rig);
   await rig.run({ ...runCommand("t", "sleep 9"), framework: { ...framework, principal: "own" } });
   const sandbox = join(workDirectory, `slaves/s/frameworks/${FRAMEWORK}/executors/t/runs/r`);
   await mkdir(sandbox, { recursive: true });
   await writeFile(join(sandbox, "stdout"), "hello");
 
-  const seen: Record<string, unknown> = {};
+  const visible: Record<string, unknown> = {};
   for (const name of ["other", "own"]) {
-    const tasks = JSON.parse((await call(port, "/api/v1", { type: "GET_TASKS" }, as(name))).text).get_tasks;
-    const state = JSON.parse((await ask(port, { path: "/state", headers: as(name) })).text);
-    const own = JSON.parse((await ask(port, { path: "/tepui/v1/agent/state", headers: as(name) })).text);
+    const tasks = JSON.parse(
+      (await call(port, "/api/v1", { type: "GET_TASKS" }, authHeaders(name))).text,
+    ).get_tasks;
+    const state = JSON.parse((await sendRequest(port, { path: "/state", headers: authHeaders(name) })).text);
+    const own = JSON.parse(
+      (await sendRequest(port, { path: "/tepui/v1/agent/state", headers: authHeaders(name) })).text,
+    );
     const path = `/files/download?path=${encodeURIComponent(join(sandbox, "stdout"))}`;
-    const containers = JSON.parse((await call(port, "/api/v1", { type: "GET_CONTAINERS" }, as("own"))).text);
+    const containers = JSON.parse(
+      (await call(port, "/api/v1", { type: "GET_CONTAINERS" }, authHeaders("own"))).text,
+    );
     const [{ container_id }] = containers.get_containers.containers;
     const kill = { type: "KILL_CONTAINER", kill_container: { container_id, signal: 15 } };
-    seen[name] = {
+    visible[name] = {
       tasks: (tasks.launched_tasks ?? []).length + (tasks.queued_tasks ?? []).length,
       frameworks: state.frameworks.length,
       summary: own.tasks.length,
-      file: (await ask(port, { path, headers: as(name) })).status,
-      kill: (await call(port, "/api/v1", kill, as(name))).status,
+      file: (await sendRequest(port, { path, headers: authHeaders(name) })).status,
+      kill: (await call(port, "/api/v1", kill, authHeaders(name))).status,
     };
   }
-  expect(seen).toEqual({
+  expect(visible).toEqual({
     own: { tasks: 1, frameworks: 1, summary: 1, file: 200, kill: 200 },
     other: { tasks: 0, frameworks: 0, summary: 0, file: 403, kill: 403 },
   });
-  expect([...agent.facts.containers.values()].map(({ ending }) => ending?.by)).toEqual(["own"]);
+  expect([...agent.state.containers.values()].map(({ ending }) => ending?.by)).toEqual(["own"]);
 });
 
 test("ignores fields that do not belong to the call's type, for both authorization and execution", async () => {
   const rig = new Rig();
-  const { agent, port } = await served(rig);
+  const { agent, port } = await serve(rig);
   await rig.run({ ...runCommand("t", "sleep 9"), framework: { ...framework, principal: "own" } });
-  const [container] = agent.facts.containers.values();
+  const [container] = agent.state.containers.values();
   const foreign = { container_id: { value: container?.containerId } };
   const own = { container_id: { value: EXECUTOR.containerId } };
   const mixed = [
@@ -98,14 +104,15 @@ test("ignores fields that do not belong to the call's type, for both authorizati
     { type: "KILL_NESTED_CONTAINER", kill_nested_container: own, kill_container: foreign },
   ];
   const statuses = [];
-  for (const each of mixed) statuses.push((await call(port, "/api/v1", each, as("executor"))).status);
+  for (const each of mixed)
+    statuses.push((await call(port, "/api/v1", each, authHeaders("executor"))).status);
   expect(statuses).toEqual([403, 404]);
-  expect([...agent.facts.containers.values()].map(({ ending }) => ending)).toEqual([null]);
+  expect([...agent.state.containers.values()].map(({ ending }) => ending)).toEqual([null]);
 });
 
 test("requires permission for the user that a launched container runs as", async () => {
   const rig = new Rig();
-  const { agent, port } = await served(rig, {
+  const { agent, port } = await serve(rig, {
     launch_nested_containers_as_user: [{ principals: "NONE", users: ["root"] }],
     launch_nested_container_sessions_as_user: [{ principals: "NONE", users: ["root"] }],
   });
@@ -113,25 +120,25 @@ test("requires permission for the user that a launched container runs as", async
     ...runCommand("t", "sleep 9"),
     framework: { ...framework, principal: "own", user: "web" },
   });
-  const [container] = agent.facts.containers.values();
+  const [container] = agent.state.containers.values();
   const container_id = { value: "n", parent: { value: container?.containerId } };
   const asRoot = { container_id, command: { value: "id", user: "root" } };
   for (const type of ["LAUNCH_CONTAINER", "LAUNCH_NESTED_CONTAINER", "LAUNCH_NESTED_CONTAINER_SESSION"]) {
-    const reply = await call(port, "/api/v1", { type, [type.toLowerCase()]: asRoot }, as("own"));
+    const reply = await call(port, "/api/v1", { type, [type.toLowerCase()]: asRoot }, authHeaders("own"));
     expect([type, reply.status, reply.text]).toEqual([type, 403, expect.stringContaining("on 'root'")]);
   }
 });
 
 test("does not let an executor's token launch containers as another user", async () => {
   const rig = new Rig();
-  const { agent, port } = await served(rig);
+  const { agent, port } = await serve(rig);
   await rig.run({ ...runCommand("t", "sleep 9"), framework: { ...framework, user: "web" } });
-  const [container] = agent.facts.containers.values();
+  const [container] = agent.state.containers.values();
   const launch = async (name: string, user?: string) => {
     const container_id = { value: name, parent: { value: container?.containerId } };
     const command = { value: "id", ...(user === undefined ? {} : { user }) };
     const wanted = { type: "LAUNCH_NESTED_CONTAINER", launch_nested_container: { container_id, command } };
-    return (await call(port, "/api/v1", wanted, as(`executor:${container?.containerId}`))).status;
+    return (await call(port, "/api/v1", wanted, authHeaders(`executor:${container?.containerId}`))).status;
   };
   expect([await launch("a", "root"), await launch("b", "web"), await launch("c")]).toEqual([403, 200, 200]);
 });
@@ -143,7 +150,7 @@ test("shows a role's reservations only to principals that may view the role", as
     reservations: [{ type: "STATIC", role } as const],
   }));
   const rig = new Rig({ settings: { info: { ...settings.info, resources } } });
-  const { port } = await served(rig, {
+  const { port } = await serve(rig, {
     view_roles: [{ principals: "NONE", roles: ["bank"] }],
     view_flags: [{ principals: "ANY", flags: "ANY" }],
     view_frameworks: [{ principals: "ANY", users: "ANY" }],
@@ -151,6 +158,6 @@ test("shows a role's reservations only to principals that may view the role", as
     view_tasks: [{ principals: "ANY", users: "ANY" }],
     view_containers: [{ principals: "ANY", users: "ANY" }],
   });
-  const { text } = await ask(port, { path: "/state", headers: as("own") });
+  const { text } = await sendRequest(port, { path: "/state", headers: authHeaders("own") });
   expect([text.includes('"eng"'), text.includes('"bank"')]).toEqual([true, false]);
 });

@@ -4,12 +4,12 @@ import { unpack } from "msgpackr";
 import { describe, expect, test } from "vitest";
 import {
   type Change,
-  CheckpointDamage,
+  CheckpointCorruptionError,
   openCheckpoints,
   packRecord,
 } from "../../../src/agents/checkpoints.ts";
-import { byTable, crc32 } from "../../../src/agents/crc32.ts";
-import { CHECKPOINT_COMPACT_BYTES_MIN, CHECKPOINT_ROOM_BYTES } from "../../../src/agents/limits.ts";
+import { crc32, tableCrc32 } from "../../../src/agents/crc32.ts";
+import { CHECKPOINT_COMPACT_BYTES_MIN, CHECKPOINT_PREALLOCATE_BYTES } from "../../../src/agents/limits.ts";
 import { fc } from "../../support/seeded.ts";
 import { MemoryDisk } from "./rig/memory-disk.ts";
 import { settled } from "./rig/virtual-clock.ts";
@@ -21,7 +21,7 @@ function change(key: string, value: unknown): Change {
 }
 
 /** Returns the journal's bytes without the preallocated space. */
-function writtenIn(disk: MemoryDisk): Uint8Array {
+function journalBytes(disk: MemoryDisk): Uint8Array {
   const bytes = disk.bytesOf("checkpoints/checkpoints-1") ?? expect.fail();
   return bytes.slice(0, bytes.findLastIndex((byte) => byte !== 0) + 1);
 }
@@ -43,9 +43,9 @@ test("discards a torn final batch at any offset", async () => {
   const disk = new MemoryDisk();
   const checkpoints = await openCheckpoints(disk.mount(alive));
   await checkpoints.commit([change("a", 1)]);
-  const whole = writtenIn(disk).length;
+  const whole = journalBytes(disk).length;
   await checkpoints.commit([change("a", 2), change("b", 3)]);
-  const bytes = writtenIn(disk);
+  const bytes = journalBytes(disk);
   for (let length = whole; length < bytes.length; length++) {
     const file = await disk.mount(alive).open("checkpoints/checkpoints-1");
     await file.truncate(0);
@@ -59,12 +59,12 @@ test("rejects corruption before the last batch", async () => {
   const checkpoints = await openCheckpoints(disk.mount(alive));
   await checkpoints.commit([change("a", "first")]);
   await checkpoints.commit([change("b", "second")]);
-  const size = writtenIn(disk).length;
+  const size = journalBytes(disk).length;
   for (let at = 0; at < size / 2 - 1; at++) {
     const file = await disk.mount(alive).open("checkpoints/checkpoints-1");
     const before = await file.read(at, 1);
     await file.write(at, Uint8Array.of((before[0] ?? 0) ^ 0xff));
-    await expect(openCheckpoints(disk.mount(alive))).rejects.toThrow(CheckpointDamage);
+    await expect(openCheckpoints(disk.mount(alive))).rejects.toThrow(CheckpointCorruptionError);
     await file.write(at, before);
   }
   expect(await contents(disk)).toEqual({ a: "first", b: "second" });
@@ -86,14 +86,14 @@ test("compacts obsolete records away", async () => {
 test("uses preallocated space on a full disk, then waits for free space", async () => {
   const disk = new MemoryDisk();
   const waits: (() => void)[] = [];
-  const roomAgain = () => new Promise<void>((resolve) => void waits.push(resolve));
-  const checkpoints = await openCheckpoints(disk.mount(alive), roomAgain);
+  const waitForSpace = () => new Promise<void>((resolve) => void waits.push(resolve));
+  const checkpoints = await openCheckpoints(disk.mount(alive), waitForSpace);
   await checkpoints.commit([change("a", "begun")]);
   disk.bytesMax = 0;
   await checkpoints.commit([change("a", "ended")]);
   expect(await contents(disk)).toEqual({ a: "ended" });
 
-  const large = new Uint8Array(CHECKPOINT_ROOM_BYTES);
+  const large = new Uint8Array(CHECKPOINT_PREALLOCATE_BYTES);
   const commit = checkpoints.commit([change("b", large)]);
   await settled();
   expect(waits).toHaveLength(1);
@@ -122,17 +122,17 @@ describe("a crash at any operation", () => {
         fc.double({ min: 0, max: 1, noNaN: true }),
         async (batches, crashAt, kept) => {
           const disk = new MemoryDisk();
-          let living = true;
+          let liveRecords = true;
           disk.beforeOperation = (operation) => {
             if (operation !== crashAt) return;
-            living = false;
+            liveRecords = false;
             disk.losePower(kept);
           };
           let done = 0;
           void commitAll(
             disk,
             batches,
-            () => living,
+            () => liveRecords,
             () => done++,
           );
           await settled();
@@ -170,7 +170,7 @@ describe("a crash at any operation", () => {
 });
 
 test("crc32 produces the published check value", () => {
-  for (const sum of [crc32, byTable]) expect(sum(Buffer.from("123456789"))).toBe(0xcbf43926);
+  for (const sum of [crc32, tableCrc32]) expect(sum(Buffer.from("123456789"))).toBe(0xcbf43926);
 });
 
 test("packs records as plain msgpack", () => {

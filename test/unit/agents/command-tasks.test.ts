@@ -4,13 +4,13 @@ import { describe, expect, test } from "vitest";
 import type { TaskInfo } from "../../../src/contract/types.ts";
 import { FRAMEWORK, framework, Rig, runCommand, seconds } from "./rig/rig.ts";
 
-async function started(options: ConstructorParameters<typeof Rig>[0] = {}): Promise<Rig> {
+async function startRig(options: ConstructorParameters<typeof Rig>[0] = {}): Promise<Rig> {
   const rig = new Rig(options);
   await rig.startAgent();
   return rig;
 }
 
-function last(rig: Rig, taskId: string) {
+function lastStatus(rig: Rig, taskId: string) {
   return rig.master.statuses(taskId).at(-1);
 }
 
@@ -20,17 +20,17 @@ describe("a command task's updates", () => {
     ["exit:3", "TASK_FAILED", "Command exited with status 3"],
     ["exit:3:500", "TASK_FAILED", "Command exited with status 3"],
   ])("%s reports STARTING, RUNNING, then %s", async (script, state, message) => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", script));
     await rig.clock.advance(1_000);
     expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING", state]);
-    expect(last(rig, "t")?.message).toBe(message);
+    expect(lastStatus(rig, "t")?.message).toBe(message);
   });
 
   test("have the fields that Mesos' command executor sends", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "run"));
-    const status = last(rig, "t");
+    const status = lastStatus(rig, "t");
     const [spec] = rig.machine.launched;
     expect(status).toMatchObject({
       task_id: { value: "t" },
@@ -50,9 +50,9 @@ describe("a command task's updates", () => {
   });
 
   test("report the reason when the task exceeds its memory limit", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "oom"));
-    expect(last(rig, "t")).toMatchObject({
+    expect(lastStatus(rig, "t")).toMatchObject({
       state: "TASK_FAILED",
       source: "SOURCE_AGENT",
       reason: "REASON_CONTAINER_LIMITATION_MEMORY",
@@ -63,10 +63,10 @@ describe("a command task's updates", () => {
   test.each(["image-not-found", "unknown-user", "command-not-found", "launch-failed"])(
     "include the runtime's message when the launch fails with %s",
     async (code) => {
-      const rig = await started();
+      const rig = await startRig();
       await rig.run(runCommand("t", `fail:${code}`));
       expect(rig.master.states("t")).toEqual(["TASK_FAILED"]);
-      expect(last(rig, "t")).toMatchObject({
+      expect(lastStatus(rig, "t")).toMatchObject({
         source: "SOURCE_AGENT",
         reason: "REASON_CONTAINER_LAUNCH_FAILED",
         message: `Failed to launch container (${code}): scripted ${code}`,
@@ -75,17 +75,17 @@ describe("a command task's updates", () => {
   );
 
   test("reflect a single launch, however often the master sends the task", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "run"));
     await rig.run(runCommand("t", "run"));
     expect(rig.machine.launched).toHaveLength(1);
   });
 
   test("report the reason when the task exceeds its completion time", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "run", { max_completion_time: seconds(5) }));
     await rig.clock.advance(6_000);
-    expect(last(rig, "t")).toMatchObject({
+    expect(lastStatus(rig, "t")).toMatchObject({
       state: "TASK_FAILED",
       reason: "REASON_MAX_COMPLETION_TIME_REACHED",
     });
@@ -93,9 +93,9 @@ describe("a command task's updates", () => {
 });
 
 describe("the container spec", () => {
-  async function launchedSpec(more: Partial<TaskInfo>, runtime: "process" | "containerd" = "process") {
-    const rig = await started({ runtime });
-    await rig.run(runCommand("t", "run", more));
+  async function launchedSpec(overrides: Partial<TaskInfo>, runtime: "process" | "containerd" = "process") {
+    const rig = await startRig({ runtime });
+    await rig.run(runCommand("t", "run", overrides));
     return rig.machine.launched[0];
   }
 
@@ -133,9 +133,9 @@ describe("the container spec", () => {
   ])(
     "is not launched for a command that cannot be executed, which is TASK_ERROR: %#",
     async (command, said) => {
-      const rig = await started();
+      const rig = await startRig();
       await rig.run(runCommand("t", "run", { command }));
-      expect(last(rig, "t")).toMatchObject({
+      expect(lastStatus(rig, "t")).toMatchObject({
         state: "TASK_ERROR",
         reason: "REASON_TASK_INVALID",
         message: expect.stringContaining(said),
@@ -199,7 +199,7 @@ describe("the container spec", () => {
 describe("rejects an unsupported feature by name", () => {
   const image = { type: "DOCKER", docker: { image: "b:2" } } as const;
   const port = { host_port: 31_000, container_port: 80 };
-  const asks: readonly (readonly [string, Partial<TaskInfo>])[] = [
+  const requests: readonly (readonly [string, Partial<TaskInfo>])[] = [
     ["volumes", { container: { type: "MESOS", volumes: [{ mode: "RW", container_path: "/x" }] } }],
     ["port mappings", { container: { type: "MESOS", network_infos: [{ port_mappings: [port] }] } }],
     [
@@ -210,12 +210,12 @@ describe("rejects an unsupported feature by name", () => {
     ["gpus", { resources: [{ name: "gpus", type: "SCALAR", scalar: { value: 1 } }] }],
   ];
 
-  test.each(asks)("%s", async (word, more) => {
-    const rig = await started();
-    await rig.run(runCommand("t", "run", more));
+  test.each(requests)("%s", async (word, overrides) => {
+    const rig = await startRig();
+    await rig.run(runCommand("t", "run", overrides));
     expect(rig.machine.launched).toEqual([]);
     expect(rig.master.states("t")).toEqual(["TASK_ERROR"]);
-    expect(last(rig, "t")).toMatchObject({
+    expect(lastStatus(rig, "t")).toMatchObject({
       reason: "REASON_TASK_INVALID",
       message: expect.stringContaining(word),
     });
@@ -231,21 +231,21 @@ test("accepts empty feature requests and the host network", async () => {
     rlimit_info: { rlimits: [] },
   } as const;
   const gpus = { name: "gpus", type: "SCALAR", scalar: { value: 0 } } as const;
-  const rig = await started();
+  const rig = await startRig();
   await rig.run(runCommand("t", "run", { container, resources: [gpus] }));
   expect(rig.machine.launched).toHaveLength(1);
 });
 
 describe("killing", () => {
   test("sends SIGTERM, and SIGKILL only after the grace period", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "stubborn"));
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
     await rig.clock.advance(10_000);
     const [term, kill] = rig.machine.signals;
     expect([term?.signal, kill?.signal]).toEqual(["SIGTERM", "SIGKILL"]);
     expect((kill?.atMs ?? 0) - (term?.atMs ?? 0)).toBe(3_000);
-    expect(last(rig, "t")).toMatchObject({
+    expect(lastStatus(rig, "t")).toMatchObject({
       state: "TASK_KILLED",
       message: "Command terminated with signal Killed",
     });
@@ -259,9 +259,9 @@ describe("killing", () => {
       seconds(1),
       1_000,
     ],
-  ])("grace period: %s", async (_name, more, call, graceMs) => {
-    const rig = await started();
-    await rig.run(runCommand("t", "stubborn", more));
+  ])("grace period: %s", async (_name, overrides, call, graceMs) => {
+    const rig = await startRig();
+    await rig.run(runCommand("t", "stubborn", overrides));
     const killPolicy = call === undefined ? {} : { killPolicy: { grace_period: call } };
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t", ...killPolicy });
     await rig.clock.advance(10_000);
@@ -270,7 +270,7 @@ describe("killing", () => {
   });
 
   test("lets a second kill shorten the grace period but not extend it", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
     const kill = { kind: "kill", frameworkId: FRAMEWORK, taskId: "t" } as const;
     rig.master.send(kill);
@@ -287,7 +287,7 @@ describe("killing", () => {
     ["back", -3_600_000],
     ["ahead", 3_600_000],
   ])("keeps the grace period when the clock is set %s and the agent restarts", async (_way, aheadMs) => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "stubborn", { kill_policy: { grace_period: seconds(60) } }));
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
     await rig.clock.advance(1_000);
@@ -299,13 +299,13 @@ describe("killing", () => {
   });
 
   test("sends TASK_KILLING only to frameworks with the capability", async () => {
-    const rig = await started();
+    const rig = await startRig();
     const aware = { ...framework, capabilities: [{ type: "TASK_KILLING_STATE" }] } as const;
     await rig.run({ ...runCommand("aware", "run"), framework: aware });
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "aware" });
     await rig.clock.advance(100);
     expect(rig.master.states("aware").slice(2)).toEqual(["TASK_KILLING", "TASK_KILLED"]);
-    const plain = await started();
+    const plain = await startRig();
     await plain.run(runCommand("plain", "run"));
     plain.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "plain" });
     await plain.clock.advance(100);
@@ -313,17 +313,17 @@ describe("killing", () => {
   });
 
   test("never reports TASK_RUNNING for a task that is killed during launch", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "slow:1000"));
     rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
     await rig.clock.advance(2_000);
     expect(rig.master.states("t")).toEqual(["TASK_KILLED"]);
-    expect(last(rig, "t")?.reason).toBe("REASON_TASK_KILLED_DURING_LAUNCH");
+    expect(lastStatus(rig, "t")?.reason).toBe("REASON_TASK_KILLED_DURING_LAUNCH");
     expect(rig.machine.running()).toEqual([]);
   });
 
   test("kills a removed framework's tasks without sending updates", async () => {
-    const rig = await started();
+    const rig = await startRig();
     await rig.run(runCommand("t", "run"));
     const before = rig.master.statuses("t").length;
     rig.master.send({ kind: "shutdown-framework", frameworkId: FRAMEWORK });

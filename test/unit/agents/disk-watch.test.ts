@@ -4,7 +4,7 @@ import { Rig, runCommand } from "./rig/rig.ts";
 
 const MEBIBYTE = 1024 * 1024;
 const disk = { name: "disk", type: "SCALAR", scalar: { value: 10 } } as const;
-async function started(diskWatchMs?: number): Promise<Rig> {
+async function startRig(diskWatchMs?: number): Promise<Rig> {
   const rig = new Rig(diskWatchMs === undefined ? {} : { settings: { diskWatchMs } });
   await rig.startAgent();
   await rig.run(runCommand("within", "run", { resources: [{ ...disk, scalar: { value: 20 } }] }));
@@ -15,7 +15,7 @@ async function started(diskWatchMs?: number): Promise<Rig> {
 }
 
 test("fails a task that exceeds its disk allocation and leaves the others running", async () => {
-  const rig = await started(15_000);
+  const rig = await startRig(15_000);
   await rig.clock.advance(14_000);
   expect(rig.master.states("over")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
   await rig.clock.advance(2_000);
@@ -28,7 +28,7 @@ test("fails a task that exceeds its disk allocation and leaves the others runnin
 });
 
 test("does not enforce disk limits unless configured", async () => {
-  const rig = await started();
+  const rig = await startRig();
   await rig.clock.advance(60_000);
   expect(rig.master.states("over").at(-1)).toBe("TASK_RUNNING");
 });

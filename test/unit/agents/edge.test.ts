@@ -4,22 +4,22 @@ import { tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { detectedResources, detectMachine } from "../../../src/agents/edge/detect.ts";
-import { folderSandboxes } from "../../../src/agents/edge/sandboxes.ts";
+import { createHostSandboxes } from "../../../src/agents/edge/sandboxes.ts";
 
-const folders: string[] = [];
+const dirs: string[] = [];
 afterEach(async () => {
-  for (const folder of folders.splice(0)) await rm(folder, { recursive: true });
+  for (const dir of dirs.splice(0)) await rm(dir, { recursive: true });
 });
 
-async function workFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-sandboxes-"));
-  folders.push(folder);
-  return folder;
+async function workDir(): Promise<string> {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-sandboxes-"));
+  dirs.push(dir);
+  return dir;
 }
 
 test("creates a sandbox with its parents and points `latest` at the newest", async () => {
-  const work = await workFolder();
-  const sandboxes = folderSandboxes(work);
+  const work = await workDir();
+  const sandboxes = createHostSandboxes(work);
   const runs = join(work, "slaves/S0/frameworks/F/executors/E/runs");
   await mkdir(runs, { recursive: true });
   await writeFile(join(runs, "latest"), "no link");
@@ -33,8 +33,8 @@ test("creates a sandbox with its parents and points `latest` at the newest", asy
 });
 
 test("creates a shared sandbox for several containers concurrently", async () => {
-  const work = await workFolder();
-  const sandboxes = folderSandboxes(work);
+  const work = await workDir();
+  const sandboxes = createHostSandboxes(work);
   for (let round = 0; round < 20; round++) {
     const all = Array.from({ length: 8 }, () => sandboxes.create(`runs/${round}`, null));
     expect(new Set(await Promise.all(all))).toEqual(new Set([join(work, `runs/${round}`)]));
@@ -44,8 +44,8 @@ test("creates a shared sandbox for several containers concurrently", async () =>
 });
 
 test("removes a sandbox idempotently and rejects paths outside the work directory", async () => {
-  const work = await workFolder();
-  const sandboxes = folderSandboxes(work);
+  const work = await workDir();
+  const sandboxes = createHostSandboxes(work);
   const path = await sandboxes.create("a/runs/1", null);
   for (let i = 0; i < 2; i++) await sandboxes.remove("a/runs/1");
   await expect(lstat(path)).rejects.toThrow("ENOENT");
@@ -53,7 +53,7 @@ test("removes a sandbox idempotently and rejects paths outside the work director
 });
 
 test("offers memory minus the system's reserve, and Mesos' default port range", async () => {
-  const machine = await detectMachine(await workFolder());
+  const machine = await detectMachine(await workDir());
   const totalMb = Math.floor(totalmem() / 1024 / 1024);
   expect(machine.memMb).toBe(totalMb > 2048 ? totalMb - 1024 : Math.floor(totalMb / 2));
   expect(machine.cpus).toBeGreaterThanOrEqual(1);

@@ -9,10 +9,10 @@ import { decodeJson, decodeProtobuf } from "../../../src/contract/codec.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import { RecordDecoder } from "../../../src/contract/record-io.ts";
 import type { ExecutorEvent } from "../../../src/contract/types.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { executorInfo, FRAMEWORK, Rig, runInExecutor } from "./rig/rig.ts";
 
-const folder = new URL("../../recorded/executor/", import.meta.url);
+const dir = new URL("../../recorded/executor/", import.meta.url);
 
 interface Exchange {
   readonly request: RecordedRequest;
@@ -42,11 +42,11 @@ interface Step {
 }
 
 function recorded(name: string): Exchange {
-  return JSON.parse(readFileSync(new URL(name, folder), "utf8")) as Exchange;
+  return JSON.parse(readFileSync(new URL(name, dir), "utf8")) as Exchange;
 }
 
-function names(prefix: string): readonly string[] {
-  return readdirSync(folder).filter((name) => name.startsWith(prefix));
+function recordingNames(prefix: string): readonly string[] {
+  return readdirSync(dir).filter((name) => name.startsWith(prefix));
 }
 
 const open: AgentHttp[] = [];
@@ -56,9 +56,9 @@ afterEach(async () => {
   for (const http of open.splice(0)) await http.close();
 });
 
-async function served(rig: Rig): Promise<{ agent: Agent; port: number }> {
+async function serve(rig: Rig): Promise<{ agent: Agent; port: number }> {
   const agent = await rig.startAgent();
-  const options = { agent, version: "0.1.0", tracer: silentTracer, host: "127.0.0.1", port: 0 };
+  const options = { agent, version: "0.1.0", logger: silentLogger, host: "127.0.0.1", port: 0 };
   const http = await startAgentHttp({ ...options, workDirectory: "/nonexistent" });
   open.push(http);
   return { agent, port: http.port };
@@ -70,7 +70,7 @@ function bodyOf(call: RecordedRequest): Buffer {
   return Buffer.from(call.body === undefined ? "" : JSON.stringify(call.body));
 }
 
-function ask(port: number, call: RecordedRequest, body = bodyOf(call)): Promise<IncomingMessage> {
+function send(port: number, call: RecordedRequest, body = bodyOf(call)): Promise<IncomingMessage> {
   const { Host: _host, "Content-Length": _length, ...headers } = call.headers;
   return new Promise((resolve, reject) => {
     const { method, path } = call;
@@ -80,7 +80,7 @@ function ask(port: number, call: RecordedRequest, body = bodyOf(call)): Promise<
   });
 }
 
-async function textOf(response: IncomingMessage): Promise<string> {
+async function readText(response: IncomingMessage): Promise<string> {
   const pieces: Buffer[] = [];
   for await (const piece of response) pieces.push(piece as Buffer);
   return Buffer.concat(pieces).toString();
@@ -92,24 +92,24 @@ function call(body: unknown): RecordedRequest {
 }
 
 describe("responds to an invalid call as Mesos does", () => {
-  test.each(names("error-"))("%s", async (name) => {
-    const { port } = await served(new Rig());
+  test.each(recordingNames("error-"))("%s", async (name) => {
+    const { port } = await serve(new Rig());
     const exchange = recorded(name);
-    const response = await ask(port, exchange.request);
+    const response = await send(port, exchange.request);
     expect(response.statusCode).toBe(exchange.response.status);
     const { Date: _date, ...headers } = exchange.response.headers;
     const lowerCase = Object.entries(headers).map(([key, value]) => [key.toLowerCase(), value]);
-    expect(await textOf(response)).toBe(exchange.response.body_text);
+    expect(await readText(response)).toBe(exchange.response.body_text);
     expect(response.headers).toMatchObject(Object.fromEntries(lowerCase));
   });
 });
 
 test("rejects cross-origin browser requests on every path", async () => {
-  const { port } = await served(new Rig());
+  const { port } = await serve(new Rig());
   const foreign = { Origin: "http://evil.example", "Content-Type": "text/plain" };
   for (const path of ["/api/v1/executor", "/slave(1)/api/v1", "/files/read?path=x", "/health"]) {
-    const response = await ask(port, { method: "POST", path, headers: foreign, body: {} });
-    expect([response.statusCode, await textOf(response)], path).toEqual([
+    const response = await send(port, { method: "POST", path, headers: foreign, body: {} });
+    expect([response.statusCode, await readText(response)], path).toEqual([
       403,
       expect.stringContaining("--allowed-hosts evil.example"),
     ]);
@@ -117,15 +117,15 @@ test("rejects cross-origin browser requests on every path", async () => {
 });
 
 test("ignores an HTTP/2 upgrade and does not announce that the connection will close", async () => {
-  const { port } = await served(new Rig());
+  const { port } = await serve(new Rig());
   const headers = {
     Connection: "Upgrade, HTTP2-Settings",
     "HTTP2-Settings": "AAEAAEAAAAIAAAAB",
     Upgrade: "h2c",
   };
-  const response = await ask(port, { method: "GET", path: "/version", headers });
-  expect([response.statusCode, await textOf(response)]).toEqual([200, '{"version":"1.11.0"}']);
-  const next = await ask(port, { method: "GET", path: "/health", headers: {} });
+  const response = await send(port, { method: "GET", path: "/version", headers });
+  expect([response.statusCode, await readText(response)]).toEqual([200, '{"version":"1.11.0"}']);
+  const next = await send(port, { method: "GET", path: "/health", headers: {} });
   expect([next.statusCode, next.headers["keep-alive"]]).toEqual([200, undefined]);
 });
 
@@ -165,7 +165,7 @@ describe("replays a whole exchange as recorded from Mesos", () => {
   }
 
   /** Sends the master frame that makes the agent emit this event to the executor. */
-  function provoke(rig: Rig, event: ExecutorEvent, subscribed: ExecutorEvent): void {
+  function triggerEvent(rig: Rig, event: ExecutorEvent, subscribed: ExecutorEvent): void {
     const info = subscribed.subscribed ?? expect.fail("the exchange must start with SUBSCRIBED");
     const frameworkId = info.framework_info.id?.value ?? "";
     const executorId = info.executor_info.executor_id.value;
@@ -198,14 +198,14 @@ describe("replays a whole exchange as recorded from Mesos", () => {
   }
 
   // The task group exchange (LAUNCH_GROUP) is not replayed here.
-  test.each(names("exchange-").filter((name) => !name.includes("-grp")))("%s", async (name) => {
+  test.each(recordingNames("exchange-").filter((name) => !name.includes("-grp")))("%s", async (name) => {
     const steps = recorded(name).sequence;
     const events = steps.flatMap((step) => decoded(step) ?? []);
     const subscribed = events[0] ?? expect.fail();
     const rig = await rigFor(subscribed);
-    const { port } = await served(rig);
+    const { port } = await serve(rig);
     const firstLaunch = events.find(({ type }) => type === "LAUNCH") ?? expect.fail();
-    provoke(rig, firstLaunch, subscribed);
+    triggerEvent(rig, firstLaunch, subscribed);
     await rig.clock.advance(20);
     let stream: Events | null = null;
     for (const step of steps) {
@@ -213,7 +213,7 @@ describe("replays a whole exchange as recorded from Mesos", () => {
       const event = decoded(step);
       if (event !== null) {
         // The first launch was sent before the loop. The agent would ignore a duplicate anyway.
-        if (event !== firstLaunch) provoke(rig, event, subscribed);
+        if (event !== firstLaunch) triggerEvent(rig, event, subscribed);
         await rig.clock.advance(20);
         const bytes = (await stream?.next()) ?? expect.fail("an event before the subscription");
         const came = unwrap(
@@ -227,11 +227,11 @@ describe("replays a whole exchange as recorded from Mesos", () => {
         }
       }
       if (step.call !== undefined) {
-        const response = await ask(port, step.call);
+        const response = await send(port, step.call);
         expect(`HTTP/1.1 ${response.statusCode} ${response.statusMessage}`).toBe(step.response?.status);
         expect(response.headers["content-type"]).toBe(step.response?.headers["Content-Type"]);
         if (response.statusCode === 200) stream = new Events(response);
-        else expect(await textOf(response)).toBe("");
+        else expect(await readText(response)).toBe("");
         await rig.clock.advance(20);
       }
     }
@@ -252,16 +252,16 @@ describe("cases that the recordings do not cover", () => {
   const ids = { framework_id: { value: FRAMEWORK }, executor_id: { value: "e" } };
 
   test("accepts a heartbeat without looking up the executor", async () => {
-    const { port } = await served(new Rig());
-    expect((await ask(port, call({ ...ids, type: "HEARTBEAT" }))).statusCode).toBe(202);
+    const { port } = await serve(new Rig());
+    expect((await send(port, call({ ...ids, type: "HEARTBEAT" }))).statusCode).toBe(202);
   });
 
   test("responds with 403 to a call before the subscription", async () => {
     const rig = new Rig();
-    const { port } = await served(rig);
+    const { port } = await serve(rig);
     await rig.run(runInExecutor("t", executorInfo("e")));
-    const response = await ask(port, call({ ...ids, type: "MESSAGE", message: { data: "" } }));
-    expect([response.statusCode, await textOf(response)]).toEqual([403, "Executor is not subscribed"]);
+    const response = await send(port, call({ ...ids, type: "MESSAGE", message: { data: "" } }));
+    expect([response.statusCode, await readText(response)]).toEqual([403, "Executor is not subscribed"]);
   });
 
   test.each([
@@ -275,17 +275,17 @@ describe("cases that the recordings do not cover", () => {
       /ExecutorID in Call: e does not match ExecutorID in TaskStatus: x$/,
     ],
   ])("responds with 400 to an update with %j", async (fields, text) => {
-    const { port } = await served(new Rig());
+    const { port } = await serve(new Rig());
     const status = { task_id: { value: "t" }, uuid: "foRD7CJoQ2W992/drdrfXg==", ...fields };
-    const response = await ask(port, call({ ...ids, type: "UPDATE", update: { status } }));
+    const response = await send(port, call({ ...ids, type: "UPDATE", update: { status } }));
     expect(response.statusCode).toBe(400);
-    expect(await textOf(response)).toMatch(text);
+    expect(await readText(response)).toMatch(text);
   });
 
   test("responds with 413 and the limit's name to an oversized body, and keeps the connection usable", async () => {
-    const { port } = await served(new Rig());
-    const response = await ask(port, call({}), Buffer.alloc(REQUEST_BYTES_MAX + 1, " "));
-    expect([response.statusCode, await textOf(response)]).toEqual([
+    const { port } = await serve(new Rig());
+    const response = await send(port, call({}), Buffer.alloc(REQUEST_BYTES_MAX + 1, " "));
+    expect([response.statusCode, await readText(response)]).toEqual([
       413,
       expect.stringContaining("(REQUEST_BYTES_MAX)"),
     ]);
@@ -294,23 +294,23 @@ describe("cases that the recordings do not cover", () => {
 
   test("marks the executor as disconnected when its stream closes", async () => {
     const rig = new Rig();
-    const { agent, port } = await served(rig);
+    const { agent, port } = await serve(rig);
     await rig.run(runInExecutor("t", executorInfo("e")));
-    const response = await ask(port, call({ ...ids, type: "SUBSCRIBE", subscribe: {} }));
+    const response = await send(port, call({ ...ids, type: "SUBSCRIBE", subscribe: {} }));
     expect(agent.status().executors[0]?.connected).toBe(true);
     response.destroy();
     await expect.poll(() => agent.status().executors[0]?.connected).toBe(false);
   });
 
   test("serves health, version and state", async () => {
-    const { port } = await served(new Rig());
-    const get = (path: string) => ask(port, { method: "GET", path, headers: {} });
+    const { port } = await serve(new Rig());
+    const get = (path: string) => send(port, { method: "GET", path, headers: {} });
     const health = await get("/health");
     expect([health.statusCode, health.headers.connection]).toEqual([200, "keep-alive"]);
     health.resume();
     expect((await get("/slave(1)/health")).statusCode).toBe(200);
-    expect(JSON.parse(await textOf(await get("/version")))).toEqual({ version: "1.11.0" });
-    const state: unknown = JSON.parse(await textOf(await get("/tepui/v1/agent/state")));
+    expect(JSON.parse(await readText(await get("/version")))).toEqual({ version: "1.11.0" });
+    const state: unknown = JSON.parse(await readText(await get("/tepui/v1/agent/state")));
     expect(state).toMatchObject({ agentId: "cluster-S0", link: { registered: true }, tasks: [] });
     expect((await get("/nonexistent")).statusCode).toBe(404);
   });
@@ -323,9 +323,9 @@ describe("cases that the recordings do not cover", () => {
       { type: "GET_VERSION", get_version: { version_info: { version: "1.11.0", git_tag: "tepui-0.1.0" } } },
     ],
   ])("operator call %j", async (body, status, answer) => {
-    const { port } = await served(new Rig());
-    const response = await ask(port, { ...call(body), path: "/api/v1" });
+    const { port } = await serve(new Rig());
+    const response = await send(port, { ...call(body), path: "/api/v1" });
     expect(response.statusCode).toBe(status);
-    expect(JSON.parse(await textOf(response))).toEqual(answer);
+    expect(JSON.parse(await readText(response))).toEqual(answer);
   });
 });

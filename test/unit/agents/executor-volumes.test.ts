@@ -24,7 +24,7 @@ function use(id: string, containerPath = id): Resource {
   };
 }
 
-const folder = (id: string) => `volumes/roles/dev/${id}`;
+const dir = (id: string) => `volumes/roles/dev/${id}`;
 
 class World {
   readonly rig = new Rig();
@@ -70,7 +70,7 @@ class World {
   }
 }
 
-async function started(...volumes: readonly string[]): Promise<World> {
+async function startWorld(...volumes: readonly string[]): Promise<World> {
   const world = new World();
   await world.start();
   await world.tell(...volumes);
@@ -78,30 +78,30 @@ async function started(...volumes: readonly string[]): Promise<World> {
 }
 
 test("mounts the executor's and its first task's volumes, and releases the task's when it terminates", async () => {
-  const world = await started("own", "v1");
+  const world = await startWorld("own", "v1");
   await world.run("t1", [use("v1")]);
   const [spec] = world.rig.machine.launched;
   expect(spec?.volumes?.map(({ target }) => target)).toEqual(["own", "v1"]);
   await world.tell("own");
-  expect(world.rig.volumes.folders.has(folder("v1"))).toBe(true);
+  expect(world.rig.volumes.dirs.has(dir("v1"))).toBe(true);
   world.rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t1" });
   await world.rig.clock.advance(50);
-  expect([...world.rig.volumes.folders.keys()]).toEqual([folder("own")]);
+  expect([...world.rig.volumes.dirs.keys()]).toEqual([dir("own")]);
 });
 
 test("keeps a task's volume until the executor exits, even after the framework is removed", async () => {
-  const world = await started("own", "v1");
+  const world = await startWorld("own", "v1");
   await world.run("t1", [use("v1")]);
   world.rig.master.send({ kind: "shutdown-framework", frameworkId: FRAMEWORK });
   await world.tell();
-  expect([...world.rig.volumes.folders.keys()].sort()).toEqual([folder("own"), folder("v1")]);
+  expect([...world.rig.volumes.dirs.keys()].sort()).toEqual([dir("own"), dir("v1")]);
   await world.rig.clock.advance(60_000);
   expect(world.rig.machine.running()).toEqual([]);
-  expect(world.rig.volumes.folders.size).toBe(0);
+  expect(world.rig.volumes.dirs.size).toBe(0);
 });
 
 test("attaches a later task's volumes to a running executor before delivering the task", async () => {
-  const world = await started("own", "v1");
+  const world = await startWorld("own", "v1");
   await world.run("t1", []);
   await world.subscribe();
   await world.run("t2", [use("v1")]);
@@ -110,11 +110,11 @@ test("attaches a later task's volumes to a running executor before delivering th
 });
 
 test("delays the task until its volume is created", async () => {
-  const world = await started("own");
+  const world = await startWorld("own");
   await world.run("t1", []);
   await world.subscribe();
   let release: () => void = () => undefined;
-  world.rig.volumes.isFree = new Promise((resolve) => {
+  world.rig.volumes.gate = new Promise((resolve) => {
     release = resolve;
   });
   await world.tell("own", "v1");
@@ -126,12 +126,12 @@ test("delays the task until its volume is created", async () => {
 });
 
 test("fails the task, not the executor, if a volume cannot be attached or created", async () => {
-  const world = await started("own", "v1");
+  const world = await startWorld("own", "v1");
   await world.run("t1", []);
   await world.subscribe();
-  world.rig.machine.attachFault = "the disk is gone";
+  world.rig.machine.attachFailure = "the disk is gone";
   await world.run("t2", [use("v1")]);
-  world.rig.volumes.fault = "ENOSPC";
+  world.rig.volumes.failure = "ENOSPC";
   await world.tell("own", "v1", "v2");
   await world.run("t3", [use("v2")]);
   for (const [taskId, message] of [
@@ -149,7 +149,7 @@ test("fails the task, not the executor, if a volume cannot be attached or create
 });
 
 test("resumes the attachment after an agent restart", async () => {
-  const world = await started("own", "v1");
+  const world = await startWorld("own", "v1");
   await world.run("t1", []);
   await world.run("t2", [use("v1")]);
   expect(world.rig.machine.attached).toEqual([]);
@@ -161,7 +161,7 @@ test("resumes the attachment after an agent restart", async () => {
 });
 
 test("rejects a volume that conflicts with one in use, also in a running executor with an image", async () => {
-  const world = await started("own", "v1", "v2");
+  const world = await startWorld("own", "v1", "v2");
   await world.run("t1", [use("v1", "data")]);
   await world.run("t2", [use("v2", "data")]);
   await world.run("t3", [use("v2", "own/x")]);

@@ -253,14 +253,14 @@ describe("an executor's termination", () => {
     const { rig, executor } = await withExecutor();
     rig.machine.end(rig.machine.running()[0] ?? expect.fail(), 9 * 256);
     await rig.clock.advance(100);
-    const told = rig.master.frames.slice(-2);
-    expect(told[0]).toEqual({
+    const events = rig.master.frames.slice(-2);
+    expect(events[0]).toEqual({
       kind: "executor-exited",
       frameworkId: FRAMEWORK,
       executorId: EXECUTOR,
       waitStatus: 2304,
     });
-    expect(told[1]).toMatchObject({
+    expect(events[1]).toMatchObject({
       status: {
         state: "TASK_FAILED",
         message: "Executor terminated",

@@ -6,23 +6,23 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { sandboxShelf } from "../../../src/agents/edge/files.ts";
-import { filesRoute } from "../../../src/contract/file-answers.ts";
+import { sandboxFileSource } from "../../../src/agents/edge/files.ts";
+import { handleFilesRequest } from "../../../src/contract/file-answers.ts";
 import { readSandboxFile } from "../../../src/frameworks/sdk/index.ts";
 
 const RUN = "/frameworks/f/executors/e/runs/latest";
-let folder: string;
+let dir: string;
 let sandbox: string;
 let server: Server;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "files-"));
-  sandbox = join(folder, "slaves", "agent", RUN);
+  dir = await mkdtemp(join(tmpdir(), "files-"));
+  sandbox = join(dir, "slaves", "agent", RUN);
   await mkdir(sandbox, { recursive: true });
-  await writeFile(join(folder, "secret"), "secret");
+  await writeFile(join(dir, "secret"), "secret");
   server = createServer((request, response) => {
     const path = (request.url ?? "").split("?")[0] ?? "";
-    void filesRoute(sandboxShelf(folder), path, request, response);
+    void handleFilesRequest(sandboxFileSource(dir), path, request, response);
   });
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
 });
@@ -30,7 +30,7 @@ beforeEach(async () => {
 afterEach(async () => {
   server.closeAllConnections();
   await new Promise<void>((resolve) => void server.close(() => resolve()));
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 function agent(): string {
@@ -66,8 +66,8 @@ test("reads chunks as JSON by the real path, and returns the size for offset -1"
 test("accepts any valid task id in a path, also as a user would type it", async () => {
   const id = 'half-50% %2F?#&+ü "it\'s"';
   const run = `/frameworks/f/executors/${id}/runs/latest`;
-  await mkdir(join(folder, "slaves", "agent", run), { recursive: true });
-  await writeFile(join(folder, "slaves", "agent", run, "stdout"), "out");
+  await mkdir(join(dir, "slaves", "agent", run), { recursive: true });
+  await writeFile(join(dir, "slaves", "agent", run, "stdout"), "out");
   expect((await readSandboxFile({ agent: agent(), path: run }, "stdout")).toString()).toBe("out");
   expect((await get("/files/download", { path: `${run}/stdout` })).body).toBe("out");
   await mkdir(join(sandbox, "half-50%"));
@@ -79,8 +79,8 @@ test("accepts any valid task id in a path, also as a user would type it", async 
 test("follows symlinks within the sandboxes, but not those that lead outside or to special files", async () => {
   await writeFile(join(sandbox, "file"), "inside");
   await symlink(join(sandbox, "file"), join(sandbox, "in"));
-  await symlink(join(folder, "secret"), join(sandbox, "out"));
-  await symlink(folder, join(sandbox, "folder"));
+  await symlink(join(dir, "secret"), join(sandbox, "out"));
+  await symlink(dir, join(sandbox, "folder"));
   const download = (path: string) => get("/files/download", { path });
   expect(await download(join(sandbox, "in"))).toEqual({ status: 200, body: "inside" });
   expect(await download(sandbox)).toEqual({ status: 400, body: "Cannot download a directory.\n" });
@@ -88,13 +88,13 @@ test("follows symlinks within the sandboxes, but not those that lead outside or 
     expect((await download(join(sandbox, path))).status, path).toBe(404);
     expect((await download(`${RUN}/${path}`)).status, path).toBe(404);
   }
-  expect((await download(join(folder, "secret"))).status).toBe(404);
+  expect((await download(join(dir, "secret"))).status).toBe(404);
 });
 
 test("serves nothing outside the sandbox while a task swaps a directory for a symlink", async () => {
   await mkdir(join(sandbox, "real"));
   await writeFile(join(sandbox, "real", "secret"), "inside");
-  const swapping = spawn(process.execPath, ["-e", SWAP, sandbox, folder], { stdio: "inherit" });
+  const swapping = spawn(process.execPath, ["-e", SWAP, sandbox, dir], { stdio: "inherit" });
   try {
     const seen = new Set<string>();
     while (!seen.has("inside") || seen.size < 2 || swapping.exitCode === null) {

@@ -1,7 +1,7 @@
 // Fetching URIs before a launch: status updates, kills and agent restarts.
 import { expect, test } from "vitest";
 import { FETCHES_IN_FLIGHT_MAX } from "../../../src/agents/fetcher/limits.ts";
-import type { FetchOrder } from "../../../src/agents/ports.ts";
+import type { FetchRequest } from "../../../src/agents/ports.ts";
 import type { RunTask } from "../../../src/contract/agent-protocol.ts";
 import { executorInfo, FRAMEWORK, Rig, runCommand, runInExecutor } from "./rig/rig.ts";
 
@@ -14,10 +14,10 @@ const kinds: readonly (readonly [string, () => RunTask])[] = [
 
 /** A fetcher that finishes only when the test completes it or the agent aborts it. */
 class HeldFetches {
-  readonly orders: FetchOrder[] = [];
+  readonly orders: FetchRequest[] = [];
   #finish: (() => void)[] = [];
 
-  fetch = (order: FetchOrder, signal: AbortSignal): Promise<void> => {
+  fetch = (order: FetchRequest, signal: AbortSignal): Promise<void> => {
     this.orders.push(order);
     return new Promise((resolve, reject) => {
       this.#finish.push(resolve);
@@ -109,7 +109,7 @@ test("does not run the task again from a copy of the work directory on another m
   await rig.startAgent();
   await rig.run(runCommand("t", "", { command }));
   rig.kill();
-  rig.moveTo({ place: place("b") });
+  rig.reconfigure({ place: place("b") });
   await rig.startAgent();
   await rig.clock.advance(100);
   expect(rig.master.states("t")).toEqual(["TASK_DROPPED"]);

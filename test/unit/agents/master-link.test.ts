@@ -122,7 +122,7 @@ test("registers only after the frames of older connections are durable, and incl
   const rig = new Rig({ masters });
   await rig.startAgent();
   let free = () => {};
-  rig.disk.isFree = new Promise((resolve) => {
+  rig.disk.gate = new Promise((resolve) => {
     free = resolve;
   });
   for (const taskId of ["first", "second"]) rig.master.send(runCommand(taskId, "run"));
@@ -140,7 +140,7 @@ test("does not send a stale registration to the next master", async () => {
   const rig = new Rig({ masters });
   await rig.startAgent();
   let free = () => {};
-  rig.disk.isFree = new Promise((resolve) => {
+  rig.disk.gate = new Promise((resolve) => {
     free = resolve;
   });
   rig.master.send(runCommand("t", "run"));
@@ -206,7 +206,7 @@ test("kills every task, discards its id and exits when the master shuts it down"
   rig.master.send({ kind: "shutdown", message: "you are gone" });
   await rig.clock.advance(5_000);
   expect(rig.machine.running()).toEqual([]);
-  expect(rig.ends).toEqual([{ reason: "you are gone", failed: false }]);
+  expect(rig.exits).toEqual([{ reason: "you are gone", failed: false }]);
   await rig.startAgent();
   expect(registrations(rig).at(-1)?.agentId).toBeUndefined();
 });
@@ -225,7 +225,7 @@ test.each([
   rig.master.onRegister = (_frame, reply) => reply(answer);
   await rig.startAgent();
   await rig.clock.advance(60_000);
-  expect(rig.ends).toMatchObject([{ failed: false, refused: true }]);
+  expect(rig.exits).toMatchObject([{ failed: false, refused: true }]);
   expect(rig.machine.running()).toHaveLength(1);
   rig.master.onRegister = onRegister;
   await rig.startAgent();
@@ -242,7 +242,7 @@ test("keeps retrying after a rejection if it has registered before", async () =>
     reply({ kind: "redirect", leader: null, reason: "no room", refused: true });
   rig.master.breakConnection();
   await rig.clock.advance(60_000);
-  expect(rig.ends).toEqual([]);
+  expect(rig.exits).toEqual([]);
   expect(registrations(rig).length).toBeGreaterThan(5);
 });
 
@@ -281,9 +281,9 @@ test("reports that its work directory was moved until it has registered on the n
   const on = (machineId: string, bootId: string) => ({ settings: { place: { machineId, bootId } } });
   const rig = new Rig(on("a", "1"));
   await rig.startAgent();
-  rig.moveTo(on("a", "2").settings);
+  rig.reconfigure(on("a", "2").settings);
   await rig.startAgent();
-  rig.moveTo(on("b", "3").settings);
+  rig.reconfigure(on("b", "3").settings);
   await rig.startAgent();
   await rig.startAgent();
   expect(registrations(rig).map(({ moved }) => moved)).toEqual([undefined, undefined, true, undefined]);
@@ -294,7 +294,7 @@ test("exits as rejected if the master responds to its registration with a shutdo
   rig.master.onRegister = (_frame, reply) => reply({ kind: "shutdown", message: "you are gone" });
   await rig.startAgent();
   await rig.clock.advance(5_000);
-  expect(rig.ends).toEqual([{ reason: "you are gone", failed: false, refused: true }]);
+  expect(rig.exits).toEqual([{ reason: "you are gone", failed: false, refused: true }]);
 });
 
 test("kills its tasks, reports their terminal states, then unregisters on an operator's shutdown", async () => {

@@ -4,8 +4,8 @@ import type { ExecutorStream } from "../../../src/agents/agent-types.ts";
 import { startAgentHttp } from "../../../src/agents/edge/http.ts";
 import { uuidBytes } from "../../../src/agents/statuses.ts";
 import type { ExecutorCall, TaskState } from "../../../src/contract/types.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
-import { ask, call } from "../api/support/client.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
+import { call, sendRequest } from "../api/support/client.ts";
 import { executorInfo, FRAMEWORK, Rig, runInExecutor } from "./rig/rig.ts";
 
 const SILENT: ExecutorStream = { id: "stream-1", send: () => undefined, close: () => undefined };
@@ -17,13 +17,13 @@ test("reports tasks, resource usage and message counts in both formats", async (
   const options = {
     agent,
     version: "0.1.0",
-    tracer: silentTracer,
+    logger: silentLogger,
     host: "127.0.0.1",
     port: 0,
     workDirectory: "/tmp",
   };
   const http = await startAgentHttp(options);
-  const read = async (path: string) => (await ask(http.port, { path })).text;
+  const read = async (path: string) => (await sendRequest(http.port, { path })).text;
   const snapshot = async () => JSON.parse(await read("/metrics/snapshot?timeout=5secs"));
   const says = (call: Partial<ExecutorCall>) =>
     agent.executors.call({ ...FROM, ...call } as ExecutorCall, null);
@@ -68,7 +68,7 @@ test("reports tasks, resource usage and message counts in both formats", async (
       "slave/invalid_framework_messages": 1,
     });
     expect(await read("/metrics")).toContain('\ntepui_agent_tasks_ended_total{state="finished"} 1\n');
-    expect((await ask(http.port, { path: "/metrics/snapshot?timeout=soon" })).status).toBe(400);
+    expect((await sendRequest(http.port, { path: "/metrics/snapshot?timeout=soon" })).status).toBe(400);
     await call(http.port, "/api/v1", { type: "GET_HEALTH" });
     const timed = 'tepui_call_duration_seconds_count{api="operator",call="GET_HEALTH"} 1\n';
     expect(await read("/metrics")).toContain(timed);

@@ -6,8 +6,8 @@ import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { namesOf, recordingOf } from "../../conformance/recorded/recordings.ts";
 import { withoutLength } from "../../conformance/recorded/target.ts";
-import { type Asked, askForHead } from "../api/support/client.ts";
-import { mutant } from "../api/support/mutants.ts";
+import { requestHead, type TestRequest } from "../api/support/client.ts";
+import { mutateRequest } from "../api/support/mutants.ts";
 import { Rig } from "./rig/rig.ts";
 
 const MUTANTS = Number(process.env.TEPUI_MUTANTS ?? 8);
@@ -17,7 +17,7 @@ const recordings = ["agent", "executor"]
   .map(recordingOf)
   .filter(({ request }) => request !== undefined);
 
-function requestsTo(path: string, type: string | null): readonly Asked[] {
+function requestsTo(path: string, type: string | null): readonly TestRequest[] {
   const sent = recordings
     .filter(
       ({ request: { path: to, body } }) =>
@@ -42,23 +42,23 @@ const rows = [
 
 // One agent per call, because a call might otherwise wait for a container that another call launched.
 test.each(rows)("%s %s", async (path, type) => {
-  const faults: string[] = [];
-  const error = (event: string, facts: object = {}) => void faults.push(`${event} ${JSON.stringify(facts)}`);
+  const errors: string[] = [];
+  const error = (event: string, facts: object = {}) => void errors.push(`${event} ${JSON.stringify(facts)}`);
   const silent = () => undefined;
-  const tracer = { debug: silent, info: silent, warn: silent, error };
+  const logger = { debug: silent, info: silent, warn: silent, error };
   const agent = await new Rig().startAgent();
-  const options = { agent, version: "0.1.0", tracer, host: "127.0.0.1", port: 0 };
+  const options = { agent, version: "0.1.0", logger, host: "127.0.0.1", port: 0 };
   const http = await startAgentHttp({ ...options, workDirectory: "/nonexistent" });
   const random = seededRandom(`${path} ${type}`);
   const requests = requestsTo(path, type);
   for (let i = 0; i < MUTANTS; i++) {
-    const asked = mutant(random, requests[i % requests.length] ?? {});
-    const { status, said, close } = await askForHead(http.port, asked);
+    const asked = mutateRequest(random, requests[i % requests.length] ?? {});
+    const { status, text: said, close } = await requestHead(http.port, asked);
     const about = `${JSON.stringify(asked)}: ${status} ${said}`;
     if (status !== 501) expect(status, about).toBeLessThan(500);
     if (status >= 400 && status !== 404 && status !== 501) expect(said, about).not.toBe("");
     close();
   }
-  expect(faults).toEqual([]);
+  expect(errors).toEqual([]);
   await http.close();
 });

@@ -6,15 +6,15 @@ import type { AddressInfo, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { type AgentHttpOptions, apiOf } from "../../../src/agents/edge/api.ts";
+import { type AgentHttpOptions, createAgentApi } from "../../../src/agents/edge/api.ts";
 import { type Endpoint, serveCall } from "../../../src/agents/edge/calls.ts";
 import { type AgentHttp, startAgentHttp } from "../../../src/agents/edge/http.ts";
 import { operatorEndpoint } from "../../../src/agents/edge/operator-calls.ts";
-import { EXECUTORS_REMEMBERED_MAX, FRAMEWORKS_REMEMBERED_MAX } from "../../../src/agents/limits.ts";
+import { AGENT_COMPLETED_EXECUTORS_MAX, AGENT_COMPLETED_FRAMEWORKS_MAX } from "../../../src/agents/limits.ts";
 import { History } from "../../../src/agents/views/history.ts";
 import { AGENT_CALLS, type AgentCallName } from "../../../src/contract/agent-calls.ts";
 import { decodeJson } from "../../../src/contract/codec.ts";
-import { newHttpServer } from "../../../src/contract/http-server.ts";
+import { createHttpServer } from "../../../src/contract/http-server.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import { encodeRecord } from "../../../src/contract/record-io.ts";
 import {
@@ -23,8 +23,8 @@ import {
   type AgentResponse,
   enumNumbers,
 } from "../../../src/contract/types.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
-import { ask, call, RecordStream } from "../api/support/client.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
+import { call, RecordStream, sendRequest } from "../api/support/client.ts";
 import {
   commandTask,
   executorInfo,
@@ -36,20 +36,20 @@ import {
   seconds,
 } from "./rig/rig.ts";
 
-const closing: (() => Promise<unknown>)[] = [];
+const cleanups: (() => Promise<unknown>)[] = [];
 afterEach(async () => {
-  for (const close of closing.splice(0)) await close();
+  for (const close of cleanups.splice(0)) await close();
 });
 
-async function served(rig: Rig, more: Partial<AgentHttpOptions> = {}): Promise<AgentHttp> {
+async function serve(rig: Rig, overrides: Partial<AgentHttpOptions> = {}): Promise<AgentHttp> {
   const agent = await rig.startAgent();
-  const options = { agent, version: "0.1.0", tracer: silentTracer, host: "127.0.0.1", port: 0, ...more };
+  const options = { agent, version: "0.1.0", logger: silentLogger, host: "127.0.0.1", port: 0, ...overrides };
   const http = await startAgentHttp({ ...options, workDirectory: "/nonexistent" });
-  closing.push(() => http.close());
+  cleanups.push(() => http.close());
   return http;
 }
 
-async function asked(port: number, type: AgentCallType): Promise<AgentResponse> {
+async function callAgent(port: number, type: AgentCallType): Promise<AgentResponse> {
   return JSON.parse((await call(port, "/api/v1", { type })).text) as AgentResponse;
 }
 
@@ -66,34 +66,34 @@ test("lists every Mesos agent call in the table exactly once", () => {
 
 test("returns a custom executor as its framework described it", async () => {
   const rig = new Rig();
-  const { port } = await served(rig);
+  const { port } = await serve(rig);
   const [recorded] = recordedBody("get-executors-custom").get_executors.executors;
   const { framework_id, ...info } = recorded.executor_info;
   const decoded = decodeJson(messageTypes.ExecutorInfo, JSON.stringify(info));
   await rig.run(runInExecutor("t", decoded.ok ? decoded.value : expect.fail(decoded.error)));
-  const [shown] = (await asked(port, "GET_EXECUTORS")).get_executors?.executors ?? [];
+  const [shown] = (await callAgent(port, "GET_EXECUTORS")).get_executors?.executors ?? [];
   expect(shown?.executor_info).toEqual({ ...info, framework_id: { value: FRAMEWORK } });
   expect(framework_id).toBeDefined();
 });
 
 test("reports a drain's start time and maximum grace period", async () => {
   const rig = new Rig();
-  const { port } = await served(rig);
+  const { port } = await serve(rig);
   const { agent_info: _info, ...recorded } = recordedBody("get-agent-draining").get_agent;
   const since = BigInt(rig.clock.wallMs()) * 1_000_000n;
   rig.master.send({ kind: "drain", order: { maxGracePeriod: seconds(2.5), markGone: false } });
   await rig.clock.advance(20);
   rig.master.send({ kind: "drain", order: { maxGracePeriod: seconds(2.5), markGone: false } });
   await rig.clock.advance(20);
-  const { agent_info: _ours, ...drains } = (await asked(port, "GET_AGENT")).get_agent ?? {};
+  const { agent_info: _ours, ...drains } = (await callAgent(port, "GET_AGENT")).get_agent ?? {};
   const began = { nanoseconds: Number(since + 1_000_000n) };
   expect(drains).toEqual({ ...recorded, estimated_drain_start_time: began });
 });
 
 test("lists no resource providers and rejects adding one", async () => {
-  const { port } = await served(new Rig());
+  const { port } = await serve(new Rig());
   const info = { type: "org.apache.mesos.rp.local.storage", name: "disks" };
-  const answers: readonly (readonly [AgentCall, number, string])[] = [
+  const responses: readonly (readonly [AgentCall, number, string])[] = [
     [
       { type: "GET_RESOURCE_PROVIDERS" },
       200,
@@ -111,19 +111,19 @@ test("lists no resource providers and rejects adding one", async () => {
       "",
     ],
   ];
-  for (const [body, status, words] of answers) {
-    const answer = await call(port, "/api/v1", body);
-    expect([body.type, answer.status]).toEqual([body.type, status]);
-    expect(answer.text).toContain(words);
+  for (const [body, status, words] of responses) {
+    const response = await call(port, "/api/v1", body);
+    expect([body.type, response.status]).toEqual([body.type, status]);
+    expect(response.text).toContain(words);
   }
 });
 
 test("serves the agent's log file, if it has one, like a sandbox file", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-log-"));
-  closing.push(() => rm(folder, { recursive: true }));
-  const logFile = join(folder, "agent.log");
-  const { port } = await served(new Rig(), { logFile });
-  const get = async (path: string) => (await ask(port, { path })).text;
+  const dir = await mkdtemp(join(tmpdir(), "tepui-log-"));
+  cleanups.push(() => rm(dir, { recursive: true }));
+  const logFile = join(dir, "agent.log");
+  const { port } = await serve(new Rig(), { logFile });
+  const get = async (path: string) => (await sendRequest(port, { path })).text;
   const readFile = { type: "READ_FILE", read_file: { path: "/slave/log", offset: 6, length: 3 } };
   expect((await call(port, "/api/v1", readFile)).status).toBe(404);
   await writeFile(logFile, "first line");
@@ -134,18 +134,21 @@ test("serves the agent's log file, if it has one, like a sandbox file", async ()
   expect(await get("/files/download?path=/slave/log")).toBe("first line");
   expect(JSON.parse(await get("/files/read?path=/slave/log&offset=-1"))).toEqual({ data: "", offset: 10 });
   expect(JSON.parse(await get("/files/debug"))).toEqual({ "/slave/log": logFile });
-  const without = await served(new Rig());
-  expect((await ask(without.port, { path: "/files/download?path=/slave/log" })).status).toBe(404);
+  const without = await serve(new Rig());
+  expect((await sendRequest(without.port, { path: "/files/download?path=/slave/log" })).status).toBe(404);
 });
 
 test("does not report containers during recovery", async () => {
   const rig = new Rig();
   const agent = rig.newAgent();
-  const options = { agent, version: "0.1.0", tracer: silentTracer, host: "127.0.0.1", port: 0 };
+  const options = { agent, version: "0.1.0", logger: silentLogger, host: "127.0.0.1", port: 0 };
   const http = await startAgentHttp({ ...options, workDirectory: "/nonexistent" });
-  closing.push(() => http.close());
+  cleanups.push(() => http.close());
   const statuses = async () => {
-    const asks = [call(http.port, "/api/v1", { type: "GET_TASKS" }), ask(http.port, { path: "/state" })];
+    const asks = [
+      call(http.port, "/api/v1", { type: "GET_TASKS" }),
+      sendRequest(http.port, { path: "/state" }),
+    ];
     return (await Promise.all(asks)).map(({ status }) => status);
   };
   expect(await statuses()).toEqual([503, 503]);
@@ -158,13 +161,13 @@ test("does not report containers during recovery", async () => {
 
 test("lists a pod's tasks under its executor, and their containers on request", async () => {
   const rig = new Rig();
-  const { port } = await served(rig);
+  const { port } = await serve(rig);
   const tasks = [commandTask("a", "run"), commandTask("b", "exit:0:1000"), commandTask("c", "run")];
   const executor = { ...executorInfo("pod"), type: "DEFAULT", resources: [] } as const;
   const { command: _none, ...pod } = executor;
   rig.master.send({ kind: "run-group", framework, executor: pod, tasks });
   await rig.clock.advance(2_000);
-  const { frameworks } = JSON.parse((await ask(port, { path: "/state" })).text);
+  const { frameworks } = JSON.parse((await sendRequest(port, { path: "/state" })).text);
   const [shown] = frameworks[0].executors;
   const ids = (list: readonly { readonly id: string }[]) => list.map(({ id }) => id);
   expect([shown.id, ids(shown.tasks), ids(shown.completed_tasks)]).toEqual(["pod", ["a", "c"], ["b"]]);
@@ -188,9 +191,9 @@ test("lists a pod's tasks under its executor, and their containers on request", 
 describe("completed objects", () => {
   test("moves a task from queued to launched, and to completed when its terminal update is acknowledged", async () => {
     const rig = new Rig();
-    const { port } = await served(rig);
+    const { port } = await serve(rig);
     const lists = async () => {
-      const { get_tasks } = await asked(port, "GET_TASKS");
+      const { get_tasks } = await callAgent(port, "GET_TASKS");
       return Object.entries(get_tasks ?? {}).flatMap(([list, tasks]) => (tasks.length > 0 ? [list] : []));
     };
     rig.master.acknowledges = false;
@@ -202,7 +205,7 @@ describe("completed objects", () => {
     expect(await lists()).toEqual(["queued_tasks", "terminated_tasks"]);
     rig.master.acknowledges = true;
     await rig.clock.advance(60_000);
-    const { get_state } = await asked(port, "GET_STATE");
+    const { get_state } = await callAgent(port, "GET_STATE");
     const [task] = get_state?.get_tasks?.completed_tasks ?? [];
     expect(task).toMatchObject({
       task_id: { value: "c" },
@@ -218,39 +221,39 @@ describe("completed objects", () => {
 
   test("lists a framework without tasks as completed, and keeps its history when it returns", async () => {
     const rig = new Rig();
-    const { port } = await served(rig);
+    const { port } = await serve(rig);
     const frameworks = async () => {
       const { frameworks = [], completed_frameworks = [] } =
-        (await asked(port, "GET_FRAMEWORKS")).get_frameworks ?? {};
+        (await callAgent(port, "GET_FRAMEWORKS")).get_frameworks ?? {};
       return [frameworks.length, completed_frameworks.length];
     };
     await rig.run(runCommand("one", "exit:0"));
     expect(await frameworks()).toEqual([0, 1]);
     await rig.run(runCommand("two", "run"));
     expect(await frameworks()).toEqual([1, 0]);
-    const { executors, completed_executors } = (await asked(port, "GET_EXECUTORS")).get_executors ?? {};
+    const { executors, completed_executors } = (await callAgent(port, "GET_EXECUTORS")).get_executors ?? {};
     expect(executors?.map(({ executor_info }) => executor_info.executor_id.value)).toEqual(["two"]);
     expect(completed_executors?.map(({ executor_info }) => executor_info.executor_id.value)).toEqual(["one"]);
   });
 
   test("evicts the oldest entries at the limits", async () => {
     const rig = new Rig();
-    const { facts } = await rig.startAgent();
+    const { state: facts } = await rig.startAgent();
     await rig.run(runCommand("t", "run"));
     const [container = expect.fail()] = facts.containers.values();
-    const kept = new Set<string>();
+    const retained = new Set<string>();
     const history = new History((key, record) =>
-      record === null ? expect(kept.delete(key)).toBe(true) : kept.add(key),
+      record === null ? expect(retained.delete(key)).toBe(true) : retained.add(key),
     );
-    for (let i = 0; i <= EXECUTORS_REMEMBERED_MAX; i++)
-      history.containerEnded({ ...container, executorId: `t${i}` });
+    for (let i = 0; i <= AGENT_COMPLETED_EXECUTORS_MAX; i++)
+      history.addExecutor({ ...container, executorId: `t${i}` });
     const names = history.executorsOf(FRAMEWORK).map(({ info }) => info.executor_id.value);
-    expect([names.length, names[0]]).toEqual([EXECUTORS_REMEMBERED_MAX, "t1"]);
-    history.frameworkEnded(FRAMEWORK, framework);
-    for (let i = 0; i < FRAMEWORKS_REMEMBERED_MAX; i++) history.frameworkEnded(`other-${i}`, framework);
-    expect(history.frameworks()).toHaveLength(FRAMEWORKS_REMEMBERED_MAX);
+    expect([names.length, names[0]]).toEqual([AGENT_COMPLETED_EXECUTORS_MAX, "t1"]);
+    history.addFramework(FRAMEWORK, framework);
+    for (let i = 0; i < AGENT_COMPLETED_FRAMEWORKS_MAX; i++) history.addFramework(`other-${i}`, framework);
+    expect(history.frameworks()).toHaveLength(AGENT_COMPLETED_FRAMEWORKS_MAX);
     expect(history.executorsOf(FRAMEWORK)).toEqual([]);
-    expect(kept.size).toBe(FRAMEWORKS_REMEMBERED_MAX);
+    expect(retained.size).toBe(AGENT_COMPLETED_FRAMEWORKS_MAX);
   });
 });
 
@@ -259,8 +262,8 @@ test("survive an agent crash", async () => {
   const before = await rig.startAgent();
   await rig.run(runCommand("t", "exit:0", { kill_policy: { grace_period: seconds(1) } }));
   await rig.run(runCommand("u", "exit:1"));
-  const { history } = (await rig.startAgent()).facts;
-  expect(history.frameworks()).toEqual(before.facts.history.frameworks());
+  const { history } = (await rig.startAgent()).state;
+  expect(history.frameworks()).toEqual(before.state.history.frameworks());
   const [past] = history.frameworks();
   expect(past?.info.name).toBe(framework.name);
   expect(past?.executors.map(({ tasks }) => tasks)).toMatchObject([
@@ -280,7 +283,7 @@ describe("streaming calls", () => {
         for await (const next of following) ids.push(next.attach_container_input?.container_id?.value);
         return { status: 200, text: ids.join() };
       },
-      ATTACH_CONTAINER_OUTPUT: async (_api, { stream, over }) => {
+      ATTACH_CONTAINER_OUTPUT: async (_api, { stream, closed: over }) => {
         const output = stream(messageTypes.AgentProcessIO);
         output.send({ type: "DATA" });
         await new Promise((resolve) => over.addEventListener("abort", resolve));
@@ -293,18 +296,18 @@ describe("streaming calls", () => {
   async function echoPort(): Promise<number> {
     const lasting = new WeakSet<Socket>();
     const agent = await new Rig().startAgent();
-    const options = { agent, version: "", tracer: silentTracer, host: "", port: 0, workDirectory: "" };
-    const api = apiOf(options, ({ socket }) => void lasting.add(socket));
-    const server = newHttpServer(
+    const options = { agent, version: "", logger: silentLogger, host: "", port: 0, workDirectory: "" };
+    const api = createAgentApi(options, ({ socket }) => void lasting.add(socket));
+    const server = createHttpServer(
       {
         timeoutMs: 100,
         connections: { name: "CONNECTIONS_MAX", max: 10 },
-        lasts: (socket) => lasting.has(socket),
+        isLongLived: (socket) => lasting.has(socket),
       },
       (incoming, response) => void serveCall(echo, api, incoming, response),
     );
     await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
-    closing.push(async () => {
+    cleanups.push(async () => {
       server.closeAllConnections();
       server.close();
     });
@@ -325,12 +328,12 @@ describe("streaming calls", () => {
     sent.write(input("a"));
     await new Promise((resolve) => setTimeout(resolve, 300));
     sent.write(input("b"));
-    const answered = new Promise<string>((resolve, reject) => {
+    const responded = new Promise<string>((resolve, reject) => {
       sent.once("error", reject);
       sent.once("response", (response) => response.setEncoding("utf8").once("data", resolve));
     });
     sent.end();
-    expect(await answered).toBe("a,b");
+    expect(await responded).toBe("a,b");
   });
 
   test("are not interchangeable with non-streaming calls", async () => {
@@ -354,7 +357,7 @@ describe("streaming calls", () => {
       const asks = { ...headers, Accept: accept, "Message-Accept": "application/json" };
       const options = { method: "POST", path: "/api/v1", headers: asks, body: JSON.stringify(body) };
       const output = await RecordStream.open(port, options);
-      expect(output.answer.headers["content-type"]).toBe(type);
+      expect(output.head.headers["content-type"]).toBe(type);
       expect(await output.next()).toEqual({ type: "DATA" });
       output.close();
     }
@@ -362,11 +365,11 @@ describe("streaming calls", () => {
 });
 
 test("routes a path to the longest matching prefix, also under the agent's process name", async () => {
-  const { port } = await served(new Rig());
+  const { port } = await serve(new Rig());
   for (const path of ["/health/x", "/slave(1)/health", "/slave%281%29/state/", "/slave(1)/flags/of?x=/no"]) {
-    expect((await ask(port, { path })).status, path).toBe(200);
+    expect((await sendRequest(port, { path })).status, path).toBe(200);
   }
   expect((await call(port, "/slave(1)/api/v1/state", { type: "GET_HEALTH" })).text).toContain("GET_HEALTH");
   for (const path of ["/", "/healthy", "/slave(1)", "/state.json"])
-    expect((await ask(port, { path })).status).toBe(404);
+    expect((await sendRequest(port, { path })).status).toBe(404);
 });

@@ -8,14 +8,14 @@ import { fc } from "../../support/seeded.ts";
 import { FRAMEWORK, framework, Rig, runCommand, seconds } from "./rig/rig.ts";
 import { containerId } from "./rig/scripted-runtime.ts";
 
-async function restarted(rig: Rig, downMs = 1_000): Promise<void> {
+async function restartAgent(rig: Rig, downMs = 1_000): Promise<void> {
   rig.kill();
   await rig.clock.advance(downMs);
   await rig.startAgent();
   await rig.clock.advance(100);
 }
 
-function last(rig: Rig, taskId: string) {
+function lastStatus(rig: Rig, taskId: string) {
   return rig.master.statuses(taskId).at(-1);
 }
 
@@ -23,18 +23,21 @@ test("keeps monitoring a task that is still running", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "exit:4:60000"));
-  await restarted(rig);
+  await restartAgent(rig);
   expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
   await rig.clock.advance(60_000);
-  expect(last(rig, "t")).toMatchObject({ state: "TASK_FAILED", message: "Command exited with status 4" });
+  expect(lastStatus(rig, "t")).toMatchObject({
+    state: "TASK_FAILED",
+    message: "Command exited with status 4",
+  });
 });
 
 test("reports the real exit code of a task that exited while the agent was down", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", "exit:0:500"));
-  await restarted(rig);
-  expect(last(rig, "t")).toMatchObject({ state: "TASK_FINISHED", source: "SOURCE_EXECUTOR" });
+  await restartAgent(rig);
+  expect(lastStatus(rig, "t")).toMatchObject({ state: "TASK_FINISHED", source: "SOURCE_EXECUTOR" });
 });
 
 test("terminates a task that was killed during launch, even if its container is gone after a restart", async () => {
@@ -46,7 +49,7 @@ test("terminates a task that was killed during launch, even if its container is 
   expect(rig.machine.signals).toMatchObject([{ signal: "SIGKILL" }]);
   rig.kill();
   rig.machine.forgetAll();
-  await restarted(rig);
+  await restartAgent(rig);
   expect(rig.master.states("t")).toEqual(["TASK_KILLED"]);
 });
 
@@ -54,7 +57,7 @@ test("also recovers tasks of a framework without checkpointing", async () => {
   const rig = new Rig();
   await rig.startAgent();
   await rig.run({ ...runCommand("t", "run"), framework: { ...framework, checkpoint: false } });
-  await restarted(rig);
+  await restartAgent(rig);
   expect(rig.machine.running()).toHaveLength(1);
 });
 
@@ -65,7 +68,7 @@ test("reports a task with an unknown exit status as failed, not killed", async (
   const [id = expect.fail()] = rig.machine.running();
   rig.machine.end(id, 9, { isUnseen: true });
   await rig.clock.advance(100);
-  expect(last(rig, "t")).toMatchObject({
+  expect(lastStatus(rig, "t")).toMatchObject({
     state: "TASK_FAILED",
     message: "The container terminated without an exit status",
   });
@@ -77,8 +80,8 @@ test("fails a task whose container has disappeared", async () => {
   await rig.run(runCommand("t", "run"));
   rig.kill();
   rig.machine.forgetAll();
-  await restarted(rig);
-  expect(last(rig, "t")).toMatchObject({
+  await restartAgent(rig);
+  expect(lastStatus(rig, "t")).toMatchObject({
     state: "TASK_FAILED",
     source: "SOURCE_AGENT",
     reason: "REASON_EXECUTOR_TERMINATED",
@@ -89,7 +92,7 @@ test.each(["slow:5000", "pull:5000"])("starts a task that had not started yet (%
   const rig = new Rig();
   await rig.startAgent();
   await rig.run(runCommand("t", script));
-  await restarted(rig);
+  await restartAgent(rig);
   expect(rig.machine.launched).toEqual([]);
   await rig.clock.advance(10_000);
   expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
@@ -107,11 +110,11 @@ test.each([
     await rig.startAgent();
     const mine = { ...framework, capabilities: [{ type: capability }] };
     await rig.run({ ...runCommand("t", "slow:5000"), framework: mine });
-    rig.moveTo({ place: { ...place, bootId: "two" } });
-    await restarted(rig);
+    rig.reconfigure({ place: { ...place, bootId: "two" } });
+    await restartAgent(rig);
     await rig.clock.advance(10_000);
     expect(rig.master.states("t")).toEqual([state]);
-    expect(last(rig, "t")?.reason).toBe("REASON_AGENT_RESTARTED");
+    expect(lastStatus(rig, "t")?.reason).toBe("REASON_AGENT_RESTARTED");
     expect(rig.machine.launched).toEqual([]);
   },
 );
@@ -136,7 +139,7 @@ test("resends unacknowledged updates in order, with the same UUIDs", async () =>
   await rig.run(runCommand("t", "exit:0"));
   const [first] = rig.master.statuses("t");
   rig.master.acknowledges = true;
-  await restarted(rig);
+  await restartAgent(rig);
   expect(rig.master.statuses("t")[1]?.uuid).toEqual(first?.uuid);
   expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING", "TASK_FINISHED"]);
 });
@@ -148,12 +151,12 @@ test("keeps a kill's deadline across the restart", async () => {
   const startMs = rig.clock.monotonicMs();
   rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
   await rig.clock.advance(100);
-  await restarted(rig, 10_000);
+  await restartAgent(rig, 10_000);
   await rig.clock.advance(60_000);
   const hard = rig.machine.signals.find(({ signal }) => signal === "SIGKILL");
   expect((hard?.atMs ?? 0) - startMs).toBeGreaterThanOrEqual(30_000);
   expect((hard?.atMs ?? 0) - startMs).toBeLessThan(30_100);
-  expect(last(rig, "t")?.state).toBe("TASK_KILLED");
+  expect(lastStatus(rig, "t")?.state).toBe("TASK_KILLED");
 });
 
 test("kills and removes orphan containers", async () => {
@@ -178,7 +181,7 @@ test("exits on a failed checkpoint write before performing its effects", async (
   rig.disk.broken = true;
   await rig.run(runCommand("t", "run"));
   expect(rig.machine.launched).toEqual([]);
-  expect(rig.ends).toEqual([{ reason: "checkpoint failed: EIO", failed: true }]);
+  expect(rig.exits).toEqual([{ reason: "checkpoint failed: EIO", failed: true }]);
 });
 
 describe("a crash at any checkpoint write", () => {

@@ -15,22 +15,22 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { folderVolumes } from "../../../src/agents/edge/volumes.ts";
+import { createHostVolumes } from "../../../src/agents/edge/volumes.ts";
 import type { VolumeMount } from "../../../src/agents/runtime.ts";
 import { mountPoints } from "../../../src/agents/runtimes/mount-points.ts";
 import { linkVolumes, prepareVolumes } from "../../../src/agents/runtimes/volumes.ts";
 
-const PLACE = { path: "volumes/roles/eng ads/v1", mounted: false };
+const LOCATION = { path: "volumes/roles/eng ads/v1", mounted: false };
 
 let work: string;
 let outside: string;
-let folder: string;
+let dir: string;
 
 beforeEach(async () => {
   const root = await mkdtemp(join(tmpdir(), "tepui-volumes-"));
   work = join(root, "work");
   outside = join(root, "outside");
-  folder = join(work, PLACE.path);
+  dir = join(work, LOCATION.path);
   await mkdir(outside);
   await writeFile(join(outside, "file"), "outside");
 });
@@ -39,77 +39,77 @@ afterEach(() => rm(join(work, ".."), { recursive: true, force: true }));
 
 describe("a volume", () => {
   test("is created with its parents, and keeps its contents when created again", async () => {
-    const volumes = folderVolumes(work);
-    await volumes.make(PLACE);
-    await writeFile(join(folder, "file"), "data");
-    await volumes.make(PLACE);
-    expect(await readFile(join(folder, "file"), "utf8")).toBe("data");
-    expect(volumes.absolute(PLACE.path)).toBe(folder);
+    const volumes = createHostVolumes(work);
+    await volumes.make(LOCATION);
+    await writeFile(join(dir, "file"), "data");
+    await volumes.make(LOCATION);
+    expect(await readFile(join(dir, "file"), "utf8")).toBe("data");
+    expect(volumes.absolute(LOCATION.path)).toBe(dir);
     expect(volumes.absolute("/mnt/disk/volumes/roles/r/v")).toBe("/mnt/disk/volumes/roles/r/v");
   });
 
   test("is not created over an existing file or symlink", async () => {
-    const volumes = folderVolumes(work);
-    await mkdir(join(folder, ".."), { recursive: true });
-    await symlink(outside, folder);
-    await expect(volumes.make(PLACE)).rejects.toThrow("cannot create the persistent volume");
-    await volumes.remove(PLACE);
+    const volumes = createHostVolumes(work);
+    await mkdir(join(dir, ".."), { recursive: true });
+    await symlink(outside, dir);
+    await expect(volumes.make(LOCATION)).rejects.toThrow("cannot create the persistent volume");
+    await volumes.remove(LOCATION);
     expect(await readdir(outside)).toEqual(["file"]);
-    await writeFile(folder, "");
-    await expect(volumes.make(PLACE)).rejects.toThrow("cannot create the persistent volume");
+    await writeFile(dir, "");
+    await expect(volumes.make(LOCATION)).rejects.toThrow("cannot create the persistent volume");
   });
 
   test("may be below a symlink that the operator created", async () => {
     await symlink(outside, join(work, "..", "disk"));
     const place = { path: join(work, "..", "disk", "volumes/roles/r/v"), mounted: false };
-    await folderVolumes(work).make(place);
+    await createHostVolumes(work).make(place);
     expect((await stat(join(outside, "volumes/roles/r/v"))).isDirectory()).toBe(true);
   });
 
   test("is removed with its contents, idempotently", async () => {
-    const volumes = folderVolumes(work);
-    await volumes.make(PLACE);
-    await mkdir(join(folder, "a/b/c"), { recursive: true });
-    for (const name of ["x", "a/x", "a/b/x", "a/b/c/x"]) await writeFile(join(folder, name), "data");
-    await volumes.remove(PLACE);
-    await volumes.remove(PLACE);
-    expect(await readdir(join(folder, ".."))).toEqual([]);
+    const volumes = createHostVolumes(work);
+    await volumes.make(LOCATION);
+    await mkdir(join(dir, "a/b/c"), { recursive: true });
+    for (const name of ["x", "a/x", "a/b/x", "a/b/c/x"]) await writeFile(join(dir, name), "data");
+    await volumes.remove(LOCATION);
+    await volumes.remove(LOCATION);
+    expect(await readdir(join(dir, ".."))).toEqual([]);
   });
 
   test("is removed without following any symlink", async () => {
-    const volumes = folderVolumes(work);
-    await volumes.make(PLACE);
-    await mkdir(join(folder, "deep/er"), { recursive: true });
-    for (const name of ["link", "deep/link", "deep/er/link"]) await symlink(outside, join(folder, name));
-    await symlink(join(outside, "file"), join(folder, "deep/file"));
-    await volumes.remove(PLACE);
+    const volumes = createHostVolumes(work);
+    await volumes.make(LOCATION);
+    await mkdir(join(dir, "deep/er"), { recursive: true });
+    for (const name of ["link", "deep/link", "deep/er/link"]) await symlink(outside, join(dir, name));
+    await symlink(join(outside, "file"), join(dir, "deep/file"));
+    await volumes.remove(LOCATION);
     expect(await readFile(join(outside, "file"), "utf8")).toBe("outside");
-    expect(await readdir(join(folder, ".."))).toEqual([]);
+    expect(await readdir(join(dir, ".."))).toEqual([]);
   });
 
   test("is removed even if its tree is deeper than the maximum path length", async () => {
-    const volumes = folderVolumes(work);
-    await volumes.make(PLACE);
-    await makeDeep(folder, 60);
-    await volumes.remove(PLACE);
-    expect(await readdir(join(folder, ".."))).toEqual([]);
+    const volumes = createHostVolumes(work);
+    await volumes.make(LOCATION);
+    await makeDeep(dir, 60);
+    await volumes.remove(LOCATION);
+    expect(await readdir(join(dir, ".."))).toEqual([]);
   });
 
   test("is removed even if it contains invalid UTF-8 names or the names that the removal uses", async () => {
-    const volumes = folderVolumes(work);
-    await volumes.make(PLACE);
-    const strange = Buffer.concat([Buffer.from(`${folder}/`), Buffer.from([0xff, 0xfe, 0x80])]);
+    const volumes = createHostVolumes(work);
+    await volumes.make(LOCATION);
+    const strange = Buffer.concat([Buffer.from(`${dir}/`), Buffer.from([0xff, 0xfe, 0x80])]);
     await mkdir(strange);
     await writeFile(Buffer.concat([strange, Buffer.from([0x2f, 0xc3])]), "data");
-    await writeFile(join(folder, ".tepui-removed-0"), "data");
-    await mkdir(join(folder, ".tepui-removed-1/x"), { recursive: true });
-    await mkdir(join(folder, "a/b/c/d"), { recursive: true });
-    await volumes.remove(PLACE);
-    expect(await readdir(join(folder, ".."))).toEqual([]);
+    await writeFile(join(dir, ".tepui-removed-0"), "data");
+    await mkdir(join(dir, ".tepui-removed-1/x"), { recursive: true });
+    await mkdir(join(dir, "a/b/c/d"), { recursive: true });
+    await volumes.remove(LOCATION);
+    expect(await readdir(join(dir, ".."))).toEqual([]);
   });
 
   test("on a MOUNT disk is neither created nor emptied if the disk is not mounted", async () => {
-    const volumes = folderVolumes(work);
+    const volumes = createHostVolumes(work);
     const place = { path: outside, mounted: true };
     await expect(volumes.make(place)).rejects.toThrow("no disk is mounted there");
     await expect(volumes.remove(place)).rejects.toThrow("no disk is mounted there");

@@ -4,7 +4,7 @@
 import { describe, expect, test } from "vitest";
 import type { Agent } from "../../../src/agents/agent-types.ts";
 import type { VolumeMount } from "../../../src/agents/runtime.ts";
-import { faultOfUses, placeOf } from "../../../src/agents/volume-places.ts";
+import { locateVolume, validateVolumeUses } from "../../../src/agents/volume-places.ts";
 import type { AgentVolume, RegisterAgent, ToAgent } from "../../../src/contract/agent-protocol.ts";
 import type { Resource } from "../../../src/contract/types.ts";
 import { fc } from "../../support/seeded.ts";
@@ -39,7 +39,7 @@ function running(taskId: string, script: string, ...uses: readonly Resource[]) {
   return runCommand(taskId, script, { resources: uses });
 }
 
-async function tell(rig: Rig, ...volumes: readonly AgentVolume[]): Promise<void> {
+async function sendVolumes(rig: Rig, ...volumes: readonly AgentVolume[]): Promise<void> {
   rig.master.send(volumesFrame(...volumes));
   await rig.clock.advance(20);
 }
@@ -49,28 +49,28 @@ function mountsOf(rig: Rig): readonly VolumeMount[] {
   return [...rig.machine.containers.values()].flatMap(({ spec }) => spec.volumes ?? []);
 }
 
-async function started(options: RigOptions = {}): Promise<Rig> {
+async function startRig(options: RigOptions = {}): Promise<Rig> {
   const rig = new Rig(options);
   await rig.startAgent();
   return rig;
 }
 
 test("creates a volume, keeps it after its task terminates, and removes it when the master no longer lists it", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"));
-  expect([...rig.volumes.folders.keys()]).toEqual([PATH]);
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"));
+  expect([...rig.volumes.dirs.keys()]).toEqual([PATH]);
   await rig.run(running("t", "exit:0", use("v1")));
   rig.volumes.write(PATH, "file");
   expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING", "TASK_FINISHED"]);
-  await tell(rig, volume("v1"));
-  expect(rig.volumes.folders.get(PATH)).toEqual(["file"]);
-  await tell(rig);
-  expect(rig.volumes.folders.size).toBe(0);
+  await sendVolumes(rig, volume("v1"));
+  expect(rig.volumes.dirs.get(PATH)).toEqual(["file"]);
+  await sendVolumes(rig);
+  expect(rig.volumes.dirs.size).toBe(0);
 });
 
 test("passes the volume's source, target and mode to the container", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"), volume("v2", 2));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"), volume("v2", 2));
   await rig.run(running("t", "run", use("v1", "./a//b/"), use("v2", "logs", "RO")));
   expect(mountsOf(rig)).toEqual([
     { source: `/var/lib/agent/${PATH}`, mounted: false, target: "a/b", readOnly: false, owned: true },
@@ -85,8 +85,8 @@ test("passes the volume's source, target and mode to the container", async () =>
 });
 
 test("resolves a sandbox mount that is, or lies within, a volume", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"));
   const volumes = [
     { container_path: "at", host_path: "data", mode: "RW" },
     { container_path: "in", host_path: "data/sub", mode: "RW" },
@@ -103,15 +103,15 @@ test("resolves a sandbox mount that is, or lies within, a volume", async () => {
 });
 
 test("does not change the owner of a volume in use", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"));
   await rig.run(running("t1", "run", use("v1")));
   await rig.run(running("t2", "run", use("v1")));
   expect(mountsOf(rig).map(({ owned }) => owned)).toEqual([true, false]);
 });
 
 test("drops a task with an unknown volume, with Mesos' message", async () => {
-  const rig = await started();
+  const rig = await startRig();
   await rig.run(running("t", "run", use("v1")));
   expect(rig.master.statuses("t").at(-1)).toMatchObject({
     state: "TASK_DROPPED",
@@ -121,8 +121,8 @@ test("drops a task with an unknown volume, with Mesos' message", async () => {
 });
 
 test("does not mount a volume of size zero, which Mesos ignores and does not account for", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"));
   const parts = [{ scalar: { value: 0 } }, { scalar: { value: 0.0004 } }, {}];
   for (const [at, part] of parts.entries()) {
     const { scalar: _scalar, ...nothing } = use("v1");
@@ -133,79 +133,79 @@ test("does not mount a volume of size zero, which Mesos ignores and does not acc
 });
 
 test("delays a task until its volume is created, and fails it with the reason if creation fails", async () => {
-  const rig = await started();
-  rig.volumes.fault = "ENOSPC: no space left on device";
-  await tell(rig, volume("v1"));
+  const rig = await startRig();
+  rig.volumes.failure = "ENOSPC: no space left on device";
+  await sendVolumes(rig, volume("v1"));
   await rig.run(running("t1", "run", use("v1")));
   expect(rig.master.statuses("t1").at(-1)).toMatchObject({
     state: "TASK_FAILED",
     reason: "REASON_CONTAINER_LAUNCH_FAILED",
     message: expect.stringContaining("no space left on device"),
   });
-  rig.volumes.fault = null;
+  rig.volumes.failure = null;
   await rig.run(running("t2", "run", use("v1")));
   expect(rig.master.states("t2")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
 });
 
 test("removes a volume once, after creation, if it is destroyed while being created", async () => {
-  const rig = await started();
+  const rig = await startRig();
   let release: () => void = () => undefined;
-  rig.volumes.isFree = new Promise((resolve) => {
+  rig.volumes.gate = new Promise((resolve) => {
     release = resolve;
   });
-  await tell(rig, volume("v1"));
-  await tell(rig);
-  expect(rig.volumes.done).toEqual([]);
+  await sendVolumes(rig, volume("v1"));
+  await sendVolumes(rig);
+  expect(rig.volumes.operations).toEqual([]);
   release();
   await rig.clock.advance(50);
-  expect(rig.volumes.done).toEqual([`make ${PATH}`, `remove ${PATH}`]);
+  expect(rig.volumes.operations).toEqual([`make ${PATH}`, `remove ${PATH}`]);
 });
 
 test("retries a failed removal", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"));
-  rig.volumes.fault = "EBUSY";
-  await tell(rig);
-  expect(rig.volumes.folders.size).toBe(1);
-  rig.volumes.fault = null;
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"));
+  rig.volumes.failure = "EBUSY";
+  await sendVolumes(rig);
+  expect(rig.volumes.dirs.size).toBe(1);
+  rig.volumes.failure = null;
   await rig.clock.advance(60_000);
-  expect(rig.volumes.folders.size).toBe(0);
+  expect(rig.volumes.dirs.size).toBe(0);
 });
 
 test("removes the data after the last container that uses it exits, also for a removed framework", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"));
   await rig.run(running("t1", "stubborn", use("v1")));
   await rig.run(running("t2", "run", use("v1")));
   rig.master.send({ kind: "shutdown-framework", frameworkId: FRAMEWORK });
-  await tell(rig);
+  await sendVolumes(rig);
   expect(rig.machine.running()).toHaveLength(1);
-  expect(rig.volumes.folders.size).toBe(1);
+  expect(rig.volumes.dirs.size).toBe(1);
   await rig.clock.advance(60_000);
   expect(rig.machine.running()).toEqual([]);
-  expect(rig.volumes.folders.size).toBe(0);
+  expect(rig.volumes.dirs.size).toBe(0);
 });
 
 test("removes the old data before a task can use a new volume with the same id", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1", 1));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1", 1));
   rig.volumes.write(PATH, "old");
   await rig.run(running("old", "stubborn", use("v1")));
   rig.master.send({ kind: "shutdown-framework", frameworkId: FRAMEWORK });
-  await tell(rig, volume("v1", 2));
+  await sendVolumes(rig, volume("v1", 2));
   const other = running("new", "run", use("v1"));
   await rig.run({ ...other, framework: { ...other.framework, id: { value: "cluster-0002" } } });
   expect(rig.master.states("new")).toEqual([]);
   await rig.clock.advance(60_000);
   expect(rig.master.states("new")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
-  expect(rig.volumes.folders.get(PATH)).toEqual([]);
+  expect(rig.volumes.dirs.get(PATH)).toEqual([]);
 });
 
 test("never starts a task that is killed while waiting for its volume", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1", 1));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1", 1));
   await rig.run(running("old", "undying:0", use("v1")));
-  await tell(rig, volume("v1", 2));
+  await sendVolumes(rig, volume("v1", 2));
   await rig.run(running("t", "run", use("v1")));
   rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
   await rig.clock.advance(20);
@@ -213,8 +213,8 @@ test("never starts a task that is killed while waiting for its volume", async ()
 });
 
 test("catches up with volumes that were destroyed or created while the agent was down", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"), volume("v2", 2));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"), volume("v2", 2));
   rig.kill();
   rig.master.onRegister = (_frame, reply) => {
     reply({ kind: "registered", agentId: "cluster-S0", silenceMsMax: 1_000_000_000 });
@@ -222,31 +222,31 @@ test("catches up with volumes that were destroyed or created while the agent was
   };
   await rig.startAgent();
   await rig.clock.advance(50);
-  expect([...rig.volumes.folders.keys()].sort()).toEqual(["volumes/roles/dev/v2", "volumes/roles/dev/v3"]);
+  expect([...rig.volumes.dirs.keys()].sort()).toEqual(["volumes/roles/dev/v2", "volumes/roles/dev/v3"]);
 });
 
 test("neither destroys nor exposes volumes that a new cluster does not know", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"), volume("v2", 2));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"), volume("v2", 2));
   rig.volumes.write(PATH, "precious");
   rig.master.send({ kind: "volumes", registration: "other-S0 9", asOf: AS_OF, volumes: [volume("v2", 1)] });
   await rig.clock.advance(50);
-  expect(rig.volumes.folders.get(PATH)).toEqual(["precious"]);
+  expect(rig.volumes.dirs.get(PATH)).toEqual(["precious"]);
   await rig.run(running("t", "run", use("v1")));
   expect(rig.master.statuses("t").at(-1)?.reason).toBe("REASON_RESOURCES_UNKNOWN");
   rig.master.send({ kind: "volumes", registration: "other-S0 9", asOf: AS_OF, volumes: [volume("v1", 1)] });
   await rig.clock.advance(50);
-  expect(rig.volumes.folders.get(PATH)).toEqual([]);
+  expect(rig.volumes.dirs.get(PATH)).toEqual([]);
 });
 
 test("restores the volumes on returning to their cluster, and destroys those that it no longer lists", async () => {
-  const rig = await started();
-  await tell(rig, volume("v1"), volume("v2", 2));
+  const rig = await startRig();
+  await sendVolumes(rig, volume("v1"), volume("v2", 2));
   rig.volumes.write(PATH, "precious");
   rig.master.send({ kind: "volumes", registration: "other-S0 9", asOf: 5, volumes: [] });
   await rig.clock.advance(50);
-  await tell(rig, volume("v1"));
-  expect([...rig.volumes.folders]).toEqual([[PATH, ["precious"]]]);
+  await sendVolumes(rig, volume("v1"));
+  expect([...rig.volumes.dirs]).toEqual([[PATH, ["precious"]]]);
   await rig.run(running("t", "run", use("v1")));
   expect(rig.master.states("t")).toEqual(["TASK_STARTING", "TASK_RUNNING"]);
 });
@@ -261,25 +261,25 @@ describe("a cluster restored from an older state", () => {
   const OTHER = "volumes/roles/dev/v2";
 
   test("never destroys volumes created after that state", async () => {
-    const rig = await started();
-    await tell(rig, volume("v1"), volume("v2", 20));
+    const rig = await startRig();
+    await sendVolumes(rig, volume("v1"), volume("v2", 20));
     rig.volumes.write(OTHER, "precious");
     for (const frame of [asOf(10, volume("v1")), asOf(30, volume("v1"), volume("v3", 30)), asOf(40)]) {
       rig.master.send(frame);
       await rig.clock.advance(50);
-      expect(rig.volumes.folders.get(OTHER)).toEqual(["precious"]);
+      expect(rig.volumes.dirs.get(OTHER)).toEqual(["precious"]);
     }
-    expect([...rig.volumes.folders.keys()]).toEqual([OTHER]);
+    expect([...rig.volumes.dirs.keys()]).toEqual([OTHER]);
   });
 
   test("adopts a volume that was recreated with the same id since then", async () => {
-    const rig = await started();
-    await tell(rig, volume("v1", 20));
+    const rig = await startRig();
+    await sendVolumes(rig, volume("v1", 20));
     rig.volumes.write(PATH, "precious");
     for (const frame of [asOf(10, volume("v1", 1)), asOf(30, volume("v1", 1), volume("v3", 30))]) {
       rig.master.send(frame);
       await rig.clock.advance(50);
-      expect(rig.volumes.folders.get(PATH)).toEqual(["precious"]);
+      expect(rig.volumes.dirs.get(PATH)).toEqual(["precious"]);
     }
   });
 });
@@ -287,7 +287,7 @@ describe("a cluster restored from an older state", () => {
 test("keeps the volumes when the agent unregisters permanently", async () => {
   const rig = new Rig();
   const agent = await rig.startAgent();
-  await tell(rig, volume("v1"));
+  await sendVolumes(rig, volume("v1"));
   rig.volumes.write(PATH, "precious");
   const left = agent.shutdown();
   await rig.clock.advance(2_000);
@@ -296,11 +296,11 @@ test("keeps the volumes when the agent unregisters permanently", async () => {
   await rig.startAgent();
   rig.master.send({ kind: "volumes", registration: "cluster-S1 2", asOf: AS_OF, volumes: [] });
   await rig.clock.advance(50);
-  expect(rig.volumes.folders.get(PATH)).toEqual(["precious"]);
+  expect(rig.volumes.dirs.get(PATH)).toEqual(["precious"]);
 });
 
 test("advertises volume support in its registration", async () => {
-  const rig = await started();
+  const rig = await startRig();
   const register = rig.master.frames.find((frame): frame is RegisterAgent => frame.kind === "register");
   expect(register?.takesVolumes).toBe(true);
 });
@@ -311,7 +311,7 @@ describe("volume locations", () => {
     { name: "disk", type: "SCALAR", disk: { source: { type: "MOUNT", mount: { root: "/mnt/whole" } } } },
   ];
   const path = (source: AgentVolume["source"], role = "eng/ads", id = "v") => {
-    const found = placeOf({ role, id, since: 1, source }, disks);
+    const found = locateVolume({ role, id, since: 1, source }, disks);
     return found.ok ? found.value : null;
   };
 
@@ -365,30 +365,30 @@ describe("volume locations", () => {
 });
 
 describe("container paths", () => {
-  const fault = (hasImage: boolean, ...paths: readonly string[]) =>
-    faultOfUses(
+  const validate = (hasImage: boolean, ...paths: readonly string[]) =>
+    validateVolumeUses(
       paths.map((containerPath) => ({ role: "dev", id: "v", containerPath, readOnly: false })),
       hasImage,
     );
 
   test("are relative to the sandbox; absolute ones need an image", () => {
-    expect(fault(false, "data")).toBeNull();
-    expect(fault(false, "a/b", "a/c")).toBeNull();
-    expect(fault(true, "/data")).toBeNull();
-    expect(fault(false, "/data")).toContain("needs an image");
+    expect(validate(false, "data")).toBeNull();
+    expect(validate(false, "a/b", "a/c")).toBeNull();
+    expect(validate(true, "/data")).toBeNull();
+    expect(validate(false, "/data")).toContain("needs an image");
   });
 
   test("must stay inside the container and not overlap", () => {
     for (const bad of ["", ".", "./", "..", "../x", "a/../../x", "a\0", "/", "/.."]) {
-      expect(fault(true, bad)).toContain("not a path within the container");
+      expect(validate(true, bad)).toContain("not a path within the container");
     }
-    expect(fault(false, "a", "a/b")).toContain("conflicts with another volume");
-    expect(fault(false, "a", "./a/")).toContain("conflicts with another volume");
+    expect(validate(false, "a", "a/b")).toContain("conflicts with another volume");
+    expect(validate(false, "a", "./a/")).toContain("conflicts with another volume");
   });
 
   test("that are invalid result in TASK_ERROR without a launch", async () => {
-    const rig = await started();
-    await tell(rig, volume("v1"));
+    const rig = await startRig();
+    await sendVolumes(rig, volume("v1"));
     await rig.run(running("t", "run", use("v1", "../x")));
     expect(rig.master.statuses("t").at(-1)).toMatchObject({
       state: "TASK_ERROR",
@@ -466,7 +466,7 @@ describe("a crash at any disk or volume operation", () => {
       const mark = `${path} ${since}`;
       return [path, written.has(mark) ? [mark] : []];
     });
-    expect(new Map([...rig.volumes.folders].sort())).toEqual(new Map(expected.sort()));
+    expect(new Map([...rig.volumes.dirs].sort())).toEqual(new Map(expected.sort()));
   }
 
   function planCrash(world: World, left: number[], kept: number): void {

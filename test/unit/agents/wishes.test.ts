@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
-import { unsupportedBy } from "../../../src/agents/unsupported.ts";
-import { changedCapabilities, withAllCapabilities } from "../../../src/agents/wishes/capabilities.ts";
-import { readBytes } from "../../../src/agents/wishes/sizes.ts";
-import { terminalOf } from "../../../src/agents/wishes/terminal.ts";
-import { wishesOf } from "../../../src/agents/wishes/wishes.ts";
+import { unsupportedFeatures } from "../../../src/agents/unsupported.ts";
+import { applyCapabilityChanges, withAllCapabilities } from "../../../src/agents/wishes/capabilities.ts";
+import { parseBytes } from "../../../src/agents/wishes/sizes.ts";
+import { requestedTerminal } from "../../../src/agents/wishes/terminal.ts";
+import { parseContainerOptions } from "../../../src/agents/wishes/wishes.ts";
 import type { ContainerInfo, TaskInfo } from "../../../src/contract/types.ts";
 import { commandTask } from "./rig/rig.ts";
 
@@ -12,17 +12,18 @@ const docker = (key: string, value: string): ContainerInfo => ({
   docker: { image: "app", parameters: [{ key, value }] },
 });
 
-const wishes = (container: ContainerInfo) =>
-  wishesOf({ value: "true" }, container, true, { own: "/sandbox" });
+const parseOptions = (container: ContainerInfo) =>
+  parseContainerOptions({ value: "true" }, container, true, { own: "/sandbox" });
 
-const refusals = (more: Partial<TaskInfo>) => unsupportedBy(commandTask("t", "true", more), "containerd");
+const unsupported = (overrides: Partial<TaskInfo>) =>
+  unsupportedFeatures(commandTask("t", "true", overrides), "containerd");
 
 test.each([
   ["label", "a=b"],
   ["log-driver", "json-file"],
 ])("accepts and ignores the Docker parameter %s", (key, value) => {
-  const options = wishes(docker(key, value));
-  expect(options.faults).toEqual([]);
+  const options = parseOptions(docker(key, value));
+  expect(options.unsupported).toEqual([]);
   expect(options).toMatchObject({ mounts: [], linux: {}, environment: {} });
 });
 
@@ -38,26 +39,28 @@ test.each([
   ["security-opt", "seccomp=/etc/profile.json", "a profile of the agent"],
   ["privileged", "maybe", "true or false"],
 ])("rejects the parameter %s=%s by name", (key, value, words) => {
-  const [refusal = "", ...others] = refusals({ container: docker(key, value) });
+  const [rejection = "", ...others] = unsupported({ container: docker(key, value) });
   expect(others).toEqual([]);
-  expect(refusal).toContain(`"${key}"`);
-  expect(refusal).toContain(words);
+  expect(rejection).toContain(`"${key}"`);
+  expect(rejection).toContain(words);
 });
 
 test("parses every volume syntax to the same mount", () => {
   const mount = { kind: "host", source: "/data", target: "/srv", readOnly: true };
   const container = docker("volume", "/data:/srv/:ro,z");
-  expect(wishes(container).mounts).toMatchObject([mount]);
-  expect(wishes(docker("mount", "type=bind,src=/data,dst=/srv,readonly")).mounts).toMatchObject([mount]);
+  expect(parseOptions(container).mounts).toMatchObject([mount]);
+  expect(parseOptions(docker("mount", "type=bind,src=/data,dst=/srv,readonly")).mounts).toMatchObject([
+    mount,
+  ]);
   const volumes = [{ container_path: "/srv", host_path: "/data", mode: "RO" } as const];
-  expect(wishes({ type: "MESOS", volumes }).mounts).toMatchObject([mount]);
+  expect(parseOptions({ type: "MESOS", volumes }).mounts).toMatchObject([mount]);
 });
 
 test("rejects invalid volumes and names their container_path", () => {
   const image = { type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "app" } } } } as const;
   const of = (volume: object) => {
     const volumes = [{ container_path: "/v", mode: "RW", ...volume } as const];
-    return refusals({ container: { ...image, volumes } }).join();
+    return unsupported({ container: { ...image, volumes } }).join();
   };
   expect(of({ source: { type: "DOCKER_VOLUME" } })).toContain(
     'volumes of type DOCKER_VOLUME (ContainerInfo.volumes, container_path "/v")',
@@ -76,28 +79,33 @@ test("rejects invalid volumes and names their container_path", () => {
 test("uses only the credentials from an image's Docker config", () => {
   const of = (text: string) => {
     const config = { type: "VALUE", value: { data: Buffer.from(text) } } as const;
-    return wishes({ type: "MESOS", mesos: { image: { type: "DOCKER", docker: { name: "app", config } } } });
+    return parseOptions({
+      type: "MESOS",
+      mesos: { image: { type: "DOCKER", docker: { name: "app", config } } },
+    });
   };
   const auths = { "registry:5000": { auth: "eA==" } };
   expect(of(JSON.stringify({ auths, credsStore: "program" })).imageLogins).toBe(JSON.stringify({ auths }));
-  expect(of("/etc/passwd").faults).toEqual([expect.stringContaining("not valid JSON")]);
+  expect(of("/etc/passwd").unsupported).toEqual([expect.stringContaining("not valid JSON")]);
 });
 
 test("applies the options that a plain process supports and reports the others", () => {
-  const container = (more: Partial<ContainerInfo>) => ({ container: { type: "MESOS", ...more } as const });
+  const container = (overrides: Partial<ContainerInfo>) => ({
+    container: { type: "MESOS", ...overrides } as const,
+  });
   const volume = { container_path: "data", host_path: "/data", mode: "RW" } as const;
-  expect(refusals(container({ volumes: [volume] }))).toEqual([]);
-  expect(refusals(container({ volumes: [{ ...volume, container_path: "/data" }] }))).toEqual([]);
-  expect(refusals(container({ volumes: [{ ...volume, mode: "RO" }] })).join()).toContain("read-only");
-  expect(refusals(container({ volumes: [{ ...volume, container_path: "/srv" }] })).join()).toContain(
+  expect(unsupported(container({ volumes: [volume] }))).toEqual([]);
+  expect(unsupported(container({ volumes: [{ ...volume, container_path: "/data" }] }))).toEqual([]);
+  expect(unsupported(container({ volumes: [{ ...volume, mode: "RO" }] })).join()).toContain("read-only");
+  expect(unsupported(container({ volumes: [{ ...volume, container_path: "/srv" }] })).join()).toContain(
     '"/srv"',
   );
-  expect(refusals(container({ hostname: "box" })).join()).toContain("a hostname");
-  expect(refusals({ command: {} }).join()).toContain("a command without value");
+  expect(unsupported(container({ hostname: "box" })).join()).toContain("a hostname");
+  expect(unsupported({ command: {} }).join()).toContain("a command without value");
 });
 
 test("adds and drops capabilities as Docker does", () => {
-  const changed = (added: string[], dropped: string[]) => changedCapabilities(added, dropped)?.bounding;
+  const changed = (added: string[], dropped: string[]) => applyCapabilityChanges(added, dropped)?.bounding;
   expect(changed([], [])).toBeUndefined();
   expect(changed(["CAP_NET_ADMIN"], ["ALL"])).toEqual(["CAP_NET_ADMIN"]);
   expect(changed(["ALL"], ["CAP_SYS_ADMIN"])).not.toContain("CAP_SYS_ADMIN");
@@ -111,7 +119,7 @@ test('limits "all" capabilities to the agent\'s bounding set', () => {
   const status = "CapEff:\t0000000000000000\nCapBnd:\t0000000000001021\n";
   const all = ["CAP_CHOWN", "CAP_KILL", "CAP_NET_ADMIN"];
   expect(withAllCapabilities({ privileged: true }, status).capabilities?.bounding).toEqual(all);
-  const capabilities = changedCapabilities(["ALL"], ["CAP_KILL"]);
+  const capabilities = applyCapabilityChanges(["ALL"], ["CAP_KILL"]);
   expect(
     withAllCapabilities({ ...(capabilities && { capabilities }) }, status).capabilities?.bounding,
   ).toEqual(["CAP_CHOWN", "CAP_NET_ADMIN"]);
@@ -126,7 +134,7 @@ test.each([
   ["-1", undefined],
   ["1x", undefined],
 ])("parses the size %s", (text, bytes) => {
-  expect(readBytes(text)).toBe(bytes);
+  expect(parseBytes(text)).toBe(bytes);
 });
 
 test("allocates a terminal for Docker's tty, which interactive requires", () => {
@@ -140,10 +148,10 @@ test("allocates a terminal for Docker's tty, which interactive requires", () => 
       ],
     },
   });
-  expect(refusals({ container: both("True") })).toEqual([]);
-  expect(terminalOf(both("True"))).toEqual({ rows: 24, columns: 80 });
-  expect(refusals({ container: both("false") })).toEqual(['DockerInfo.parameters "interactive"']);
-  expect(terminalOf(both("false"))).toBeNull();
+  expect(unsupported({ container: both("True") })).toEqual([]);
+  expect(requestedTerminal(both("True"))).toEqual({ rows: 24, columns: 80 });
+  expect(unsupported({ container: both("false") })).toEqual(['DockerInfo.parameters "interactive"']);
+  expect(requestedTerminal(both("false"))).toBeNull();
 });
 
 test("rejects sharing a parent's PID namespace rather than sharing the host's", () => {
@@ -153,6 +161,6 @@ test("rejects sharing a parent's PID namespace rather than sharing the host's", 
     mesos: { image: { type: "DOCKER", docker: { name: "app" } } },
   } as const;
   const task = commandTask("t", "true", { container });
-  expect(unsupportedBy(task, "containerd")).toEqual([]);
-  expect(unsupportedBy(task, "containerd", {})).toEqual(["sharing the parent's PID namespace"]);
+  expect(unsupportedFeatures(task, "containerd")).toEqual([]);
+  expect(unsupportedFeatures(task, "containerd", {})).toEqual(["sharing the parent's PID namespace"]);
 });

@@ -8,21 +8,33 @@ import {
   clearFilters,
   dominantShare,
   expireFilters,
-  format,
-  hold,
+  formatResources,
   NO_RESOURCES,
   nextFilterExpiry,
-  recover,
+  recoverResources,
   revive,
   setAgentActive,
   setAgentRemote,
   setFrameworkActive,
   setWeight,
   suppress,
+  trackAllocation,
   updateAgent,
   updateFramework,
 } from "../../../src/allocator/index.ts";
-import { agent, at, cluster, cycle, framework, join, names, offers, res, role, star } from "./helpers.ts";
+import {
+  agent,
+  at,
+  cluster,
+  cycle,
+  framework,
+  offers,
+  res,
+  role,
+  roleNames,
+  star,
+  subscribe,
+} from "./helpers.ts";
 
 const small = "cpus:1;mem:64";
 
@@ -37,7 +49,7 @@ describe("an allocation cycle", () => {
 
   it("offers all of an agent's free resources to one framework", () => {
     const state = cluster(["cpus:4;mem:64;ports:[1-9];zones:{a}"], ["*", "*"]);
-    hold(state, framework(1), star, agent(0), res("cpus:1;ports:[3-4]"));
+    trackAllocation(state, framework(1), star, agent(0), res("cpus:1;ports:[3-4]"));
     expect(offers(state)).toEqual(["c-S0 c-0002 *: cpus:3; mem:64; ports:[1-2,5-9]; zones:{a}"]);
   });
 
@@ -58,7 +70,8 @@ describe("an allocation cycle", () => {
     const state = cluster([small, small, small], ["*"]);
     const given = [1, 2, 3, 4].map(() => {
       const [offer] = cycle(state, 0, 1);
-      if (offer !== undefined) recover(state, offer.frameworkId, star, offer.agentId, offer.resources);
+      if (offer !== undefined)
+        recoverResources(state, offer.frameworkId, star, offer.agentId, offer.resources);
       return offer?.agentId;
     });
     expect(given).toEqual([agent(0), agent(1), agent(2), agent(0)]);
@@ -91,8 +104,8 @@ describe("an allocation cycle", () => {
 describe("fairness", () => {
   it("prefers the role with the lowest share, then its framework with the lowest share", () => {
     const state = cluster(["cpus:8;mem:64", small], ["a", "a", "b"]);
-    hold(state, framework(1), role("a"), agent(0), res("cpus:2"));
-    hold(state, framework(3), role("b"), agent(0), res("cpus:3"));
+    trackAllocation(state, framework(1), role("a"), agent(0), res("cpus:2"));
+    trackAllocation(state, framework(3), role("b"), agent(0), res("cpus:3"));
     expect(offers(state, 0, 1)).toEqual(["c-S0 c-0002 a: cpus:3; mem:64"]);
   });
 
@@ -118,10 +131,10 @@ describe("fairness", () => {
   it("distinguishes shares that differ by a thousandth in a billion", () => {
     const state = cluster(["cpus:900000000;mem:900000000"], ["a", "b"]);
     addAgent(state, agent(1), res("cpus:100000000;mem:100000000"));
-    hold(state, framework(1), role("a"), agent(0), res("cpus:333333333.334"));
-    hold(state, framework(2), role("b"), agent(0), res("mem:333333333.333"));
+    trackAllocation(state, framework(1), role("a"), agent(0), res("cpus:333333333.334"));
+    trackAllocation(state, framework(2), role("b"), agent(0), res("mem:333333333.333"));
     expect(offers(state, 0, 1)[0]).toContain("c-0002 b");
-    hold(state, framework(2), role("b"), agent(0), res("mem:0.002"));
+    trackAllocation(state, framework(2), role("b"), agent(0), res("mem:0.002"));
     expect(offers(state, 0, 1)[0]).toContain("c-0001 a");
   });
 
@@ -129,7 +142,7 @@ describe("fairness", () => {
     const state = cluster([small], ["*", "*", "*"]);
     const given = [1, 2, 3, 4, 5].map(() => {
       const [offer] = cycle(state);
-      if (offer !== undefined) recover(state, offer.frameworkId, star, agent(0), offer.resources);
+      if (offer !== undefined) recoverResources(state, offer.frameworkId, star, agent(0), offer.resources);
       return offer?.frameworkId;
     });
     expect(given).toEqual([1, 2, 3, 1, 2].map(framework));
@@ -139,12 +152,13 @@ describe("fairness", () => {
     const state = cluster([small], ["*", "a"]);
     const turn = () => {
       const [offer] = cycle(state);
-      if (offer !== undefined) recover(state, offer.frameworkId, offer.role, agent(0), offer.resources);
+      if (offer !== undefined)
+        recoverResources(state, offer.frameworkId, offer.role, agent(0), offer.resources);
       return offer?.frameworkId;
     };
     for (let round = 0; round < 20; round++) turn();
-    join(state, 3, "*");
-    join(state, 4, "b");
+    subscribe(state, 3, "*");
+    subscribe(state, 4, "b");
     const next = Array.from({ length: 12 }, turn);
     for (const [number, turns] of [
       [1, 2],
@@ -158,7 +172,7 @@ describe("fairness", () => {
 
   it("counts offered and used resources, including those of inactive frameworks", () => {
     const state = cluster(["cpus:4;mem:400", small], ["a", "a", "b"]);
-    hold(state, framework(1), role("a"), agent(0), res("cpus:4;mem:400"));
+    trackAllocation(state, framework(1), role("a"), agent(0), res("cpus:4;mem:400"));
     setFrameworkActive(state, framework(1), false);
     expect(offers(state)).toEqual(["c-S1 c-0003 b: cpus:1; mem:64"]);
     expect(dominantShare(state, { role: role("a") })).toMatchObject({ resource: "mem", numerator: 400_000n });
@@ -166,8 +180,8 @@ describe("fairness", () => {
 
   it("includes inactive agents in the cluster totals", () => {
     const state = cluster(["disk:9", "cpus:9", small], ["a", "b"]);
-    hold(state, framework(1), role("a"), agent(0), res("disk:1"));
-    hold(state, framework(2), role("b"), agent(1), res("cpus:9"));
+    trackAllocation(state, framework(1), role("a"), agent(0), res("disk:1"));
+    trackAllocation(state, framework(2), role("b"), agent(1), res("cpus:9"));
     setAgentActive(state, agent(0), false);
     expect(dominantShare(state, { role: role("a") })).toMatchObject({
       numerator: 1_000n,
@@ -178,7 +192,7 @@ describe("fairness", () => {
 
   it("ignores resources that no agent has any more", () => {
     const state = cluster(["disk:9", small], ["a", "b"]);
-    hold(state, framework(1), role("a"), agent(0), res("disk:9"));
+    trackAllocation(state, framework(1), role("a"), agent(0), res("disk:9"));
     expect(offers(state)).toEqual(["c-S1 c-0002 b: cpus:1; mem:64"]);
     updateAgent(state, agent(0), NO_RESOURCES);
     expect(offers(state)).toEqual(["c-S1 c-0001 a: cpus:1; mem:64"]);
@@ -193,24 +207,24 @@ describe("fairness", () => {
 describe("suppress and revive", () => {
   it("stops and resumes offers for one role", () => {
     const state = cluster([small], ["a b"]);
-    suppress(state, framework(1), names("a"));
+    suppress(state, framework(1), roleNames("a"));
     expect(offers(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
-    suppress(state, framework(1), names("b unknown"));
+    suppress(state, framework(1), roleNames("b unknown"));
     expect(offers(state)).toEqual([]);
-    revive(state, framework(1), names("a unknown"));
+    revive(state, framework(1), roleNames("a unknown"));
     expect(offers(state)).toEqual(["c-S0 c-0001 a: cpus:1; mem:64"]);
   });
 
   it("applies the suppressed roles given at subscription", () => {
     const state = cluster([small], []);
-    join(state, 1, "a b", { suppressed: "a" });
+    subscribe(state, 1, "a b", { suppressed: "a" });
     expect(offers(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
   });
 
   it("clears only the filters of the revived roles, suppressed or not", () => {
     const state = cluster([small], ["a b"]);
-    for (const name of names("a b")) addFilter(state, framework(1), name, agent(0), res(small), at(9));
-    revive(state, framework(1), names("b"));
+    for (const name of roleNames("a b")) addFilter(state, framework(1), name, agent(0), res(small), at(9));
+    revive(state, framework(1), roleNames("b"));
     expect(offers(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
     checkAllocator(state);
   });
@@ -220,21 +234,21 @@ describe("offer filters", () => {
   it("block subsets of the declined resources for that framework, role and agent", () => {
     const state = cluster(["cpus:2;mem:64", small], ["a b", "a"]);
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:2;mem:64"), at(1));
-    suppress(state, framework(1), names("b"));
-    suppress(state, framework(2), names("a"));
+    suppress(state, framework(1), roleNames("b"));
+    suppress(state, framework(2), roleNames("a"));
     expect(offers(state)).toEqual(["c-S1 c-0001 a: cpus:1; mem:64"]);
-    hold(state, framework(2), role("a"), agent(0), res("cpus:1"));
+    trackAllocation(state, framework(2), role("a"), agent(0), res("cpus:1"));
     expect(offers(state)).toEqual(["c-S1 c-0001 a: cpus:1; mem:64"]);
-    revive(state, framework(1), names("b"));
+    revive(state, framework(1), roleNames("b"));
     expect(offers(state)[0]).toContain("c-S0 c-0001 b");
   });
 
   it("do not block an offer that has more of any resource", () => {
     const state = cluster(["cpus:2;mem:64;ports:[1-10]"], ["*"]);
-    hold(state, framework(1), star, agent(0), res("ports:[1-5]"));
+    trackAllocation(state, framework(1), star, agent(0), res("ports:[1-5]"));
     addFilter(state, framework(1), star, agent(0), res("cpus:2;mem:64;ports:[6-10]"), at(1));
     expect(offers(state)).toEqual([]);
-    recover(state, framework(1), star, agent(0), res("ports:[5-5]"));
+    recoverResources(state, framework(1), star, agent(0), res("ports:[5-5]"));
     expect(offers(state)).toEqual(["c-S0 c-0001 *: cpus:2; mem:64; ports:[5-10]"]);
     checkAllocator(state);
   });
@@ -245,7 +259,7 @@ describe("offer filters", () => {
     expect(offers(state)).toHaveLength(1);
     addFilter(state, framework(1), star, agent(0), res("cpus:2;mem:64"), at(5));
     expect(offers(state)).toEqual([]);
-    hold(state, framework(1), star, agent(0), res("mem:64"));
+    trackAllocation(state, framework(1), star, agent(0), res("mem:64"));
     expireFilters(state, at(5));
     expect(offers(state)).toEqual([]);
     expireFilters(state, at(9));
@@ -273,7 +287,7 @@ describe("offer filters", () => {
     addFilter(state, framework(1), star, agent(0), res("cpus:2"), at(5));
     expireFilters(state, at(5));
     expect(offers(state)).toHaveLength(1);
-    hold(state, framework(1), star, agent(0), res("cpus:1"));
+    trackAllocation(state, framework(1), star, agent(0), res("cpus:1"));
     expect(offers(state)).toEqual([]);
   });
 
@@ -302,7 +316,7 @@ describe("offer filters", () => {
 
   it("can be cleared for one role or all roles", () => {
     const state = cluster([small], ["a b"]);
-    for (const name of names("a b")) addFilter(state, framework(1), name, agent(0), res(small), at(9));
+    for (const name of roleNames("a b")) addFilter(state, framework(1), name, agent(0), res(small), at(9));
     clearFilters(state, framework(1), role("a"));
     expect(offers(state)[0]).toContain("c-0001 a");
     clearFilters(state, framework(1), null);
@@ -343,7 +357,7 @@ describe("GPU and remote agents", () => {
   it("offers a GPU agent only to frameworks with GPU_RESOURCES", () => {
     const state = cluster(["cpus:1;gpus:1", small], ["*"]);
     expect(offers(state)).toEqual(["c-S1 c-0001 *: cpus:1; mem:64"]);
-    join(state, 2, "*", { gpu: true });
+    subscribe(state, 2, "*", { gpu: true });
     expect(offers(state)).toEqual(["c-S0 c-0002 *: cpus:1; gpus:1", "c-S1 c-0001 *: cpus:1; mem:64"]);
   });
 
@@ -352,7 +366,7 @@ describe("GPU and remote agents", () => {
     addFilter(state, framework(1), star, agent(0), res(small), at(9));
     setAgentRemote(state, agent(0), true);
     expect(offers(state)).toEqual(["c-S1 c-0001 *: cpus:1; mem:64"]);
-    join(state, 2, "*", { regionAware: true });
+    subscribe(state, 2, "*", { regionAware: true });
     expect(offers(state)).toEqual(["c-S0 c-0002 *: cpus:1; mem:64", "c-S1 c-0001 *: cpus:1; mem:64"]);
     setAgentRemote(state, agent(0), false);
     expect(offers(state)).toEqual(["c-S0 c-0002 *: cpus:1; mem:64", "c-S1 c-0001 *: cpus:1; mem:64"]);
@@ -362,10 +376,10 @@ describe("GPU and remote agents", () => {
   it("offers a remote GPU agent only to frameworks with both capabilities", () => {
     const state = cluster(["cpus:1;gpus:1"], []);
     setAgentRemote(state, agent(0), true);
-    join(state, 1, "*", { gpu: true });
-    join(state, 2, "*", { regionAware: true });
+    subscribe(state, 1, "*", { gpu: true });
+    subscribe(state, 2, "*", { regionAware: true });
     expect(offers(state)).toEqual([]);
-    join(state, 3, "*", { gpu: true, regionAware: true });
+    subscribe(state, 3, "*", { gpu: true, regionAware: true });
     expect(offers(state)).toEqual(["c-S0 c-0003 *: cpus:1; gpus:1"]);
     checkAllocator(state);
   });
@@ -377,7 +391,7 @@ describe("GPU and remote agents", () => {
     updateFramework(state, framework(1), { roles: [star], suppressed: [], capabilities: { gpu: true } });
     checkAllocator(state);
     expect(offers(state)).toEqual([]);
-    join(state, 3, "*", { gpu: true });
+    subscribe(state, 3, "*", { gpu: true });
     expect(offers(state)).toEqual(["c-S0 c-0003 *: cpus:1; gpus:1"]);
     updateFramework(state, framework(3), { roles: [star], suppressed: [], capabilities: { gpu: false } });
     expect(offers(state)).toEqual([]);
@@ -389,15 +403,15 @@ describe("GPU and remote agents", () => {
   it("handles GPUs being added to a fully allocated agent", () => {
     const state = cluster([small], ["*", "*"]);
     addFilter(state, framework(1), star, agent(0), res("cpus:1;mem:64;gpus:1"), at(9));
-    hold(state, framework(2), star, agent(0), res("cpus:1;mem:64;gpus:1"));
+    trackAllocation(state, framework(2), star, agent(0), res("cpus:1;mem:64;gpus:1"));
     updateAgent(state, agent(0), res("cpus:1;mem:64;gpus:1"));
     checkAllocator(state);
   });
 
   it("still requires the capability while the GPUs are in use", () => {
     const state = cluster(["cpus:1;gpus:1"], ["*"]);
-    join(state, 2, "*", { gpu: true });
-    hold(state, framework(2), star, agent(0), res("gpus:1"));
+    subscribe(state, 2, "*", { gpu: true });
+    trackAllocation(state, framework(2), star, agent(0), res("gpus:1"));
     setFrameworkActive(state, framework(2), false);
     expect(offers(state)).toEqual([]);
   });
@@ -406,7 +420,7 @@ describe("GPU and remote agents", () => {
 describe("framework ids", () => {
   it("break ties by numeric suffix", () => {
     const state = cluster([small, small], []);
-    for (const number of [10_000, 9_999]) join(state, number, "*");
+    for (const number of [10_000, 9_999]) subscribe(state, number, "*");
     expect(allocate(state, at(0)).map((offer) => offer.frameworkId)).toEqual([
       framework(9_999),
       framework(10_000),
@@ -417,7 +431,7 @@ describe("framework ids", () => {
     const state = cluster([small, small], ["*", "*"]);
     allocateTo(state, framework(1), star, agent(0), res("cpus:0.001"));
     expect(
-      allocate(state, at(0)).map(({ frameworkId, resources }) => [frameworkId, format(resources)]),
+      allocate(state, at(0)).map(({ frameworkId, resources }) => [frameworkId, formatResources(resources)]),
     ).toEqual([
       [framework(2), "cpus:1; mem:64"],
       [framework(1), "cpus:0.999; mem:64"],

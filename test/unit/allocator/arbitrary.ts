@@ -10,7 +10,7 @@ const ports: fc.Arbitrary<ResourcePart> = fc
   .array(fc.tuple(fc.integer({ min: 0, max: 30 }), fc.integer({ min: 0, max: 5 })), { maxLength: 5 })
   .map((list) => ({
     name: "ports",
-    value: { kind: "ranges", ranges: list.map(([begin, more]) => ({ begin, end: begin + more })) },
+    value: { kind: "ranges", ranges: list.map(([begin, length]) => ({ begin, end: begin + length })) },
   }));
 
 const zones: fc.Arbitrary<ResourcePart> = fc
@@ -22,8 +22,8 @@ export function arbitraryResources(metas: readonly string[] = [""]): fc.Arbitrar
   const part = fc.oneof(scalar("cpus", 4_000), scalar("mem", 4_000), ports, zones);
   const withMeta = fc.tuple(part, fc.constantFrom(...metas)).map(([plain, meta]) => ({ ...plain, meta }));
   return fc.array(withMeta, { maxLength: 6 }).map((parts) => {
-    const made = makeResources(parts);
-    if (!made.ok) throw new Error(made.error);
-    return made.value;
+    const result = makeResources(parts);
+    if (!result.ok) throw new Error(result.error);
+    return result.value;
   });
 }

@@ -1,24 +1,23 @@
 import { describe, expect, it } from "vitest";
-import { failuresOf, satisfies } from "../../../src/allocator/constraints/evaluate.ts";
+import { findConstraintFailures, satisfies } from "../../../src/allocator/constraints/evaluate.ts";
 import { COMPILED_REGEXES_MAX } from "../../../src/allocator/constraints/limits.ts";
 import type {
-  AgentFacts,
+  AgentProperties,
   AttributeConstraint,
   Predicate,
   RoleConstraints,
   Selector,
 } from "../../../src/allocator/constraints/model.ts";
-import {
-  DEFAULT_REGEX_LIMITS,
-  problemOfRegex,
-  RegexCache,
-} from "../../../src/allocator/constraints/regex.ts";
+import { DEFAULT_REGEX_LIMITS, RegexCache, validateRegex } from "../../../src/allocator/constraints/regex.ts";
 import { ConstraintCache } from "../../../src/allocator/constraints/verdicts.ts";
 import type { AgentId } from "../../../src/kernel/ids.ts";
 import { fc } from "../../support/seeded.ts";
 import { agent } from "./helpers.ts";
 
-const facts = (attributes: Record<string, string | null>, more: Partial<AgentFacts> = {}): AgentFacts => ({
+const agentProperties = (
+  attributes: Record<string, string | null>,
+  more: Partial<AgentProperties> = {},
+): AgentProperties => ({
   hostname: "node-1.example.com",
   region: null,
   zone: null,
@@ -26,7 +25,9 @@ const facts = (attributes: Record<string, string | null>, more: Partial<AgentFac
   ...more,
 });
 const rack: Selector = { kind: "attribute", name: "rack" };
-const one = (predicate: Predicate, selector: Selector = rack): RoleConstraints => [[{ selector, predicate }]];
+const singleConstraint = (predicate: Predicate, selector: Selector = rack): RoleConstraints => [
+  [{ selector, predicate }],
+];
 const { matches } = new RegexCache();
 
 /** [predicate, text "r1", text "r2", non-text, missing], as in Mesos' tests. */
@@ -42,12 +43,12 @@ const TABLE: readonly (readonly [Predicate, boolean, boolean, boolean, boolean])
 describe("a constraint", () => {
   it.each(TABLE)("$kind", (predicate, first, second, notText, missing) => {
     const held = [
-      facts({ rack: "r1" }),
-      facts({ rack: "r2" }),
-      facts({ rack: null }),
-      facts({ other: "r1" }),
+      agentProperties({ rack: "r1" }),
+      agentProperties({ rack: "r2" }),
+      agentProperties({ rack: null }),
+      agentProperties({ other: "r1" }),
     ];
-    expect(held.map((each) => satisfies(one(predicate), each, matches))).toEqual([
+    expect(held.map((each) => satisfies(singleConstraint(predicate), each, matches))).toEqual([
       first,
       second,
       notText,
@@ -56,37 +57,49 @@ describe("a constraint", () => {
   });
 
   it("uses the first attribute with a given name", () => {
-    const twice: AgentFacts = {
-      ...facts({}),
+    const twice: AgentProperties = {
+      ...agentProperties({}),
       attributes: [
         { name: "rack", text: "r1" },
         { name: "rack", text: "r2" },
       ],
     };
-    expect(satisfies(one({ kind: "text-equals", value: "r1" }), twice, matches)).toBe(true);
-    expect(satisfies(one({ kind: "text-equals", value: "r2" }), twice, matches)).toBe(false);
+    expect(satisfies(singleConstraint({ kind: "text-equals", value: "r1" }), twice, matches)).toBe(true);
+    expect(satisfies(singleConstraint({ kind: "text-equals", value: "r2" }), twice, matches)).toBe(false);
   });
 
   it("selects the hostname, and the region and zone of an optional fault domain", () => {
-    const inZone = facts({}, { region: "eu", zone: "eu-1" });
+    const inZone = agentProperties({}, { region: "eu", zone: "eu-1" });
     expect(
-      satisfies(one({ kind: "text-matches", regex: "node-.*" }, { kind: "hostname" }), inZone, matches),
+      satisfies(
+        singleConstraint({ kind: "text-matches", regex: "node-.*" }, { kind: "hostname" }),
+        inZone,
+        matches,
+      ),
     ).toBe(true);
-    expect(satisfies(one({ kind: "text-equals", value: "eu" }, { kind: "region" }), inZone, matches)).toBe(
-      true,
-    );
-    expect(satisfies(one({ kind: "text-equals", value: "eu" }, { kind: "zone" }), inZone, matches)).toBe(
-      false,
-    );
-    expect(satisfies(one({ kind: "exists" }, { kind: "region" }), facts({}), matches)).toBe(false);
     expect(
-      satisfies(one({ kind: "text-not-equals", value: "x" }, { kind: "zone" }), facts({}), matches),
+      satisfies(singleConstraint({ kind: "text-equals", value: "eu" }, { kind: "region" }), inZone, matches),
+    ).toBe(true);
+    expect(
+      satisfies(singleConstraint({ kind: "text-equals", value: "eu" }, { kind: "zone" }), inZone, matches),
+    ).toBe(false);
+    expect(
+      satisfies(singleConstraint({ kind: "exists" }, { kind: "region" }), agentProperties({}), matches),
+    ).toBe(false);
+    expect(
+      satisfies(
+        singleConstraint({ kind: "text-not-equals", value: "x" }, { kind: "zone" }),
+        agentProperties({}),
+        matches,
+      ),
     ).toBe(true);
   });
 
   it("fails for an invalid regex, even when negated", () => {
     for (const kind of ["text-matches", "text-not-matches"] as const) {
-      expect(satisfies(one({ kind, regex: "[a" }), facts({ rack: "a" }), matches)).toBe(false);
+      expect(
+        satisfies(singleConstraint({ kind, regex: "[a" }), agentProperties({ rack: "a" }), matches),
+      ).toBe(false);
     }
   });
 });
@@ -102,21 +115,23 @@ describe("constraint groups", () => {
   };
 
   it("use AND within a group and OR between groups", () => {
-    expect(satisfies([[foo, bar]], facts({ foo: "1" }), matches)).toBe(false);
-    expect(satisfies([[foo, bar]], facts({ foo: "1", bar: "b" }), matches)).toBe(true);
-    expect(satisfies([[foo], [bar]], facts({ bar: "b" }), matches)).toBe(true);
-    expect(satisfies([[foo], [bar]], facts({}), matches)).toBe(false);
+    expect(satisfies([[foo, bar]], agentProperties({ foo: "1" }), matches)).toBe(false);
+    expect(satisfies([[foo, bar]], agentProperties({ foo: "1", bar: "b" }), matches)).toBe(true);
+    expect(satisfies([[foo], [bar]], agentProperties({ bar: "b" }), matches)).toBe(true);
+    expect(satisfies([[foo], [bar]], agentProperties({}), matches)).toBe(false);
   });
 
   it("report each group's first failing constraint and the agent's value", () => {
-    expect(failuresOf([[foo, bar], [bar]], facts({ foo: "1", bar: "c" }), matches)).toEqual([
+    expect(
+      findConstraintFailures([[foo, bar], [bar]], agentProperties({ foo: "1", bar: "c" }), matches),
+    ).toEqual([
       { constraint: bar, value: { kind: "text", text: "c" } },
       { constraint: bar, value: { kind: "text", text: "c" } },
     ]);
-    expect(failuresOf([[foo, bar]], facts({}), matches)).toEqual([
+    expect(findConstraintFailures([[foo, bar]], agentProperties({}), matches)).toEqual([
       { constraint: foo, value: { kind: "missing" } },
     ]);
-    expect(failuresOf([[foo], [bar]], facts({ bar: "b" }), matches)).toEqual([]);
+    expect(findConstraintFailures([[foo], [bar]], agentProperties({ bar: "b" }), matches)).toEqual([]);
   });
 });
 
@@ -146,13 +161,13 @@ describe("a regular expression", () => {
     ["\\", "Failed to construct regex from pattern '\\': trailing \\"],
     ["\\8", "Failed to construct regex from pattern '\\8': invalid escape sequence: \\8"],
   ])("%s", (regex, problem) => {
-    expect(problemOfRegex(regex, DEFAULT_REGEX_LIMITS)).toBe(problem);
+    expect(validateRegex(regex, DEFAULT_REGEX_LIMITS)).toBe(problem);
   });
 
   it("is subject to the operator's size limits", () => {
-    expect(problemOfRegex("(a+){50}", { memoryBytes: 1_000_000, programSize: 152 })).toBeNull();
-    expect(problemOfRegex("abc", { memoryBytes: 100, programSize: 100 })).toContain("pattern too large");
-    expect(problemOfRegex("a".repeat(513), { memoryBytes: 1e9, programSize: 1e9 })).toContain("too large");
+    expect(validateRegex("(a+){50}", { memoryBytes: 1_000_000, programSize: 152 })).toBeNull();
+    expect(validateRegex("abc", { memoryBytes: 100, programSize: 100 })).toContain("pattern too large");
+    expect(validateRegex("a".repeat(513), { memoryBytes: 1e9, programSize: 1e9 })).toContain("too large");
   });
 
   it("agrees with JavaScript's engine on simple expressions", () => {
@@ -181,11 +196,11 @@ describe("a regular expression", () => {
 });
 
 describe("the constraint cache", () => {
-  const constraints = one({ kind: "text-equals", value: "r1" });
+  const constraints = singleConstraint({ kind: "text-equals", value: "r1" });
   const fleet = (size: number) => new Map(Array.from({ length: size }, (_, number) => [agent(number), true]));
   const inRacks = (count: number) => {
-    const all = Array.from({ length: count }, (_, number) => facts({ rack: `r${number}` }));
-    return (agentId: AgentId) => all[numberOf(agentId) % count] ?? facts({});
+    const all = Array.from({ length: count }, (_, number) => agentProperties({ rack: `r${number}` }));
+    return (agentId: AgentId) => all[numberOf(agentId) % count] ?? agentProperties({});
   };
   const numberOf = (agentId: AgentId) => Number(/\d+$/.exec(agentId)?.[0]);
 
@@ -193,37 +208,39 @@ describe("the constraint cache", () => {
     const cache = new ConstraintCache();
     const [agents, factsOf] = [fleet(200), inRacks(4)];
     for (let cycle = 0; cycle < 3; cycle++) {
-      cache.begin(agents, factsOf, [constraints]);
+      cache.startCycle(agents, factsOf, [constraints]);
       for (const agentId of agents.keys()) {
         const excluded = cache.excludes(constraints, cache.slotOf(agentId, factsOf(agentId)));
         expect(excluded).toBe(numberOf(agentId) % 4 !== 1);
       }
     }
     expect(cache.evaluations).toBe(200);
-    const equal = one({ kind: "text-equals", value: "r1" });
+    const equal = singleConstraint({ kind: "text-equals", value: "r1" });
     expect(cache.excludes(equal, cache.slotOf(agent(1), factsOf(agent(1))))).toBe(false);
     expect(cache.evaluations).toBe(200);
   });
 
   it("reevaluates only when the agent's properties or the constraints change", () => {
     const cache = new ConstraintCache();
-    cache.begin(fleet(1), () => facts({ rack: "r1" }), [constraints]);
-    expect(cache.excludes(constraints, cache.slotOf(agent(0), facts({ rack: "r1" })))).toBe(false);
-    expect(cache.excludes(constraints, cache.slotOf(agent(0), facts({ rack: "r1" })))).toBe(false);
+    cache.startCycle(fleet(1), () => agentProperties({ rack: "r1" }), [constraints]);
+    expect(cache.excludes(constraints, cache.slotOf(agent(0), agentProperties({ rack: "r1" })))).toBe(false);
+    expect(cache.excludes(constraints, cache.slotOf(agent(0), agentProperties({ rack: "r1" })))).toBe(false);
     expect(cache.evaluations).toBe(1);
-    expect(cache.excludes(constraints, cache.slotOf(agent(0), facts({ rack: "r2" })))).toBe(true);
-    const others = one({ kind: "text-equals", value: "r2" });
-    expect(cache.excludes(others, cache.slotOf(agent(0), facts({ rack: "r2" })))).toBe(false);
+    expect(cache.excludes(constraints, cache.slotOf(agent(0), agentProperties({ rack: "r2" })))).toBe(true);
+    const others = singleConstraint({ kind: "text-equals", value: "r2" });
+    expect(cache.excludes(others, cache.slotOf(agent(0), agentProperties({ rack: "r2" })))).toBe(false);
     expect(cache.evaluations).toBe(3);
   });
 
   it("stays within its memory limit and is correct with a limit of zero", () => {
-    const all = Array.from({ length: 10 }, (_, at) => one({ kind: "text-equals", value: `r${at}` }));
+    const all = Array.from({ length: 10 }, (_, at) =>
+      singleConstraint({ kind: "text-equals", value: `r${at}` }),
+    );
     const [agents, factsOf] = [fleet(100), inRacks(10)];
     for (const bytesMax of [0, 128, 1_000]) {
       const cache = new ConstraintCache({ bytesMax });
       for (let cycle = 0; cycle < 2; cycle++) {
-        cache.begin(agents, factsOf, all);
+        cache.startCycle(agents, factsOf, all);
         for (const agentId of agents.keys()) {
           const slot = cache.slotOf(agentId, factsOf(agentId));
           for (const [at, each] of all.entries()) {
@@ -237,25 +254,25 @@ describe("the constraint cache", () => {
 
   it("evicts unused constraints and removed agents", () => {
     const cache = new ConstraintCache({ bytesMax: 64 });
-    const others = one({ kind: "exists" });
+    const others = singleConstraint({ kind: "exists" });
     const factsOf = inRacks(1);
     for (const each of [constraints, others, others]) {
-      cache.begin(fleet(1), factsOf, [each]);
+      cache.startCycle(fleet(1), factsOf, [each]);
       cache.excludes(each, cache.slotOf(agent(0), factsOf(agent(0))));
     }
     expect(cache.evaluations).toBe(2);
     for (let number = 1; number < 100; number++) cache.slotOf(agent(number), factsOf(agent(number)));
-    cache.begin(fleet(1), factsOf, [others]);
+    cache.startCycle(fleet(1), factsOf, [others]);
     expect(cache.bytes).toBe(0);
   });
 
   it("spreads expensive evaluation over several cycles and excludes unevaluated agents", () => {
     const cache = new ConstraintCache({ workMax: 30 });
     const [agents, factsOf] = [fleet(100), inRacks(2)];
-    const wanted = one({ kind: "text-not-equals", value: "r1" });
+    const wanted = singleConstraint({ kind: "text-not-equals", value: "r1" });
     const excluded: number[] = [];
     for (let cycle = 0; cycle < 5; cycle++) {
-      cache.begin(agents, factsOf, [wanted]);
+      cache.startCycle(agents, factsOf, [wanted]);
       const slots = [...agents.keys()].map((agentId) => cache.slotOf(agentId, factsOf(agentId)));
       excluded.push(slots.filter((slot) => cache.excludes(wanted, slot)).length);
       expect(cache.isBehind).toBe(cycle < 3);

@@ -9,12 +9,12 @@ import {
   contains,
   dominantShare,
   equal,
-  hold,
   type Resources,
-  recover,
+  recoverResources,
   scalarOf,
   setWeight,
   subtract,
+  trackAllocation,
 } from "../../../src/allocator/index.ts";
 import type { FrameworkId, RoleName } from "../../../src/kernel/ids.ts";
 import { agent, at, cluster, framework, res, role, star } from "./helpers.ts";
@@ -31,9 +31,9 @@ function runOneTaskPerOffer(
     const { frameworkId, role: inRole, agentId, resources } = offer;
     const task = needs.get(frameworkId) ?? res("");
     allocateTo(state, frameworkId, inRole, agentId, resources);
-    recover(state, frameworkId, inRole, agentId, resources);
+    recoverResources(state, frameworkId, inRole, agentId, resources);
     if (contains(resources, task)) {
-      hold(state, frameworkId, inRole, agentId, task);
+      trackAllocation(state, frameworkId, inRole, agentId, task);
       tasks.set(frameworkId, (tasks.get(frameworkId) ?? 0) + 1);
     } else {
       addFilter(state, frameworkId, inRole, agentId, resources, at(1));

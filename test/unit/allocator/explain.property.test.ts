@@ -11,9 +11,9 @@ import {
   clearFilters,
   createAllocatorState,
   explain,
-  type Minimum,
+  type MinAllocatable,
   type Requirements,
-  recover,
+  recoverResources,
   setAgentActive,
   setQuota,
   sum,
@@ -25,36 +25,36 @@ import type { AgentId, FrameworkId, RoleName } from "../../../src/kernel/ids.ts"
 import { fc } from "../../support/seeded.ts";
 import { at, framework } from "./helpers.ts";
 import { apply, arbitraryStep, MINIMUM_CPUS_MILLIS, type Step } from "./history.ts";
-import { type Facts, noFacts } from "./reference.ts";
+import { emptyModel, type ReferenceModel } from "./reference.ts";
 
 const LATER = at(1_000_000);
-const COMMON_MINIMUM: Minimum = [{ cpus: MINIMUM_CPUS_MILLIS }, { mem: 20_000 }];
+const COMMON_MINIMUM: MinAllocatable = [{ cpus: MINIMUM_CPUS_MILLIS }, { mem: 20_000 }];
 
-type Refusal = Extract<AgentVerdict["verdict"], { kind: "refused" }>["reasons"][number];
-type Closed = Extract<AgentVerdict["verdict"], { kind: "closed" }>["reason"];
-type Obstacle = Refusal | { readonly role: null; readonly reason: Closed };
+type Rejection = Extract<AgentVerdict["verdict"], { kind: "refused" }>["reasons"][number];
+type SkipReason = Extract<AgentVerdict["verdict"], { kind: "closed" }>["reason"];
+type Obstacle = Rejection | { readonly role: null; readonly reason: SkipReason };
 
 /** One framework's requirements, the same in all its roles. */
-interface Wishes {
+interface FrameworkRequirements {
   readonly rack: string | null;
   readonly cpus: number | null;
 }
 
 interface World {
   readonly state: AllocatorState;
-  readonly facts: Facts;
+  readonly facts: ReferenceModel;
   readonly now: number;
-  readonly wishes: ReadonlyMap<FrameworkId, Wishes>;
-  readonly minimum: Minimum;
+  readonly wishes: ReadonlyMap<FrameworkId, FrameworkRequirements>;
+  readonly minimum: MinAllocatable;
   readonly whitelist: ReadonlySet<string> | null;
 }
 
 /** Odd-numbered agents are in rack b. Every third host may be missing from the allowlist. */
 const rackOf = (agentId: AgentId) => (Number(agentId.slice(3)) % 2 === 0 ? "a" : "b");
 
-function optionsOf({ wishes, minimum, whitelist }: World): AllocateOptions {
+function optionsOf({ wishes: requirements, minimum, whitelist }: World): AllocateOptions {
   const requirementsOf = (id: FrameworkId): Requirements | null => {
-    const { rack = null, cpus = null } = wishes.get(id) ?? {};
+    const { rack = null, cpus = null } = requirements.get(id) ?? {};
     if (rack === null && cpus === null) return null;
     const isThere = {
       selector: { kind: "attribute", name: "rack" },
@@ -68,7 +68,7 @@ function optionsOf({ wishes, minimum, whitelist }: World): AllocateOptions {
     zone: null,
     attributes: [{ name: "rack", text: rackOf(agentId) }],
   });
-  return { minimum, whitelist, requirements: { requirementsOf, factsOf } };
+  return { minimum, whitelist, requirements: { requirementsOf, propertiesOf: factsOf } };
 }
 
 function verdictOn(world: World, id: FrameworkId, agentId: AgentId): AgentVerdict["verdict"] {
@@ -84,7 +84,7 @@ function isOffered(world: World, id: FrameworkId, agentId: AgentId): boolean {
 }
 
 /** Removes all competition, so that the framework competes only for this agent in `role` (in all its roles if null). */
-function alone(world: World, id: FrameworkId, agentId: AgentId, role: RoleName | null): World {
+function withoutCompetitors(world: World, id: FrameworkId, agentId: AgentId, role: RoleName | null): World {
   const state = structuredClone(world.state);
   for (const [other, { clients }] of state.frameworks) {
     suppress(
@@ -93,11 +93,11 @@ function alone(world: World, id: FrameworkId, agentId: AgentId, role: RoleName |
       [...clients.keys()].filter((each) => other !== id || (role !== null && each !== role)),
     );
   }
-  refuseOthers(state, id, agentId);
+  declineOtherAgents(state, id, agentId);
   return { ...world, state };
 }
 
-function refuseOthers(state: AllocatorState, id: FrameworkId, agentId: AgentId): void {
+function declineOtherAgents(state: AllocatorState, id: FrameworkId, agentId: AgentId): void {
   for (const [role, number] of state.frameworks.get(id)?.clients ?? []) {
     if (state.clients.get(number)?.subscribed !== true) continue;
     for (const [other, { total }] of state.agents)
@@ -113,13 +113,13 @@ function worldWithout(
   obstacles: readonly Obstacle[],
 ): World {
   let next: World = { ...world, state: structuredClone(world.state), facts: structuredClone(world.facts) };
-  for (const obstacle of obstacles) next = takeAway(next, id, agentId, obstacle);
+  for (const obstacle of obstacles) next = removeObstacle(next, id, agentId, obstacle);
   return next;
 }
 
-function takeAway(world: World, id: FrameworkId, agentId: AgentId, { role, reason }: Obstacle): World {
-  const { state, wishes } = world;
-  const wished = wishes.get(id) ?? { rack: null, cpus: null };
+function removeObstacle(world: World, id: FrameworkId, agentId: AgentId, { role, reason }: Obstacle): World {
+  const { state, wishes: requirements } = world;
+  const wished = requirements.get(id) ?? { rack: null, cpus: null };
   switch (reason.kind) {
     case "inactive":
       setAgentActive(state, agentId, true);
@@ -130,21 +130,21 @@ function takeAway(world: World, id: FrameworkId, agentId: AgentId, { role, reaso
       release(state, agentId);
       return world;
     case "no-gpu-capability":
-      return capable(world, id, "gpu");
+      return withCapability(world, id, "gpu");
     case "remote-region":
-      return capable(world, id, "regionAware");
+      return withCapability(world, id, "regionAware");
     case "not-for-it":
-      openToAll(state, agentId);
+      makePlain(state, agentId);
       return world;
     case "constraint":
-      return { ...world, wishes: new Map([...wishes, [id, { ...wished, rack: null }]]) };
+      return { ...world, wishes: new Map([...requirements, [id, { ...wished, rack: null }]]) };
     case "minimum":
       return wished.cpus === null
         ? { ...world, minimum: [] }
-        : { ...world, minimum: [], wishes: new Map([...wishes, [id, { ...wished, cpus: null }]]) };
+        : { ...world, minimum: [], wishes: new Map([...requirements, [id, { ...wished, cpus: null }]]) };
     case "filter":
       clearFilters(state, id, role);
-      refuseOthers(state, id, agentId);
+      declineOtherAgents(state, id, agentId);
       return world;
     case "quota":
       for (const bound of reason.bounds) {
@@ -160,11 +160,11 @@ function takeAway(world: World, id: FrameworkId, agentId: AgentId, { role, reaso
 function release(state: AllocatorState, agentId: AgentId): void {
   for (const [number, held] of [...(state.agents.get(agentId)?.allocations ?? [])]) {
     const client = state.clients.get(number);
-    if (client !== undefined) recover(state, client.frameworkId, client.role, agentId, held);
+    if (client !== undefined) recoverResources(state, client.frameworkId, client.role, agentId, held);
   }
 }
 
-function capable(world: World, id: FrameworkId, what: "gpu" | "regionAware"): World {
+function withCapability(world: World, id: FrameworkId, what: "gpu" | "regionAware"): World {
   const known = [...world.facts.frameworks].find(([number]) => framework(number) === id)?.[1];
   if (known === undefined) throw new Error("the framework is known");
   known[what] = true;
@@ -182,7 +182,7 @@ function capable(world: World, id: FrameworkId, what: "gpu" | "regionAware"): Wo
 }
 
 /** Makes the agent's free resources plain and unreserved. */
-function openToAll(state: AllocatorState, agentId: AgentId): void {
+function makePlain(state: AllocatorState, agentId: AgentId): void {
   const { allocated, free } = state.agents.get(agentId) ?? { allocated: [], free: [] };
   const plain = free.map((resource) => [{ ...resource, meta: "" }]);
   updateAgent(state, agentId, sum([allocated, ...plain]));
@@ -196,18 +196,18 @@ function change(state: AllocatorState, role: RoleName, what: "limits" | "guarant
 }
 
 /** Skip reasons that depend only on the agent. */
-const OF_AGENT: ReadonlySet<string> = new Set(["inactive", "not-whitelisted", "nothing-free"]);
+const AGENT_REASONS: ReadonlySet<string> = new Set(["inactive", "not-whitelisted", "nothing-free"]);
 
 function obstaclesIn(verdict: AgentVerdict["verdict"]): readonly Obstacle[] {
   if (verdict.kind === "refused") return verdict.reasons;
   if (verdict.kind !== "closed") return [];
   const { reason, also = [], own } = verdict;
-  const ofAgent = [...(OF_AGENT.has(reason.kind) ? [reason] : []), ...also.map((kind) => ({ kind }))];
+  const ofAgent = [...(AGENT_REASONS.has(reason.kind) ? [reason] : []), ...also.map((kind) => ({ kind }))];
   return [...ofAgent.map((each) => ({ role: null, reason: each })), ...own];
 }
 
 /** Quota is cluster-wide, so freeing or unreserving an agent's resources also changes the quota bounds. */
-function movesQuotas(obstacles: readonly Obstacle[], { state }: World): boolean {
+function affectsQuotas(obstacles: readonly Obstacle[], { state }: World): boolean {
   const moving = new Set(["inactive", "nothing-free", "not-for-it"]);
   return state.quotas.size > 0 && obstacles.some(({ reason }) => moving.has(reason.kind));
 }
@@ -218,7 +218,7 @@ function isSharedAndHeld({ state }: World, agentId: AgentId, obstacles: readonly
   return isHeld === true && obstacles.some(({ reason }) => reason.kind === "not-for-it");
 }
 
-const beginning = ["agent", "framework", "agent", "framework", "agent", "framework"].map(
+const initialSteps = ["agent", "framework", "agent", "framework", "agent", "framework"].map(
   (kind) => ({ kind }) as Step,
 );
 const quotas = fc.array(
@@ -227,8 +227,8 @@ const quotas = fc.array(
 );
 const histories = fc
   .tuple(quotas, fc.array(arbitraryStep, { maxLength: 30 }))
-  .map(([first, rest]): Step[] => [...first, ...beginning, ...rest]);
-const someWishes = fc.array(
+  .map(([first, rest]): Step[] => [...first, ...initialSteps, ...rest]);
+const arbitraryRequirements = fc.array(
   fc.record({ rack: fc.constantFrom(null, null, "a"), cpus: fc.constantFrom(null, null, 0, 1_500) }),
   { minLength: 3, maxLength: 3 },
 );
@@ -236,7 +236,7 @@ const hosts = fc.constantFrom(null, null, new Set(["c-S0", "c-S1"]));
 
 /** Regression case: the only resource left for a role is a shared volume in use. */
 const held: Step[] = [
-  ...beginning,
+  ...initialSteps,
   { kind: "resize", n: 4, total: 8 },
   { kind: "cycle" },
   { kind: "decline", n: 0, refuse: 0 },
@@ -245,7 +245,7 @@ const held: Step[] = [
 ];
 /** The only resource left for a role is an indivisible shared volume that exceeds its remaining limit. */
 const tooLarge: Step[] = [
-  ...beginning,
+  ...initialSteps,
   { kind: "agent" },
   { kind: "resize", n: 0, total: 4 },
   { kind: "quota", role: 1, quota: 6 },
@@ -255,17 +255,24 @@ const tooLarge: Step[] = [
 it("reports exactly the obstacles that prevent an offer", () => {
   const seen = new Set<string>();
   fc.assert(
-    fc.property(histories, someWishes, hosts, (steps, wished, whitelist) => {
-      const [state, facts] = [createAllocatorState(), noFacts()];
+    fc.property(histories, arbitraryRequirements, hosts, (steps, wished, whitelist) => {
+      const [state, facts] = [createAllocatorState(), emptyModel()];
       const time = { now: 0, nextAgent: 0, nextFramework: 0 };
       for (const step of steps) apply(state, facts, time, step);
-      const wishes = new Map(wished.map((each, number) => [framework(number), each]));
-      const crowd: World = { state, facts, now: time.now, wishes, minimum: COMMON_MINIMUM, whitelist };
+      const requirements = new Map(wished.map((each, number) => [framework(number), each]));
+      const crowd: World = {
+        state,
+        facts,
+        now: time.now,
+        wishes: requirements,
+        minimum: COMMON_MINIMUM,
+        whitelist,
+      };
       for (const id of state.frameworks.keys()) {
         for (const agentId of state.agents.keys()) {
           for (const role of competingRoles(crowd, id))
-            checkAlone(alone(crowd, id, agentId, role), id, agentId, seen);
-          checkInCrowd(crowd, id, agentId);
+            checkAlone(withoutCompetitors(crowd, id, agentId, role), id, agentId, seen);
+          checkWithCompetitors(crowd, id, agentId);
         }
       }
     }),
@@ -300,7 +307,7 @@ function checkAlone(world: World, id: FrameworkId, agentId: AgentId, seen: Set<s
   expect(isOffered(world, id, agentId), said).toBe(verdict.kind === "offered");
   if (
     verdict.kind === "offered" ||
-    movesQuotas(obstacles, world) ||
+    affectsQuotas(obstacles, world) ||
     isSharedAndHeld(world, agentId, obstacles)
   )
     return;
@@ -318,18 +325,18 @@ function checkAlone(world: World, id: FrameworkId, agentId: AgentId, seen: Set<s
 /**
  * With competitors: an outranked framework gets the offer once they are removed, and the obstacles are still complete.
  */
-function checkInCrowd(crowd: World, id: FrameworkId, agentId: AgentId): void {
+function checkWithCompetitors(crowd: World, id: FrameworkId, agentId: AgentId): void {
   const verdict = verdictOn(crowd, id, agentId);
   const said = `in the crowd ${id} ${agentId} ${JSON.stringify(verdict)}`;
   const obstacles = obstaclesIn(verdict);
   if (
     verdict.kind === "offered" ||
     verdict.kind === "not-competing" ||
-    movesQuotas(obstacles, crowd) ||
+    affectsQuotas(obstacles, crowd) ||
     isSharedAndHeld(crowd, agentId, obstacles)
   )
     return;
-  const then = worldWithout(alone(crowd, id, agentId, null), id, agentId, obstacles);
+  const then = worldWithout(withoutCompetitors(crowd, id, agentId, null), id, agentId, obstacles);
   expect(isOffered(then, id, agentId), said).toBe(true);
 }
 

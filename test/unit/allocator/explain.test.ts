@@ -10,27 +10,27 @@ import {
   createAllocatorState,
   type Explanation,
   explain,
-  format,
-  hold,
+  formatResources,
   type Resources,
   setAgentActive,
   setAgentRemote,
   setFrameworkActive,
   setWeight,
   suppress,
+  trackAllocation,
   updateFramework,
 } from "../../../src/allocator/index.ts";
 import { compareText } from "../../../src/kernel/ids.ts";
 import { fc } from "../../support/seeded.ts";
-import { agent, at, cluster, framework, join, names, res, role, star } from "./helpers.ts";
+import { agent, at, cluster, framework, res, role, roleNames, star, subscribe } from "./helpers.ts";
 import { apply, arbitraryStep, MINIMUM_CPUS_MILLIS, type Step } from "./history.ts";
-import { noFacts } from "./reference.ts";
+import { emptyModel } from "./reference.ts";
 
 const small = "cpus:1;mem:64";
 const LATER = at(60_000);
 
-function why(state: AllocatorState, number: number, wanted?: Resources): Explanation {
-  return explain(state, at(0), framework(number), wanted);
+function explainFramework(state: AllocatorState, number: number, requested?: Resources): Explanation {
+  return explain(state, at(0), framework(number), requested);
 }
 
 function verdicts(explanation: Explanation): Record<string, AgentVerdict["verdict"]> {
@@ -40,7 +40,7 @@ function verdicts(explanation: Explanation): Record<string, AgentVerdict["verdic
 describe("an agent", () => {
   it("is reported as offered or outranked", () => {
     const state = cluster([small, small], ["a", "b"]);
-    expect(verdicts(why(state, 1))).toEqual({
+    expect(verdicts(explainFramework(state, 1))).toEqual({
       "c-S0": { kind: "offered", parts: [{ role: "a", resources: res(small) }] },
       "c-S1": { kind: "outranked", by: framework(2), role: "b" },
     });
@@ -50,7 +50,7 @@ describe("an agent", () => {
     const state = cluster([small], ["a b", "c"]);
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:2;mem:99"), LATER);
     addFilter(state, framework(1), role("b"), agent(0), res(small), LATER);
-    const { verdict } = why(state, 1).agents[0] ?? {};
+    const { verdict } = explainFramework(state, 1).agents[0] ?? {};
     expect(verdict).toMatchObject({
       kind: "refused",
       reasons: [
@@ -65,7 +65,7 @@ describe("an agent", () => {
     for (const number of [1, 2]) {
       addFilter(state, framework(number), role(number === 1 ? "a" : "b"), agent(0), res(small), LATER);
     }
-    expect(why(state, 2).agents[0]?.verdict).toMatchObject({
+    expect(explainFramework(state, 2).agents[0]?.verdict).toMatchObject({
       kind: "closed",
       reason: { kind: "all-refused" },
       own: [{ role: "b", reason: { filter: { until: LATER } } }],
@@ -75,20 +75,22 @@ describe("an agent", () => {
   it("is skipped when it is inactive, full or below the minimum", () => {
     const state = cluster([small, small, "cpus:1;mem:10"], ["*", "*"]);
     setAgentActive(state, agent(0), false);
-    hold(state, framework(2), star, agent(1), res(small));
-    hold(state, framework(2), star, agent(2), res("cpus:0.995;mem:4"));
-    const reasons = why(state, 1).agents.map(
+    trackAllocation(state, framework(2), star, agent(1), res(small));
+    trackAllocation(state, framework(2), star, agent(2), res("cpus:0.995;mem:4"));
+    const reasons = explainFramework(state, 1).agents.map(
       ({ verdict }) => verdict.kind === "closed" && verdict.reason.kind,
     );
     expect(reasons).toEqual(["inactive", "nothing-free", "below-minimum"]);
-    expect(format(why(state, 1).agents[2]?.free ?? [])).toBe("cpus:0.005; mem:6");
+    expect(formatResources(explainFramework(state, 1).agents[2]?.free ?? [])).toBe("cpus:0.005; mem:6");
   });
 
   it("with GPUs is withheld from frameworks without the capability", () => {
     const state = cluster(["cpus:1;gpus:1"], ["*"]);
-    expect(why(state, 1).agents[0]?.verdict).toMatchObject({ reason: { kind: "nobody-competes" } });
-    join(state, 2, "*", { gpu: true });
-    expect(why(state, 1).agents[0]?.verdict).toEqual({
+    expect(explainFramework(state, 1).agents[0]?.verdict).toMatchObject({
+      reason: { kind: "nobody-competes" },
+    });
+    subscribe(state, 2, "*", { gpu: true });
+    expect(explainFramework(state, 1).agents[0]?.verdict).toEqual({
       kind: "refused",
       reasons: [{ role: "*", reason: { kind: "no-gpu-capability" } }],
     });
@@ -98,11 +100,11 @@ describe("an agent", () => {
     const state = cluster([small], ["*"]);
     setAgentRemote(state, agent(0), true);
     const factsOf = () => ({ hostname: "h", region: "us", zone: "us-1", attributes: [] });
-    const options = { requirements: { requirementsOf: () => null, factsOf } };
+    const options = { requirements: { requirementsOf: () => null, propertiesOf: factsOf } };
     const verdict = () => explain(state, at(0), framework(1), [], options).agents[0]?.verdict;
     const own = [{ role: "*", reason: { kind: "remote-region", region: "us" } }];
     expect(verdict()).toEqual({ kind: "closed", reason: { kind: "nobody-competes" }, own });
-    join(state, 2, "*", { regionAware: true });
+    subscribe(state, 2, "*", { regionAware: true });
     expect(verdict()).toEqual({ kind: "refused", reasons: own });
   });
 
@@ -114,9 +116,12 @@ describe("an agent", () => {
 
   it("reports a task's shortfall against its free and total resources", () => {
     const state = cluster(["cpus:4;mem:64", "cpus:2;mem:512"], ["*", "*"]);
-    hold(state, framework(2), star, agent(0), res("cpus:3"));
-    const { agents } = why(state, 1, res("cpus:2;mem:128"));
-    const lacking = agents.map(({ lacksFree, lacksTotal }) => [format(lacksFree), format(lacksTotal)]);
+    trackAllocation(state, framework(2), star, agent(0), res("cpus:3"));
+    const { agents } = explainFramework(state, 1, res("cpus:2;mem:128"));
+    const lacking = agents.map(({ lacksFree, lacksTotal }) => [
+      formatResources(lacksFree),
+      formatResources(lacksTotal),
+    ]);
     expect(lacking).toEqual([
       ["cpus:1; mem:64", "mem:64"],
       ["", ""],
@@ -127,21 +132,21 @@ describe("an agent", () => {
 describe("a framework", () => {
   it("does not compete for any agent while suppressed, unsubscribed from the role or inactive", () => {
     const state = cluster([small], ["a b"]);
-    suppress(state, framework(1), names("a"));
-    hold(state, framework(1), role("b"), agent(0), res("cpus:0.1"));
+    suppress(state, framework(1), roleNames("a"));
+    trackAllocation(state, framework(1), role("b"), agent(0), res("cpus:0.1"));
     updateFramework(state, framework(1), {
-      roles: names("a"),
-      suppressed: names("a"),
+      roles: roleNames("a"),
+      suppressed: roleNames("a"),
       capabilities: { gpu: false },
     });
-    const explanation = why(state, 1);
+    const explanation = explainFramework(state, 1);
     expect(explanation.roles.map(({ role, status }) => `${role} ${status}`)).toEqual([
       "a suppressed",
       "b left",
     ]);
     expect(explanation.agents[0]?.verdict).toEqual({ kind: "not-competing" });
     setFrameworkActive(state, framework(1), false);
-    expect(why(state, 1)).toMatchObject({
+    expect(explainFramework(state, 1)).toMatchObject({
       active: false,
       roles: [{ status: "inactive" }, { status: "left" }],
     });
@@ -149,11 +154,11 @@ describe("a framework", () => {
 
   it("gets its position at every level and the shares of the competitors ahead", () => {
     const state = cluster(["cpus:10;mem:1000"], ["eng/ads", "eng/ads", "eng/web", "sales"]);
-    hold(state, framework(1), role("eng/ads"), agent(0), res("cpus:2"));
-    hold(state, framework(3), role("eng/web"), agent(0), res("mem:100"));
-    hold(state, framework(4), role("sales"), agent(0), res("cpus:1"));
+    trackAllocation(state, framework(1), role("eng/ads"), agent(0), res("cpus:2"));
+    trackAllocation(state, framework(3), role("eng/web"), agent(0), res("mem:100"));
+    trackAllocation(state, framework(4), role("sales"), agent(0), res("cpus:1"));
     setWeight(state, role("eng"), 2_000);
-    const [standing] = why(state, 1).roles;
+    const [standing] = explainFramework(state, 1).roles;
     expect(standing?.share).toEqual({ resource: "cpus", numerator: 2_000n, denominator: 10_000n });
     expect(
       standing?.levels.map(({ name, position, of, ahead, own }) => ({
@@ -185,7 +190,7 @@ describe("over random histories", () => {
   it("reported offers match the cycle, and the outranking framework gets the agent", () => {
     fc.assert(
       fc.property(histories, (steps) => {
-        const [state, facts] = [createAllocatorState(), noFacts()];
+        const [state, facts] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };
         for (const step of steps) apply(state, facts, world, step);
         const options = { minimum: [{ cpus: MINIMUM_CPUS_MILLIS }] };
@@ -221,7 +226,7 @@ describe("over random histories", () => {
   it("explain does not modify the state", () => {
     fc.assert(
       fc.property(histories, (steps) => {
-        const [state, facts] = [createAllocatorState(), noFacts()];
+        const [state, facts] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };
         for (const step of steps) apply(state, facts, world, step);
         const before = structuredClone(state);

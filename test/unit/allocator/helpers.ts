@@ -7,8 +7,8 @@ import {
   allocate,
   allocateTo,
   createAllocatorState,
-  format,
-  parse,
+  formatResources,
+  parseResources,
   type Resources,
 } from "../../../src/allocator/index.ts";
 import { type AgentId, asId, asMillis, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
@@ -21,7 +21,7 @@ export const star = role("*");
 export const at = asMillis;
 
 export function res(text: string): Resources {
-  const parsed = parse(text);
+  const parsed = parseResources(text);
   if (!parsed.ok) throw new Error(parsed.error);
   return parsed.value;
 }
@@ -30,42 +30,42 @@ export function res(text: string): Resources {
 export function cluster(agents: readonly string[], frameworks: readonly string[]): AllocatorState {
   const state = createAllocatorState();
   for (const [number, total] of agents.entries()) addAgent(state, agent(number), res(total));
-  for (const [index, roles] of frameworks.entries()) join(state, index + 1, roles);
+  for (const [index, roles] of frameworks.entries()) subscribe(state, index + 1, roles);
   return state;
 }
 
-export function join(
+export function subscribe(
   state: AllocatorState,
   number: number,
   roles: string,
-  more: { gpu?: boolean; regionAware?: boolean; suppressed?: string } = {},
+  options: { gpu?: boolean; regionAware?: boolean; suppressed?: string } = {},
 ): void {
   addFramework(state, framework(number), {
-    roles: names(roles),
-    suppressed: names(more.suppressed ?? ""),
-    capabilities: { gpu: more.gpu ?? false, regionAware: more.regionAware ?? false },
+    roles: roleNames(roles),
+    suppressed: roleNames(options.suppressed ?? ""),
+    capabilities: { gpu: options.gpu ?? false, regionAware: options.regionAware ?? false },
   });
 }
 
-export function names(roles: string): RoleName[] {
+export function roleNames(roles: string): RoleName[] {
   return roles.split(" ").filter(Boolean).map(role);
 }
 
 /** Returns the offers of a cycle without applying them, formatted as `c-S0 c-0001 *: cpus:1`. */
 export function offers(state: AllocatorState, now = 0, offersMax?: number): string[] {
   const options = offersMax === undefined ? {} : { offersMax };
-  return allocate(state, at(now), options).map(show);
+  return allocate(state, at(now), options).map(formatAllocation);
 }
 
 /** Runs a cycle and applies its allocations. */
 export function cycle(state: AllocatorState, now = 0, offersMax?: number): readonly Allocation[] {
-  const made = allocate(state, at(now), offersMax === undefined ? {} : { offersMax });
-  for (const { frameworkId, role, agentId, resources } of made) {
+  const allocations = allocate(state, at(now), offersMax === undefined ? {} : { offersMax });
+  for (const { frameworkId, role, agentId, resources } of allocations) {
     allocateTo(state, frameworkId, role, agentId, resources);
   }
-  return made;
+  return allocations;
 }
 
-export function show({ agentId, frameworkId, role, resources }: Allocation): string {
-  return `${agentId} ${frameworkId} ${role}: ${format(resources)}`;
+export function formatAllocation({ agentId, frameworkId, role, resources }: Allocation): string {
+  return `${agentId} ${frameworkId} ${role}: ${formatResources(resources)}`;
 }

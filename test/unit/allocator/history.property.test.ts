@@ -9,21 +9,21 @@ import {
   allocateTo,
   checkAllocator,
   createAllocatorState,
-  format,
+  formatResources,
 } from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
-import { agent, at, framework, show } from "./helpers.ts";
-import { apply, arbitraryStep, MINIMUM_CPUS_MILLIS, type Step, type World } from "./history.ts";
-import { type Facts, noFacts, referenceCycle } from "./reference.ts";
+import { agent, at, formatAllocation, framework } from "./helpers.ts";
+import { apply, arbitraryStep, type HistoryContext, MINIMUM_CPUS_MILLIS, type Step } from "./history.ts";
+import { emptyModel, type ReferenceModel, referenceCycle } from "./reference.ts";
 
 enableMapSet();
 
-const beginning: readonly Step[] = ["agent", "framework", "agent", "framework", "agent", "framework"].map(
+const initialSteps: readonly Step[] = ["agent", "framework", "agent", "framework", "agent", "framework"].map(
   (kind) => ({ kind }) as Step,
 );
 const histories = fc
   .array(arbitraryStep, { minLength: 1, maxLength: 60 })
-  .map((steps) => [...beginning, ...steps]);
+  .map((steps) => [...initialSteps, ...steps]);
 
 const ROLES_WITH_QUOTA = [0, 1, 3, 4];
 /** Sets quotas at every level of the role tree before the first offer. */
@@ -40,10 +40,10 @@ const historiesWithQuotas = fc
     ),
     fc.array(arbitraryStep, { minLength: 1, maxLength: 20 }),
   )
-  .map(([quotas, steps]): Step[] => [...quotas, ...beginning, { kind: "framework" }, ...steps]);
+  .map(([quotas, steps]): Step[] => [...quotas, ...initialSteps, { kind: "framework" }, ...steps]);
 
 /** Two agents with shared volumes, and frameworks in nested roles that support them. */
-const beginningShared: readonly Step[] = [
+const initialSharedSteps: readonly Step[] = [
   ...["agent", "agent", "framework", "framework", "framework", "framework", "framework", "framework"].map(
     (kind) => ({ kind }) as Step,
   ),
@@ -75,19 +75,19 @@ const historiesWithShared = fc
     ),
     { minLength: 5, maxLength: 40 },
   )
-  .map((steps): Step[] => [...beginningShared, ...steps]);
+  .map((steps): Step[] => [...initialSharedSteps, ...steps]);
 
-function newWorld(): World {
+function newWorld(): HistoryContext {
   return { now: 0, nextAgent: 0, nextFramework: 0 };
 }
 
 function offersOf(state: AllocatorState, now: number, excluded: readonly string[] = []): string[] {
   const minimum = [{ cpus: MINIMUM_CPUS_MILLIS }];
-  return allocate(state, at(now), { minimum, fairShareExcluded: new Set(excluded) }).map(show);
+  return allocate(state, at(now), { minimum, fairShareExcluded: new Set(excluded) }).map(formatAllocation);
 }
 
 /** Runs and applies truncated cycles until nothing is left to offer. */
-function cutOffersOf(state: AllocatorState, now: number, offersMax: number): string[] {
+function truncatedOffersOf(state: AllocatorState, now: number, offersMax: number): string[] {
   const all: string[] = [];
   for (;;) {
     const offers = allocate(state, at(now), { minimum: [{ cpus: MINIMUM_CPUS_MILLIS }], offersMax });
@@ -95,14 +95,14 @@ function cutOffersOf(state: AllocatorState, now: number, offersMax: number): str
     for (const { frameworkId, role, agentId, resources } of offers) {
       allocateTo(state, frameworkId, role, agentId, resources);
     }
-    all.push(...offers.map(show));
+    all.push(...offers.map(formatAllocation));
   }
 }
 
-function expected(facts: Facts, now: number): string[] {
-  return referenceCycle(facts, now, MINIMUM_CPUS_MILLIS).map(
+function expected(model: ReferenceModel, now: number): string[] {
+  return referenceCycle(model, now, MINIMUM_CPUS_MILLIS).map(
     (offer) =>
-      `${agent(offer.agent)} ${framework(offer.framework)} ${offer.role}: ${format(offer.resources)}`,
+      `${agent(offer.agent)} ${framework(offer.framework)} ${offer.role}: ${formatResources(offer.resources)}`,
   );
 }
 
@@ -117,10 +117,10 @@ describe("over random histories", () => {
     (_, all, numRuns, excluded) => {
       fc.assert(
         fc.property(all, (steps) => {
-          const [state, facts, world] = [createAllocatorState(), { ...noFacts(), excluded }, newWorld()];
+          const [state, model, world] = [createAllocatorState(), { ...emptyModel(), excluded }, newWorld()];
           for (const step of steps) {
-            apply(state, facts, world, step);
-            expect(offersOf(state, world.now, excluded)).toEqual(expected(facts, world.now));
+            apply(state, model, world, step);
+            expect(offersOf(state, world.now, excluded)).toEqual(expected(model, world.now));
             checkAllocator(state);
           }
         }),
@@ -132,10 +132,10 @@ describe("over random histories", () => {
   it("truncated cycles produce the same offers as one full cycle, without quotas", () => {
     fc.assert(
       fc.property(histories, fc.integer({ min: 1, max: 3 }), (steps, offersMax) => {
-        const [state, facts, world] = [createAllocatorState(), noFacts(), newWorld()];
-        for (const step of steps.filter(({ kind }) => kind !== "quota")) apply(state, facts, world, step);
+        const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
+        for (const step of steps.filter(({ kind }) => kind !== "quota")) apply(state, model, world, step);
         const whole = offersOf(state, world.now);
-        expect(cutOffersOf(state, world.now, offersMax)).toEqual(whole);
+        expect(truncatedOffersOf(state, world.now, offersMax)).toEqual(whole);
       }),
       { numRuns: 100 },
     );
@@ -144,11 +144,11 @@ describe("over random histories", () => {
   it("a copy of the state behaves like the original", () => {
     fc.assert(
       fc.property(histories, fc.nat({ max: 60 }), (steps, cut) => {
-        const [state, facts, world] = [createAllocatorState(), noFacts(), newWorld()];
-        for (const step of steps.slice(0, cut)) apply(state, facts, world, step);
-        const [copy, copiedFacts, copiedWorld] = structuredClone([state, facts, world] as const);
+        const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
+        for (const step of steps.slice(0, cut)) apply(state, model, world, step);
+        const [copy, copiedFacts, copiedWorld] = structuredClone([state, model, world] as const);
         for (const step of steps.slice(cut)) {
-          apply(state, facts, world, step);
+          apply(state, model, world, step);
           apply(copy, copiedFacts, copiedWorld, step);
           expect(offersOf(copy, world.now)).toEqual(offersOf(state, world.now));
         }
@@ -161,15 +161,15 @@ describe("over random histories", () => {
   it("Immer drafts produce the same state and leave the previous state unchanged", () => {
     fc.assert(
       fc.property(histories, (steps) => {
-        const [state, facts, world] = [createAllocatorState(), noFacts(), newWorld()];
-        const [draftFacts, draftWorld] = [noFacts(), newWorld()];
+        const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
+        const [draftFacts, draftWorld] = [emptyModel(), newWorld()];
         let drafted = createAllocatorState();
         for (const step of steps) {
           const before = drafted;
           const copy = structuredClone(before);
           drafted = produce(before, (draft) => apply(draft as AllocatorState, draftFacts, draftWorld, step));
           expect(before).toEqual(copy);
-          apply(state, facts, world, step);
+          apply(state, model, world, step);
         }
         expect(drafted).toEqual(state);
       }),

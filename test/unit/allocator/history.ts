@@ -9,10 +9,9 @@ import {
   clearFilters,
   contains,
   expireFilters,
-  hold,
   type Quota,
   type Resources,
-  recover,
+  recoverResources,
   removeAgent,
   removeFramework,
   revive,
@@ -23,24 +22,25 @@ import {
   setWeight,
   sum,
   suppress,
+  trackAllocation,
   updateAgent,
   updateFramework,
 } from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { agent, at, framework, res, role } from "./helpers.ts";
 import {
-  type Facts,
-  giveTurn,
+  ancestry,
+  applyOffer,
   groupsBelow,
   isLive,
   isShared,
   isWithin,
-  line,
   liveFrameworks,
+  type ReferenceModel,
   type ReferenceQuota,
   referenceCycle,
-  takeBack,
-  unheld,
+  removeAllocation,
+  unallocated,
 } from "./reference.ts";
 
 /** Sorted by name. */
@@ -212,118 +212,120 @@ export const arbitraryStep: fc.Arbitrary<Step> = fc.oneof(
 );
 
 /** The current time and the id counters. */
-export interface World {
+export interface HistoryContext {
   now: number;
   nextAgent: number;
   nextFramework: number;
 }
 
 /** Applies the step to the allocator and the model. A step that is not applicable is skipped. */
-export function apply(s: AllocatorState, facts: Facts, world: World, step: Step): void {
-  const before = structuredClone(facts);
-  applyToBoth(s, facts, world, step);
-  catchUp(facts, before);
-  forget(facts);
+export function apply(s: AllocatorState, model: ReferenceModel, world: HistoryContext, step: Step): void {
+  const before = structuredClone(model);
+  applyToBoth(s, model, world, step);
+  alignCounts(model, before);
+  dropUnusedCounts(model);
 }
 
-function applyToBoth(s: AllocatorState, facts: Facts, world: World, step: Step): void {
+function applyToBoth(s: AllocatorState, model: ReferenceModel, world: HistoryContext, step: Step): void {
   switch (step.kind) {
     case "agent": {
       const number = world.nextAgent++;
-      const total = at1(TOTALS, number * 7);
+      const total = itemAt(TOTALS, number * 7);
       addAgent(s, agent(number), total);
       setAgentRemote(s, agent(number), number % 4 === 2);
-      facts.agents.set(number, { total, active: true, remote: number % 4 === 2 });
+      model.agents.set(number, { total, active: true, remote: number % 4 === 2 });
       return;
     }
     case "framework": {
       const number = world.nextFramework++;
-      const wanted = ROLES.filter((_name, index) => (number + 1) & (1 << index));
-      const capable = { gpu: number % 3 === 0, regionAware: number % 4 < 2, special: number % 2 === 1 };
-      addFramework(s, framework(number), terms(wanted, [], capable));
-      facts.frameworks.set(number, {
-        roles: [...wanted],
+      const roleNames = ROLES.filter((_name, index) => (number + 1) & (1 << index));
+      const flags = { gpu: number % 3 === 0, regionAware: number % 4 < 2, special: number % 2 === 1 };
+      addFramework(s, framework(number), frameworkSettings(roleNames, [], flags));
+      model.frameworks.set(number, {
+        roles: [...roleNames],
         suppressed: [],
-        ...capable,
+        ...flags,
         active: true,
       });
       return;
     }
     case "cycle":
-      for (const offer of referenceCycle(facts, world.now, MINIMUM_CPUS_MILLIS)) {
-        giveTurn(facts, offer);
+      for (const offer of referenceCycle(model, world.now, MINIMUM_CPUS_MILLIS)) {
+        applyOffer(model, offer);
         allocateTo(s, framework(offer.framework), role(offer.role), agent(offer.agent), offer.resources);
       }
       return;
     case "decline":
     case "finish":
     case "use":
-      applyToHeld(s, facts, world, step);
+      applyToHeld(s, model, world, step);
       return;
     case "wait":
       world.now += step.ms;
       if (step.expire) expireFilters(s, at(world.now));
-      facts.filters = facts.filters.filter((filter) => filter.until > world.now);
+      model.filters = model.filters.filter((filter) => filter.until > world.now);
       return;
     case "weight":
-      setWeight(s, role(at1(ROLES, step.role)), step.millis);
-      facts.weights.set(at1(ROLES, step.role), step.millis);
+      setWeight(s, role(itemAt(ROLES, step.role)), step.millis);
+      model.weights.set(itemAt(ROLES, step.role), step.millis);
       return;
     case "quota": {
-      const quota = at1(QUOTAS, step.quota);
-      const name = at1(ROLES, step.role);
+      const quota = itemAt(QUOTAS, step.quota);
+      const name = itemAt(ROLES, step.role);
       setQuota(s, role(name), quota === null ? null : quotaOf(quota));
-      if (quota === null) facts.quotas.delete(name);
-      else facts.quotas.set(name, quota);
+      if (quota === null) model.quotas.delete(name);
+      else model.quotas.set(name, quota);
       return;
     }
     case "resize":
     case "agent-active":
     case "agent-remote":
     case "remove-agent":
-      applyToAgent(s, facts, step);
+      applyToAgent(s, model, step);
       return;
     default:
-      applyToFramework(s, facts, step);
+      applyToFramework(s, model, step);
   }
 }
 
-function applyToAgent(s: AllocatorState, facts: Facts, step: Step): void {
-  const number = pickKey(facts.agents, "n" in step ? step.n : 0);
-  const known = number === undefined ? undefined : facts.agents.get(number);
-  if (number === undefined || known === undefined) return;
+function applyToAgent(s: AllocatorState, model: ReferenceModel, step: Step): void {
+  const number = pickKey(model.agents, "n" in step ? step.n : 0);
+  const existing = number === undefined ? undefined : model.agents.get(number);
+  if (number === undefined || existing === undefined) return;
   if (step.kind === "resize") {
-    const isHeld = facts.held.some((one) => one.agent === number && one.resources.some(isShared));
+    const isHeld = model.held.some((entry) => entry.agent === number && entry.resources.some(isShared));
     if (isHeld) return;
-    known.total = at1(TOTALS, step.total);
-    updateAgent(s, agent(number), known.total);
+    existing.total = itemAt(TOTALS, step.total);
+    updateAgent(s, agent(number), existing.total);
   } else if (step.kind === "agent-active") {
-    known.active = step.active;
+    existing.active = step.active;
     setAgentActive(s, agent(number), step.active);
   } else if (step.kind === "agent-remote") {
-    known.remote = step.remote;
+    existing.remote = step.remote;
     setAgentRemote(s, agent(number), step.remote);
   } else {
-    facts.agents.delete(number);
-    facts.held = facts.held.filter((one) => one.agent !== number);
-    facts.filters = facts.filters.filter((one) => one.agent !== number);
+    model.agents.delete(number);
+    model.held = model.held.filter((entry) => entry.agent !== number);
+    model.filters = model.filters.filter((entry) => entry.agent !== number);
     removeAgent(s, agent(number));
   }
 }
 
-function applyToFramework(s: AllocatorState, facts: Facts, step: Step): void {
-  const number = pickKey(facts.frameworks, "n" in step ? step.n : 0);
-  const known = number === undefined ? undefined : facts.frameworks.get(number);
-  if (number === undefined || known === undefined) return;
+function applyToFramework(s: AllocatorState, model: ReferenceModel, step: Step): void {
+  const number = pickKey(model.frameworks, "n" in step ? step.n : 0);
+  const existing = number === undefined ? undefined : model.frameworks.get(number);
+  if (number === undefined || existing === undefined) return;
   const id = framework(number);
-  const dropFilters = (gone: readonly string[]) => {
-    facts.filters = facts.filters.filter((one) => one.framework !== number || !gone.includes(one.role));
+  const dropFilters = (removedRoles: readonly string[]) => {
+    model.filters = model.filters.filter(
+      (entry) => entry.framework !== number || !removedRoles.includes(entry.role),
+    );
   };
   if (step.kind === "framework-active") {
-    known.active = step.active;
+    existing.active = step.active;
     setFrameworkActive(s, id, step.active);
   } else if (step.kind === "terms") {
-    Object.assign(known, {
+    Object.assign(existing, {
       roles: step.roles,
       suppressed: step.suppressed,
       gpu: step.gpu,
@@ -331,22 +333,22 @@ function applyToFramework(s: AllocatorState, facts: Facts, step: Step): void {
       special: step.special,
     });
     dropFilters(ROLES.filter((name) => !step.roles.includes(name)));
-    updateFramework(s, id, terms(step.roles, step.suppressed, step));
+    updateFramework(s, id, frameworkSettings(step.roles, step.suppressed, step));
   } else if (step.kind === "suppress") {
-    known.suppressed = [
-      ...new Set([...known.suppressed, ...step.roles.filter((name) => known.roles.includes(name))]),
+    existing.suppressed = [
+      ...new Set([...existing.suppressed, ...step.roles.filter((name) => existing.roles.includes(name))]),
     ];
     suppress(s, id, step.roles.map(role));
   } else if (step.kind === "revive") {
-    known.suppressed = known.suppressed.filter((name) => !step.roles.includes(name));
+    existing.suppressed = existing.suppressed.filter((name) => !step.roles.includes(name));
     dropFilters(step.roles);
     revive(s, id, step.roles.map(role));
   } else if (step.kind === "clear") {
-    const name = step.role === ALL_ROLES ? null : at1(ROLES, step.role);
+    const name = step.role === ALL_ROLES ? null : itemAt(ROLES, step.role);
     dropFilters(name === null ? ROLES : [name]);
     clearFilters(s, id, name === null ? null : role(name));
-  } else if (step.kind === "remove-framework" && facts.held.every((one) => one.framework !== number)) {
-    facts.frameworks.delete(number);
+  } else if (step.kind === "remove-framework" && model.held.every((entry) => entry.framework !== number)) {
+    model.frameworks.delete(number);
     dropFilters(ROLES);
     removeFramework(s, id);
   }
@@ -354,117 +356,122 @@ function applyToFramework(s: AllocatorState, facts: Facts, step: Step): void {
 
 function applyToHeld(
   s: AllocatorState,
-  facts: Facts,
-  world: World,
+  model: ReferenceModel,
+  world: HistoryContext,
   step: Extract<Step, { kind: "decline" | "finish" | "use" }>,
 ): void {
-  const held = facts.held[step.n % Math.max(1, facts.held.length)];
+  const held = model.held[step.n % Math.max(1, model.held.length)];
   if (held === undefined) return;
   const ids = [framework(held.framework), role(held.role), agent(held.agent)] as const;
-  const mine = held.resources;
-  recover(s, ...ids, mine);
-  takeBack(facts, held);
-  forget(facts);
+  const allocated = held.resources;
+  recoverResources(s, ...ids, allocated);
+  removeAllocation(model, held);
+  dropUnusedCounts(model);
   if (step.kind === "finish") return;
   if (step.kind === "use") {
-    const task = at1(PARTS, step.part);
-    const exclusive = task.filter((one) => !isShared(one));
-    if (contains(mine, task) && contains(unheld(facts, held.agent), exclusive)) {
-      facts.held.push({ ...held, resources: task });
-      hold(s, ...ids, task);
+    const task = itemAt(PARTS, step.part);
+    const exclusive = task.filter((entry) => !isShared(entry));
+    if (contains(allocated, task) && contains(unallocated(model, held.agent), exclusive)) {
+      model.held.push({ ...held, resources: task });
+      trackAllocation(s, ...ids, task);
     }
   }
-  if (!facts.frameworks.get(held.framework)?.roles.includes(held.role)) return;
-  facts.filters.push({ ...held, resources: mine, until: world.now + step.refuse });
-  addFilter(s, ...ids, mine, at(world.now + step.refuse));
+  if (!model.frameworks.get(held.framework)?.roles.includes(held.role)) return;
+  model.filters.push({ ...held, resources: allocated, until: world.now + step.refuse });
+  addFilter(s, ...ids, allocated, at(world.now + step.refuse));
 }
 
 /**
  * Raises the allocation count of a newly live client to the minimum among its live peers, and does the same for each
  * newly live role. The roles of one step are processed in name order.
  */
-function catchUp(facts: Facts, before: Facts): void {
+function alignCounts(model: ReferenceModel, before: ReferenceModel): void {
   for (const name of ROLES) {
-    const isLiveRole = (other: string) => liveFrameworks(other < name ? facts : before, other).length > 0;
-    for (const number of facts.frameworks.keys()) {
-      if (!isLive(facts, number, name) || isLive(before, number, name)) continue;
+    const isLiveRole = (other: string) => liveFrameworks(other < name ? model : before, other).length > 0;
+    for (const number of model.frameworks.keys()) {
+      if (!isLive(model, number, name) || isLive(before, number, name)) continue;
       const peers = liveFrameworks(before, name);
       const clients = peers.map((other) => `${other} ${name}`);
-      raise(facts, `${number} ${name}`, clients);
-      if (peers.length === 0) catchUpRole(facts, name, isLiveRole);
+      raiseToMinimum(model, `${number} ${name}`, clients);
+      if (peers.length === 0) alignRoleCounts(model, name, isLiveRole);
     }
   }
 }
 
-function catchUpRole(facts: Facts, name: string, isLiveRole: (role: string) => boolean): void {
-  raise(facts, `${name}/.`, groupsBelow(isLiveRole, ROLES, name));
-  for (const path of line(name)) {
+function alignRoleCounts(model: ReferenceModel, name: string, isLiveRole: (role: string) => boolean): void {
+  raiseToMinimum(model, `${name}/.`, groupsBelow(isLiveRole, ROLES, name));
+  for (const path of ancestry(name)) {
     if (ROLES.some((other) => isWithin(path, other) && isLiveRole(other))) return;
-    const [, parent = ""] = line(path);
+    const [, parent = ""] = ancestry(path);
     const siblings = groupsBelow(isLiveRole, ROLES, parent);
     const own = isLiveRole(parent) ? [`${parent}/.`] : [];
-    raise(facts, path, [...new Set([...siblings, ...own])]);
+    raiseToMinimum(model, path, [...new Set([...siblings, ...own])]);
   }
 }
 
 /** Drops the allocation counts of clients and role subtrees that are no longer in use. */
-function forget(facts: Facts): void {
-  for (const key of [...facts.turns.keys()]) {
+function dropUnusedCounts(model: ReferenceModel): void {
+  for (const key of [...model.allocationCounts.keys()]) {
     const [number, name] = key.includes(" ") ? key.split(" ") : [null, key.replace(/\/\.$/, "")];
-    const isMeant = (other: number, role: string) =>
+    const matches = (other: number, role: string) =>
       number === null ? isWithin(name ?? "", role) : other === Number(number) && role === name;
-    const subscribed = [...facts.frameworks].some(([other, { roles }]) =>
-      roles.some((role) => isMeant(other, role)),
+    const subscribed = [...model.frameworks].some(([other, { roles }]) =>
+      roles.some((role) => matches(other, role)),
     );
-    const holds = facts.held.some((one) => isMeant(one.framework, one.role));
-    const kept = keptRoles(facts).some((role) => isMeant(-1, role));
-    if (!subscribed && !holds && !kept) facts.turns.delete(key);
+    const holds = model.held.some((entry) => matches(entry.framework, entry.role));
+    const isConfigured = configuredRoles(model).some((role) => matches(-1, role));
+    if (!subscribed && !holds && !isConfigured) model.allocationCounts.delete(key);
   }
-  for (const name of ROLES) if (!hasBelow(facts, name)) copyTurns(facts, name, `${name}/.`);
+  for (const name of ROLES) if (!hasDescendants(model, name)) copyCount(model, name, `${name}/.`);
 }
 
 /** Whether a descendant role is subscribed, has an allocation or is configured. */
-function hasBelow(facts: Facts, name: string): boolean {
+function hasDescendants(model: ReferenceModel, name: string): boolean {
   const named = [
-    ...[...facts.frameworks.values()].flatMap((known) => known.roles),
-    ...facts.held.map((one) => one.role),
-    ...keptRoles(facts),
+    ...[...model.frameworks.values()].flatMap((existing) => existing.roles),
+    ...model.held.map((entry) => entry.role),
+    ...configuredRoles(model),
   ];
   return named.some((role) => role !== name && isWithin(name, role));
 }
 
 /** Returns the roles with a weight, a quota or an unallocated reservation. */
-function keptRoles(facts: Facts): string[] {
-  const weighed = [...facts.weights].filter(([, millis]) => millis !== 1_000).map(([role]) => role);
+function configuredRoles(model: ReferenceModel): string[] {
+  const weighed = [...model.weights].filter(([, millis]) => millis !== 1_000).map(([role]) => role);
   const reserved = ROLES.filter((role) =>
-    [...facts.agents.keys()].some((agent) =>
-      unheld(facts, agent).some(({ meta }) => meta.includes(`"${role}"}]`)),
+    [...model.agents.keys()].some((agent) =>
+      unallocated(model, agent).some(({ meta }) => meta.includes(`"${role}"}]`)),
     ),
   );
-  return [...weighed, ...facts.quotas.keys(), ...reserved];
+  return [...weighed, ...model.quotas.keys(), ...reserved];
 }
 
-function copyTurns(facts: Facts, from: string, to: string): void {
-  const known = facts.turns.get(from);
-  if (known === undefined) facts.turns.delete(to);
-  else facts.turns.set(to, known);
+function copyCount(model: ReferenceModel, from: string, to: string): void {
+  const existing = model.allocationCounts.get(from);
+  if (existing === undefined) model.allocationCounts.delete(to);
+  else model.allocationCounts.set(to, existing);
 }
 
-function raise(facts: Facts, key: string, others: readonly string[]): void {
-  const least = Math.min(...others.map((other) => facts.turns.get(other) ?? 0));
-  if (others.length > 0) facts.turns.set(key, Math.max(facts.turns.get(key) ?? 0, least));
+function raiseToMinimum(model: ReferenceModel, key: string, others: readonly string[]): void {
+  const least = Math.min(...others.map((other) => model.allocationCounts.get(other) ?? 0));
+  if (others.length > 0)
+    model.allocationCounts.set(key, Math.max(model.allocationCounts.get(key) ?? 0, least));
 }
 
-interface Capable {
+interface CapabilityFlags {
   readonly gpu: boolean;
   readonly regionAware: boolean;
   readonly special: boolean;
 }
 
-function terms(wanted: readonly string[], suppressed: readonly string[], capable: Capable) {
-  const { gpu, regionAware, special } = capable;
+function frameworkSettings(
+  roleNames: readonly string[],
+  suppressed: readonly string[],
+  flags: CapabilityFlags,
+) {
+  const { gpu, regionAware, special } = flags;
   const capabilities = { gpu, regionAware, refined: special, revocable: special, shared: special };
-  return { roles: wanted.map(role), suppressed: suppressed.map(role), capabilities };
+  return { roles: roleNames.map(role), suppressed: suppressed.map(role), capabilities };
 }
 
 function quotaOf({ guarantees, limits }: ReferenceQuota): Quota {
@@ -475,7 +482,7 @@ function pickKey(map: ReadonlyMap<number, unknown>, n: number): number | undefin
   return [...map.keys()][n % Math.max(1, map.size)];
 }
 
-function at1<T>(list: readonly T[], index: number): T {
+function itemAt<T>(list: readonly T[], index: number): T {
   const item = list[index % list.length];
   if (item === undefined) throw new Error("the list is empty");
   return item;

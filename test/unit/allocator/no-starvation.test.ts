@@ -7,14 +7,14 @@ import {
   type AllocatorState,
   allocate,
   allocateTo,
-  beginWaiting,
   type OutstandingOffer,
   SlicedCycles,
+  startWaitTimers,
 } from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { agent, at, cluster, framework, res, role } from "./helpers.ts";
 
-const PATIENCE_MS = 1_000;
+const OPTIMISTIC_AFTER_MS = 1_000;
 const HOARDER = 1;
 
 interface World {
@@ -33,16 +33,16 @@ function hoarded(others: number, agents: number): World {
     allocateTo(state, held.frameworkId, held.role, held.agentId, res("cpus:4;mem:64"));
     offers.push({ ...held, resources: res("cpus:4;mem:64"), madeAt: at(0) });
   }
-  for (let n = 1; n <= others + 1; n++) beginWaiting(state, framework(n), at(0));
+  for (let n = 1; n <= others + 1; n++) startWaitTimers(state, framework(n), at(0));
   return { state, offers };
 }
 
 function options({ offers }: World, offersMax: number) {
-  return { optimisticAfterMs: PATIENCE_MS, outstanding: () => offers, offersMax };
+  return { optimisticAfterMs: OPTIMISTIC_AFTER_MS, outstanding: () => offers, offersMax };
 }
 
-function take(world: World, made: readonly Allocation[], now: number): void {
-  for (const allocation of made) world.offers.push({ ...allocation, madeAt: at(now) });
+function applyOffers(world: World, allocations: readonly Allocation[], now: number): void {
+  for (const allocation of allocations) world.offers.push({ ...allocation, madeAt: at(now) });
 }
 
 describe("when all frameworks except the hoarder have waited for the optimistic offer delay", () => {
@@ -57,10 +57,14 @@ describe("when all frameworks except the hoarder have waited for the optimistic 
           const seen = new Set<string>();
           const cycles = Math.ceil((others + 1) / offersMax);
           for (let cycle = 0; cycle < cycles; cycle++) {
-            const made = allocate(world.state, at(PATIENCE_MS + cycle), options(world, offersMax));
-            expect(made.length).toBeLessThanOrEqual(offersMax);
-            for (const { frameworkId } of made) seen.add(frameworkId);
-            take(world, made, PATIENCE_MS + cycle);
+            const allocations = allocate(
+              world.state,
+              at(OPTIMISTIC_AFTER_MS + cycle),
+              options(world, offersMax),
+            );
+            expect(allocations.length).toBeLessThanOrEqual(offersMax);
+            for (const { frameworkId } of allocations) seen.add(frameworkId);
+            applyOffers(world, allocations, OPTIMISTIC_AFTER_MS + cycle);
           }
           expect(seen.size).toBe(others);
         },
@@ -76,7 +80,7 @@ describe("when all frameworks except the hoarder have waited for the optimistic 
         const seen = new Set<string>();
         const cycles = Math.ceil((others + 1) / offersMax);
         for (let cycle = 0; cycle < cycles; cycle++) {
-          const now = at(PATIENCE_MS + cycle);
+          const now = at(OPTIMISTIC_AFTER_MS + cycle);
           for (const { frameworkId, role: own } of allocate(world.state, now, options(world, offersMax))) {
             seen.add(frameworkId);
             const number = world.state.frameworks.get(frameworkId)?.clients.get(own) ?? 0;
@@ -94,8 +98,8 @@ describe("when all frameworks except the hoarder have waited for the optimistic 
 describe("sliced cycles", () => {
   it("end with the same optimistic offers as a full cycle", () => {
     const world = hoarded(5, 3);
-    const whole = allocate(world.state, at(PATIENCE_MS), options(world, 100));
-    const cut = new SlicedCycles().next(world.state, at(PATIENCE_MS), options(world, 100), 0);
+    const whole = allocate(world.state, at(OPTIMISTIC_AFTER_MS), options(world, 100));
+    const cut = new SlicedCycles().next(world.state, at(OPTIMISTIC_AFTER_MS), options(world, 100), 0);
     expect(cut).toEqual(whole);
     expect(whole.map(({ optimistic }) => optimistic)).not.toContain(undefined);
   });
@@ -107,7 +111,9 @@ describe("with optimistic offers disabled", () => {
     const outstanding = () => {
       throw new Error("asked");
     };
-    expect(allocate(world.state, at(PATIENCE_MS), { outstanding })).toEqual([]);
-    expect(allocate(world.state, at(PATIENCE_MS), { outstanding, optimisticAfterMs: null })).toEqual([]);
+    expect(allocate(world.state, at(OPTIMISTIC_AFTER_MS), { outstanding })).toEqual([]);
+    expect(allocate(world.state, at(OPTIMISTIC_AFTER_MS), { outstanding, optimisticAfterMs: null })).toEqual(
+      [],
+    );
   });
 });

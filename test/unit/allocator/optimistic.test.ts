@@ -7,10 +7,10 @@ import {
   addFilter,
   allocate,
   allocateTo,
-  beginWaiting,
   type OutstandingOffer,
   SlicedCycles,
   setQuota,
+  startWaitTimers,
 } from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { agent, at, cluster, framework, res, role } from "./helpers.ts";
@@ -25,14 +25,14 @@ describe("a framework that has declined an agent", () => {
     const state = cluster(["cpus:4;mem:64"], ["a", "b"]);
     setQuota(state, role("b"), { guarantees: new Map(), limits: NONE });
     addFilter(state, framework(1), role("a"), agent(0), res("cpus:4;mem:64"), at(1_000_000));
-    for (const number of [1, 2]) beginWaiting(state, framework(number), at(0));
+    for (const number of [1, 2]) startWaitTimers(state, framework(number), at(0));
     const options = { optimisticAfterMs: 1_000, outstanding: () => [] };
     expect(allocate(state, at(5_000), options)).toEqual([]);
     expect(allocate(state, at(1_000_000), options)).toHaveLength(1);
   });
 });
 
-const PATIENCE_MS = 1_000;
+const OPTIMISTIC_AFTER_MS = 1_000;
 const NOW = 5_000;
 const TOTAL = "cpus:4;mem:64";
 const ROLES = ["a", "a/b", "c", "a c", "c/d"];
@@ -83,7 +83,7 @@ function worldOf({ agents, frameworks, limit }: Plan): World {
     setQuota(state, role("a"), { guarantees: new Map(), limits: new Map([["cpus", limit]]) });
   for (const [index, { since, refused }] of frameworks.entries()) {
     const ids = [framework(index + 1), role(roles[index]?.split(" ")[0] ?? "c")] as const;
-    beginWaiting(state, ids[0], at(since));
+    startWaitTimers(state, ids[0], at(since));
     for (const n of refused)
       if (n < agents.length)
         addFilter(state, ...ids, agent(n), res(TOTAL), at(refused.length % 3 === 0 ? 4_000 : 9_000));
@@ -99,13 +99,13 @@ function worldOf({ agents, frameworks, limit }: Plan): World {
       agentId: agent(n),
       resources: res("cpus:3;mem:64"),
     };
-    carryOut({ state, offers }, [held], madeAt);
+    applyOffers({ state, offers }, [held], madeAt);
   }
   return { state, offers };
 }
 
-function carryOut({ state, offers }: World, made: readonly Allocation[], now: number): void {
-  for (const each of made) {
+function applyOffers({ state, offers }: World, allocations: readonly Allocation[], now: number): void {
+  for (const each of allocations) {
     if (each.optimistic !== true)
       allocateTo(state, each.frameworkId, each.role, each.agentId, each.resources);
     offers.push({ ...each, madeAt: at(now) });
@@ -115,9 +115,9 @@ function carryOut({ state, offers }: World, made: readonly Allocation[], now: nu
 describe("the slices of a cycle", () => {
   it("terminate and make the same optimistic offers as one full cycle", () => {
     fc.assert(
-      fc.property(plans, fc.integer({ min: 1, max: 60 }), fc.boolean(), (plan, workMax, isSetBack) => {
+      fc.property(plans, fc.integer({ min: 1, max: 60 }), fc.boolean(), (plan, workMax, isRewound) => {
         const optionsOf = ({ offers }: World) => ({
-          optimisticAfterMs: PATIENCE_MS,
+          optimisticAfterMs: OPTIMISTIC_AFTER_MS,
           outstanding: () => offers,
           minimum: [{ cpus: 500 }],
         });
@@ -129,15 +129,15 @@ describe("the slices of a cycle", () => {
         let slices = 0;
         do {
           const options = { ...optionsOf(world), workMax };
-          let made = cycles.next(world.state, at(NOW), options, all.length);
+          let allocations = cycles.next(world.state, at(NOW), options, all.length);
           // Do not apply this slice, so that it is repeated.
-          if (isSetBack && slices % 3 === 1 && made.length > 0)
-            made = cycles.next(world.state, at(NOW), options, all.length);
-          carryOut(world, made, NOW);
-          all.push(...made);
+          if (isRewound && slices % 3 === 1 && allocations.length > 0)
+            allocations = cycles.next(world.state, at(NOW), options, all.length);
+          applyOffers(world, allocations, NOW);
+          all.push(...allocations);
           slices++;
-        } while (cycles.isUnderWay && slices < 1_000);
-        expect(cycles.isUnderWay).toBe(false);
+        } while (cycles.isInProgress && slices < 1_000);
+        expect(cycles.isInProgress).toBe(false);
         expect(all).toEqual(whole);
       }),
       { numRuns: 300 },
@@ -150,12 +150,12 @@ describe("the slices of a cycle", () => {
     const agents = refused.map(() => ({ holder: 0, madeAt: 0 }));
     const { state, offers } = worldOf({ agents, frameworks, limit: null });
     const cycles = new SlicedCycles();
-    const options = { optimisticAfterMs: PATIENCE_MS, outstanding: () => offers, workMax: 400 };
+    const options = { optimisticAfterMs: OPTIMISTIC_AFTER_MS, outstanding: () => offers, workMax: 400 };
     let slices = 0;
     do {
       cycles.next(state, at(NOW), options, 0);
       slices++;
-    } while (cycles.isUnderWay);
+    } while (cycles.isInProgress);
     expect(slices).toBeGreaterThan(10);
   });
 });

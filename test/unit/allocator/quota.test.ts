@@ -6,10 +6,10 @@ import {
   addFilter,
   checkAllocator,
   explain,
-  hold,
   type Resources,
   setQuota,
   sum,
+  trackAllocation,
 } from "../../../src/allocator/index.ts";
 import { agent, at, cluster, cycle, framework, offers, res, role } from "./helpers.ts";
 
@@ -38,29 +38,35 @@ describe("a limit", () => {
   it("shrinks an offer to the remaining limit", () => {
     const state = cluster([four], ["a"]);
     quota(state, "a", "", "cpus:2.5");
-    expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:2.5; mem:64"]);
+    expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: cpus:2.5; mem:64"]);
   });
 
   it("leaves the remainder for other roles", () => {
     const state = cluster([four], ["a", "b"]);
     quota(state, "a", "", "cpus:3;mem:32");
-    expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:3; mem:32", "c-S0 c-0002 b: cpus:1; mem:32"]);
+    expect(offersWithoutMeta(state)).toEqual([
+      "c-S0 c-0001 a: cpus:3; mem:32",
+      "c-S0 c-0002 b: cpus:1; mem:32",
+    ]);
   });
 
   it("applies to a parent's whole subtree, and a child's limit only to the child", () => {
     const state = cluster([four], ["a/x", "a/y"]);
     quota(state, "a", "", "cpus:3");
     quota(state, "a/x", "", "cpus:1;mem:10");
-    expect(plainly(state)).toEqual(["c-S0 c-0001 a/x: cpus:1; mem:10", "c-S0 c-0002 a/y: cpus:2; mem:54"]);
+    expect(offersWithoutMeta(state)).toEqual([
+      "c-S0 c-0001 a/x: cpus:1; mem:10",
+      "c-S0 c-0002 a/y: cpus:2; mem:54",
+    ]);
   });
 
   it("counts the role's reservations exactly once, allocated or not", () => {
     const state = cluster([], ["a"]);
     addAgent(state, agent(0), sum([res(four), reserved("cpus:2", "a")]));
     quota(state, "a", "", "cpus:3");
-    expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:1; cpus:2; mem:64"]);
-    hold(state, framework(1), role("a"), agent(0), reserved("cpus:2", "a"));
-    expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:1; mem:64"]);
+    expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: cpus:1; cpus:2; mem:64"]);
+    trackAllocation(state, framework(1), role("a"), agent(0), reserved("cpus:2", "a"));
+    expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: cpus:1; mem:64"]);
     checkAllocator(state);
   });
 
@@ -74,7 +80,7 @@ describe("a limit", () => {
         ["mem", 0],
       ]),
     });
-    expect(plainly(state)).toEqual([]);
+    expect(offersWithoutMeta(state)).toEqual([]);
     expect(explain(state, at(0), framework(1)).agents[0]?.verdict).toMatchObject({
       kind: "refused",
       reasons: [
@@ -96,9 +102,9 @@ describe("a limit", () => {
 describe("a guarantee", () => {
   it("takes precedence over fair sharing", () => {
     const state = cluster([four, four], ["a", "b"]);
-    hold(state, framework(2), role("b"), agent(0), res("cpus:4;mem:64"));
+    trackAllocation(state, framework(2), role("b"), agent(0), res("cpus:4;mem:64"));
     quota(state, "b", "cpus:8", "");
-    expect(plainly(state)).toEqual(["c-S1 c-0002 b: cpus:4; mem:64"]);
+    expect(offersWithoutMeta(state)).toEqual(["c-S1 c-0002 b: cpus:4; mem:64"]);
   });
 
   it("reserves headroom while the role's frameworks do not use it", () => {
@@ -106,15 +112,15 @@ describe("a guarantee", () => {
     quota(state, "b", "cpus:5", "");
     for (const on of [0, 1])
       addFilter(state, framework(2), role("b"), agent(on), res("cpus:99;mem:99"), at(99));
-    expect(plainly(state)).toEqual(["c-S0 c-0001 a: cpus:3; mem:64", "c-S1 c-0001 a: mem:64"]);
+    expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: cpus:3; mem:64", "c-S1 c-0001 a: mem:64"]);
   });
 
   it("reserves no headroom once satisfied", () => {
     const state = cluster([four, four], ["a", "b"]);
     quota(state, "b", "cpus:4", "");
-    hold(state, framework(2), role("b"), agent(0), res("cpus:4"));
+    trackAllocation(state, framework(2), role("b"), agent(0), res("cpus:4"));
     addFilter(state, framework(2), role("b"), agent(1), res("cpus:99;mem:99"), at(99));
-    expect(plainly(state)).toEqual(["c-S0 c-0001 a: mem:64", "c-S1 c-0001 a: cpus:4; mem:64"]);
+    expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 a: mem:64", "c-S1 c-0001 a: cpus:4; mem:64"]);
   });
 
   it("of a child role is part of its parent's guarantee, not added to it", () => {
@@ -122,7 +128,7 @@ describe("a guarantee", () => {
     quota(state, "a", "cpus:3", "");
     quota(state, "a/x", "cpus:2", "");
     addFilter(state, framework(2), role("a/x"), agent(0), res("cpus:99;mem:99"), at(99));
-    expect(plainly(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
+    expect(offersWithoutMeta(state)).toEqual(["c-S0 c-0001 b: cpus:1; mem:64"]);
   });
 
   it("is reported by explain as the reason why other roles get no offer", () => {
@@ -157,7 +163,7 @@ it("a quota keeps its role in the tree, and removing the quota removes the role"
 });
 
 /** Returns the offers, formatted without resource metadata. */
-function plainly(state: AllocatorState, now = 0, offersMax?: number): string[] {
+function offersWithoutMeta(state: AllocatorState, now = 0, offersMax?: number): string[] {
   return offers(state, now, offersMax).map((offer) =>
     offer.replace(/\(reservations: \[[^\]]*\]\)|\{REV\}|<SHARED>/g, ""),
   );

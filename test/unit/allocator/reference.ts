@@ -32,7 +32,7 @@ interface Held {
   resources: Resources;
 }
 
-export interface Facts {
+export interface ReferenceModel {
   agents: Map<number, Agent>;
   frameworks: Map<number, Framework>;
   weights: Map<string, number>;
@@ -40,7 +40,7 @@ export interface Facts {
   held: Held[];
   filters: (Held & { readonly until: number })[];
   /** Allocation counts, keyed by role (whole subtree), by `role/.` (own frameworks) and by `framework role`. */
-  turns: Map<string, number>;
+  allocationCounts: Map<string, number>;
   lastGiven: number | null;
   /** Resource names excluded from shares. */
   excluded: readonly string[];
@@ -55,7 +55,7 @@ export interface ReferenceQuota {
 export type Offer = Omit<Held, "resources"> & { readonly resources: Resources };
 type Fraction = readonly [bigint, bigint];
 
-export function noFacts(): Facts {
+export function emptyModel(): ReferenceModel {
   return {
     agents: new Map(),
     frameworks: new Map(),
@@ -63,45 +63,45 @@ export function noFacts(): Facts {
     quotas: new Map(),
     held: [],
     filters: [],
-    turns: new Map(),
+    allocationCounts: new Map(),
     lastGiven: null,
     excluded: [],
   };
 }
 
 /** Returns the agent's unallocated resources. */
-export function unheld(facts: Facts, agent: number): Resources {
-  const held = facts.held.filter((one) => one.agent === agent).map((one) => one.resources);
-  return without(facts.agents.get(agent)?.total ?? NO_RESOURCES, held.reduce(add, NO_RESOURCES));
+export function unallocated(model: ReferenceModel, agent: number): Resources {
+  const held = model.held.filter((entry) => entry.agent === agent).map((entry) => entry.resources);
+  return without(model.agents.get(agent)?.total ?? NO_RESOURCES, held.reduce(add, NO_RESOURCES));
 }
 
 /** Returns the unallocated resources plus, if there are any, the shared resources in use. */
-export function free(facts: Facts, agent: number): Resources {
-  const rest = unheld(facts, agent);
-  const total = facts.agents.get(agent)?.total ?? NO_RESOURCES;
-  const isMore = (one: Resource) => isShared(one) && rest.every((other) => other.meta !== one.meta);
+export function free(model: ReferenceModel, agent: number): Resources {
+  const rest = unallocated(model, agent);
+  const total = model.agents.get(agent)?.total ?? NO_RESOURCES;
+  const isMore = (entry: Resource) => isShared(entry) && rest.every((other) => other.meta !== entry.meta);
   return rest.length === 0 ? rest : add(rest, total.filter(isMore));
 }
 
 type Resource = Resources[number];
 
 export function isShared({ meta }: Resource): boolean {
-  return read(meta).shared !== undefined;
+  return parseMeta(meta).shared !== undefined;
 }
 
-export function isLive(facts: Facts, framework: number, role: string): boolean {
-  const known = facts.frameworks.get(framework);
-  return known?.active === true && known.roles.includes(role) && !known.suppressed.includes(role);
+export function isLive(model: ReferenceModel, framework: number, role: string): boolean {
+  const existing = model.frameworks.get(framework);
+  return existing?.active === true && existing.roles.includes(role) && !existing.suppressed.includes(role);
 }
 
 /** Returns the role and its ancestors: `a/b/c`, `a/b`, `a`. */
-export function line(role: string): string[] {
+export function ancestry(role: string): string[] {
   const steps = role.split("/");
   return steps.map((_step, n) => steps.slice(0, steps.length - n).join("/"));
 }
 
 export function isWithin(path: string, role: string): boolean {
-  return path.endsWith("/.") ? path === `${role}/.` : line(role).includes(path);
+  return path.endsWith("/.") ? path === `${role}/.` : ancestry(role).includes(path);
 }
 
 /** Returns the live child groups: child roles and, if there are any, the role's own frameworks. */
@@ -120,12 +120,12 @@ export function groupsBelow(
   return [...groups];
 }
 
-function rolesOf(facts: Facts): Set<string> {
-  return new Set([...facts.frameworks.values()].flatMap((framework) => framework.roles));
+function rolesOf(model: ReferenceModel): Set<string> {
+  return new Set([...model.frameworks.values()].flatMap((framework) => framework.roles));
 }
 
-export function liveFrameworks(facts: Facts, role: string): number[] {
-  return [...facts.frameworks.keys()].filter((framework) => isLive(facts, framework, role));
+export function liveFrameworks(model: ReferenceModel, role: string): number[] {
+  return [...model.frameworks.keys()].filter((framework) => isLive(model, framework, role));
 }
 
 /**
@@ -133,21 +133,21 @@ export function liveFrameworks(facts: Facts, role: string): number[] {
  * @param wants an additional predicate for framework requirements
  */
 export function referenceCycle(
-  before: Facts,
+  before: ReferenceModel,
   now: number,
   minimum: number,
   wants: (offer: Offer) => boolean = () => true,
 ): Offer[] {
-  const facts = structuredClone(before);
+  const model = structuredClone(before);
   const offers: Offer[] = [];
   for (const guaranteed of [true, false]) {
-    for (const agent of agentsInTurn(facts)) {
-      if (facts.agents.get(agent)?.active !== true) continue;
+    for (const agent of agentsInOrder(model)) {
+      if (model.agents.get(agent)?.active !== true) continue;
       for (;;) {
-        const offer = firstWhoMay(facts, { agent, now, minimum, guaranteed, wants, offers, before });
+        const offer = firstEligibleOffer(model, { agent, now, minimum, guaranteed, wants, offers, before });
         if (offer === null) break;
-        giveTurn(facts, offer);
-        facts.lastGiven = before.lastGiven;
+        applyOffer(model, offer);
+        model.lastGiven = before.lastGiven;
         const same = offers.findIndex((other) => sameClient(other, offer) && other.agent === agent);
         const other = offers[same];
         if (other === undefined) offers.push(offer);
@@ -158,31 +158,31 @@ export function referenceCycle(
   return offers;
 }
 
-export function giveTurn(facts: Facts, offer: Offer): void {
+export function applyOffer(model: ReferenceModel, offer: Offer): void {
   const { framework, role } = offer;
-  facts.held.push({ ...offer });
-  const keys = [...line(role), `${role}/.`, `${framework} ${role}`];
-  for (const key of keys) facts.turns.set(key, (facts.turns.get(key) ?? 0) + 1);
-  facts.lastGiven = offer.agent;
+  model.held.push({ ...offer });
+  const keys = [...ancestry(role), `${role}/.`, `${framework} ${role}`];
+  for (const key of keys) model.allocationCounts.set(key, (model.allocationCounts.get(key) ?? 0) + 1);
+  model.lastGiven = offer.agent;
 }
 
 /** @param held an element of `model.held` */
-export function takeBack(facts: Facts, held: Held): void {
-  facts.held = facts.held.filter((one) => one !== held);
+export function removeAllocation(model: ReferenceModel, held: Held): void {
+  model.held = model.held.filter((entry) => entry !== held);
 }
 
 export function sameClient(a: Omit<Held, "resources">, b: Omit<Held, "resources">): boolean {
   return a.framework === b.framework && a.role === b.role;
 }
 
-function agentsInTurn(facts: Facts): number[] {
-  const sorted = [...facts.agents.keys()].sort((a, b) => a - b);
-  const last = facts.lastGiven ?? -1;
+function agentsInOrder(model: ReferenceModel): number[] {
+  const sorted = [...model.agents.keys()].sort((a, b) => a - b);
+  const last = model.lastGiven ?? -1;
   return [...sorted.filter((agent) => agent > last), ...sorted.filter((agent) => agent <= last)];
 }
 
 /** The inputs for choosing the next offer on an agent. */
-interface Question {
+interface OfferQuery {
   readonly agent: number;
   readonly now: number;
   /** In thousandths of a CPU. */
@@ -192,63 +192,63 @@ interface Question {
   readonly wants: (offer: Offer) => boolean;
   /** The offers of this cycle so far. A shared resource appears in at most one offer per agent. */
   readonly offers: readonly Offer[];
-  readonly before: Facts;
+  readonly before: ReferenceModel;
 }
 
-function firstWhoMay(facts: Facts, question: Question, path = ""): Offer | null {
-  const isLiveRole = (role: string) => liveFrameworks(facts, role).length > 0;
-  const groups = groupsBelow(isLiveRole, rolesOf(facts), path).sort(
+function firstEligibleOffer(model: ReferenceModel, query: OfferQuery, path = ""): Offer | null {
+  const isLiveRole = (role: string) => liveFrameworks(model, role).length > 0;
+  const groups = groupsBelow(isLiveRole, rolesOf(model), path).sort(
     (a, b) =>
-      compare(groupShare(facts, a), groupShare(facts, b)) ||
-      turns(facts, a) - turns(facts, b) ||
+      compare(groupShare(model, a), groupShare(model, b)) ||
+      allocationCount(model, a) - allocationCount(model, b) ||
       (a < b ? -1 : 1),
   );
-  if (groups.length === 0) return firstFramework(facts, question, path.replace(/\/\.$/, ""));
+  if (groups.length === 0) return firstFramework(model, query, path.replace(/\/\.$/, ""));
   for (const group of groups) {
-    const offer = firstWhoMay(facts, question, group);
+    const offer = firstEligibleOffer(model, query, group);
     if (offer !== null) return offer;
   }
   return null;
 }
 
-function firstFramework(facts: Facts, question: Question, role: string): Offer | null {
-  const frameworks = liveFrameworks(facts, role).sort(
+function firstFramework(model: ReferenceModel, query: OfferQuery, role: string): Offer | null {
+  const frameworks = liveFrameworks(model, role).sort(
     (a, b) =>
-      compare(share(facts, `${role}/.`, a), share(facts, `${role}/.`, b)) ||
-      turns(facts, `${a} ${role}`) - turns(facts, `${b} ${role}`) ||
+      compare(share(model, `${role}/.`, a), share(model, `${role}/.`, b)) ||
+      allocationCount(model, `${a} ${role}`) - allocationCount(model, `${b} ${role}`) ||
       a - b,
   );
   for (const framework of frameworks) {
-    const offer = offerFor(facts, question, framework, role);
+    const offer = offerFor(model, query, framework, role);
     if (offer !== null) return offer;
   }
   return null;
 }
 
 function offerFor(
-  facts: Facts,
-  { agent, now, minimum, guaranteed, wants, offers, before }: Question,
+  model: ReferenceModel,
+  { agent, now, minimum, guaranteed, wants, offers, before }: OfferQuery,
   framework: number,
   role: string,
 ): Offer | null {
   const isIn = (all: readonly Omit<Held, "framework">[], { meta }: Resource) =>
-    all.some((one) => one.agent === agent && one.resources.some((other) => other.meta === meta));
-  const possible = free(facts, agent).filter(
-    (one) => isFor(facts, framework, role, one.meta) && !(isShared(one) && isIn(offers, one)),
+    all.some((entry) => entry.agent === agent && entry.resources.some((other) => other.meta === meta));
+  const eligible = free(model, agent).filter(
+    (entry) => isOfferableTo(model, framework, role, entry.meta) && !(isShared(entry) && isIn(offers, entry)),
   );
-  if (possible.every((one) => isShared(one) && isIn(before.held, one))) return null;
-  if (scalarOf(possible, "cpus") < minimum) return null;
-  const resources = withinQuotas(facts, agent, role, possible, guaranteed);
+  if (eligible.every((entry) => isShared(entry) && isIn(before.held, entry))) return null;
+  if (scalarOf(eligible, "cpus") < minimum) return null;
+  const resources = withinQuotas(model, agent, role, eligible, guaranteed);
   const offer = { framework, role, agent, resources };
-  const isWanted = isCapable(facts, offer) && !isFiltered(facts, offer, now) && wants(offer);
+  const isWanted = isCapable(model, offer) && !isFiltered(model, offer, now) && wants(offer);
   return resources.length > 0 && scalarOf(resources, "cpus") >= minimum && isWanted ? offer : null;
 }
 
-export function isCapable(facts: Facts, { framework, agent }: Offer): boolean {
-  const { total = NO_RESOURCES, remote = false } = facts.agents.get(agent) ?? {};
-  const known = facts.frameworks.get(framework);
+export function isCapable(model: ReferenceModel, { framework, agent }: Offer): boolean {
+  const { total = NO_RESOURCES, remote = false } = model.agents.get(agent) ?? {};
+  const existing = model.frameworks.get(framework);
   const hasGpus = scalarOf(total, "gpus") > 0;
-  return (!hasGpus || known?.gpu === true) && (!remote || known?.regionAware === true);
+  return (!hasGpus || existing?.gpu === true) && (!remote || existing?.regionAware === true);
 }
 
 interface Meta {
@@ -257,75 +257,77 @@ interface Meta {
   readonly shared?: object;
 }
 
-function read(meta: string): Meta {
+function parseMeta(meta: string): Meta {
   return meta === "" ? {} : (JSON.parse(meta) as Meta);
 }
 
 /** Returns the role that the resource is reserved for, or null. */
 function reservedTo(meta: string): string | null {
-  return read(meta).reservations?.at(-1)?.role ?? null;
+  return parseMeta(meta).reservations?.at(-1)?.role ?? null;
 }
 
-export function isFor(facts: Facts, framework: number, role: string, meta: string): boolean {
-  const { reservations = [], revocable, shared } = read(meta);
+export function isOfferableTo(model: ReferenceModel, framework: number, role: string, meta: string): boolean {
+  const { reservations = [], revocable, shared } = parseMeta(meta);
   const to = reservedTo(meta);
   const isSpecial = reservations.length > 1 || revocable !== undefined || shared !== undefined;
   return (
-    (to === null || line(role).includes(to)) &&
-    (!isSpecial || facts.frameworks.get(framework)?.special === true)
+    (to === null || ancestry(role).includes(to)) &&
+    (!isSpecial || model.frameworks.get(framework)?.special === true)
   );
 }
 
 /** Shrinks the unreserved scalars to the role's quota. Returns nothing if that leaves no scalar. */
 function withinQuotas(
-  start: Facts,
+  start: ReferenceModel,
   agent: number,
   role: string,
-  possible: Resources,
+  eligible: Resources,
   guaranteed: boolean,
 ): Resources {
-  if (start.quotas.size === 0) return guaranteed ? NO_RESOURCES : possible;
+  if (start.quotas.size === 0) return guaranteed ? NO_RESOURCES : eligible;
   let helps = false;
-  const kept: Resource[] = [];
-  for (const resource of possible) {
+  const allowed: Resource[] = [];
+  for (const resource of eligible) {
     const { name, meta, value } = resource;
     // Earlier resources with the same name count as allocated.
-    const given = kept.filter((one) => one.name === name);
-    const facts = { ...start, held: [...start.held, { framework: -1, role, agent, resources: given }] };
-    if (value.kind !== "scalar" || read(meta).revocable !== undefined) {
-      kept.push(resource);
+    const earlier = allowed.filter((entry) => entry.name === name);
+    const model = { ...start, held: [...start.held, { framework: -1, role, agent, resources: earlier }] };
+    if (value.kind !== "scalar" || parseMeta(meta).revocable !== undefined) {
+      allowed.push(resource);
       continue;
     }
     if (reservedTo(meta) !== null) {
       const after = {
-        ...facts,
-        held: [...facts.held, { framework: -1, role, agent, resources: [resource] }],
+        ...model,
+        held: [...model.held, { framework: -1, role, agent, resources: [resource] }],
       };
-      const exceeds = line(role).some(
-        (each) =>
-          consumption(after, each, name) > consumption(facts, each, name) &&
-          limitOf(facts, each, name) < consumption(after, each, name),
+      const exceeds = ancestry(role).some(
+        (item) =>
+          consumption(after, item, name) > consumption(model, item, name) &&
+          limitOf(model, item, name) < consumption(after, item, name),
       );
-      if (!exceeds) kept.push(resource);
+      if (!exceeds) allowed.push(resource);
       continue;
     }
-    const needs = needed(facts, name, role, 0);
-    const lack = needs === 0 ? 0 : largestGift(facts, role, name, value.millis, 0);
+    const needs = requiredHeadroom(model, name, role, 0);
+    const lack = needs === 0 ? 0 : maxAllocation(model, role, name, value.millis, 0);
     if (lack > 0) helps = true;
-    const isGuaranteed = line(role).some((each) => facts.quotas.get(each)?.guarantees[name] !== undefined);
-    const surplus = Math.max(0, freeToAll(facts, name) - needs);
-    const gift =
+    const isGuaranteed = ancestry(role).some(
+      (item) => model.quotas.get(item)?.guarantees[name] !== undefined,
+    );
+    const surplus = Math.max(0, availableHeadroom(model, name) - needs);
+    const quantity =
       guaranteed && isGuaranteed
         ? lack
         : needs === 0
           ? value.millis
-          : largestGift(facts, role, name, value.millis, surplus);
-    const millis = Math.min(gift, limitLeft(facts, role, name));
-    if (millis > 0) kept.push({ ...resource, value: { kind: "scalar" as const, millis } });
+          : maxAllocation(model, role, name, value.millis, surplus);
+    const millis = Math.min(quantity, limitLeft(model, role, name));
+    if (millis > 0) allowed.push({ ...resource, value: { kind: "scalar" as const, millis } });
   }
   if (guaranteed && !helps) return NO_RESOURCES;
-  const isChopped = sum(kept) !== sum(possible);
-  return isChopped && kept.every(({ value }) => value.kind !== "scalar") ? NO_RESOURCES : kept;
+  const isShrunk = sum(allowed) !== sum(eligible);
+  return isShrunk && allowed.every(({ value }) => value.kind !== "scalar") ? NO_RESOURCES : allowed;
 }
 
 function sum(resources: Resources): number {
@@ -336,11 +338,17 @@ function sum(resources: Resources): number {
 const STEP_MILLIS = 500;
 
 /** Returns the largest allocation, up to `millis`, that takes no more than `surplus` from other roles' headroom. */
-function largestGift(facts: Facts, role: string, name: string, millis: number, surplus: number): number {
-  const needs = needed(facts, name, role, 0);
+function maxAllocation(
+  model: ReferenceModel,
+  role: string,
+  name: string,
+  millis: number,
+  surplus: number,
+): number {
+  const needs = requiredHeadroom(model, name, role, 0);
   const taken = (steps: number) => {
-    const gift = steps * STEP_MILLIS;
-    return gift - (needs - needed(facts, name, role, gift));
+    const quantity = steps * STEP_MILLIS;
+    return quantity - (needs - requiredHeadroom(model, name, role, quantity));
   };
   let [low, high] = [0, millis / STEP_MILLIS];
   while (low < high) {
@@ -352,43 +360,54 @@ function largestGift(facts: Facts, role: string, name: string, millis: number, s
 }
 
 /** Returns the required headroom if the role had `extra` more. */
-function needed(facts: Facts, name: string, role: string, more: number): number {
-  const tops = new Set([...facts.quotas.keys()].map((each) => line(each).at(-1) ?? each));
-  return [...tops].reduce((all, top) => all + neededBy(facts, top, name, role, more), 0);
+function requiredHeadroom(model: ReferenceModel, name: string, role: string, extra: number): number {
+  const tops = new Set([...model.quotas.keys()].map((item) => ancestry(item).at(-1) ?? item));
+  return [...tops].reduce((all, top) => all + subtreeHeadroom(model, top, name, role, extra), 0);
 }
 
-function neededBy(facts: Facts, path: string, name: string, role: string, more: number): number {
-  const consumed = consumption(facts, path, name) + (line(role).includes(path) ? more : 0);
-  const own = Math.max(0, (facts.quotas.get(path)?.guarantees[name] ?? 0) - consumed);
+function subtreeHeadroom(
+  model: ReferenceModel,
+  path: string,
+  name: string,
+  role: string,
+  extra: number,
+): number {
+  const consumed = consumption(model, path, name) + (ancestry(role).includes(path) ? extra : 0);
+  const own = Math.max(0, (model.quotas.get(path)?.guarantees[name] ?? 0) - consumed);
   const depth = path.split("/").length + 1;
   const below = new Set(
-    [...facts.quotas.keys()]
-      .filter((each) => each !== path && line(each).includes(path))
-      .map((each) => each.split("/").slice(0, depth).join("/")),
+    [...model.quotas.keys()]
+      .filter((item) => item !== path && ancestry(item).includes(path))
+      .map((item) => item.split("/").slice(0, depth).join("/")),
   );
-  const children = [...below].reduce((all, child) => all + neededBy(facts, child, name, role, more), 0);
+  const children = [...below].reduce(
+    (all, child) => all + subtreeHeadroom(model, child, name, role, extra),
+    0,
+  );
   return Math.max(own, children);
 }
 
-function limitOf(facts: Facts, role: string, name: string): number {
-  return facts.quotas.get(role)?.limits[name] ?? Number.POSITIVE_INFINITY;
+function limitOf(model: ReferenceModel, role: string, name: string): number {
+  return model.quotas.get(role)?.limits[name] ?? Number.POSITIVE_INFINITY;
 }
 
-function limitLeft(facts: Facts, role: string, name: string): number {
-  const left = line(role).map(
-    (each) =>
-      (facts.quotas.get(each)?.limits[name] ?? Number.POSITIVE_INFINITY) - consumption(facts, each, name),
+function limitLeft(model: ReferenceModel, role: string, name: string): number {
+  const left = ancestry(role).map(
+    (item) =>
+      (model.quotas.get(item)?.limits[name] ?? Number.POSITIVE_INFINITY) - consumption(model, item, name),
   );
   return Math.min(...left);
 }
 
 /** Returns the subtree's consumed quota: its non-revocable allocation plus its unallocated reservations. */
-export function consumption(facts: Facts, path: string, name: string): number {
-  const held = countedOnce(facts.held.filter((one) => line(one.role).includes(path)));
-  const reserved = [...facts.agents.keys()]
-    .flatMap((agent) => [...unheld(facts, agent)])
-    .filter(({ meta }) => line(reservedTo(meta) ?? "").includes(path));
-  const counted = [...held, ...reserved].filter((one) => one.name === name && !read(one.meta).revocable);
+export function consumption(model: ReferenceModel, path: string, name: string): number {
+  const held = countedOnce(model.held.filter((entry) => ancestry(entry.role).includes(path)));
+  const reserved = [...model.agents.keys()]
+    .flatMap((agent) => [...unallocated(model, agent)])
+    .filter(({ meta }) => ancestry(reservedTo(meta) ?? "").includes(path));
+  const counted = [...held, ...reserved].filter(
+    (entry) => entry.name === name && !parseMeta(entry.meta).revocable,
+  );
   return sum(counted);
 }
 
@@ -396,23 +415,23 @@ export function consumption(facts: Facts, path: string, name: string): number {
 function countedOnce(held: readonly Held[]): Resource[] {
   const seen = new Set<string>();
   return held.flatMap(({ agent, resources }) =>
-    resources.filter((one) => {
-      const key = `${agent} ${one.meta}`;
-      const isCounted = !isShared(one) || !seen.has(key);
+    resources.filter((entry) => {
+      const key = `${agent} ${entry.meta}`;
+      const isCounted = !isShared(entry) || !seen.has(key);
       seen.add(key);
       return isCounted;
     }),
   );
 }
 
-function freeToAll(facts: Facts, name: string): number {
-  const agents = [...facts.agents].filter(([, { active }]) => active).map(([agent]) => agent);
-  const all = agents.flatMap((agent) => [...free(facts, agent)]).filter((one) => one.name === name);
-  return sum(all.filter(({ meta }) => reservedTo(meta) === null && !read(meta).revocable));
+function availableHeadroom(model: ReferenceModel, name: string): number {
+  const agents = [...model.agents].filter(([, { active }]) => active).map(([agent]) => agent);
+  const all = agents.flatMap((agent) => [...free(model, agent)]).filter((entry) => entry.name === name);
+  return sum(all.filter(({ meta }) => reservedTo(meta) === null && !parseMeta(meta).revocable));
 }
 
-function isFiltered(facts: Facts, offer: Offer, now: number): boolean {
-  return facts.filters.some(
+function isFiltered(model: ReferenceModel, offer: Offer, now: number): boolean {
+  return model.filters.some(
     (filter) =>
       sameClient(filter, offer) &&
       filter.agent === offer.agent &&
@@ -421,24 +440,24 @@ function isFiltered(facts: Facts, offer: Offer, now: number): boolean {
   );
 }
 
-function turns(facts: Facts, key: string): number {
-  return facts.turns.get(key) ?? 0;
+function allocationCount(model: ReferenceModel, key: string): number {
+  return model.allocationCounts.get(key) ?? 0;
 }
 
-function groupShare(facts: Facts, path: string): Fraction {
-  const [numerator, denominator] = share(facts, path, null);
-  return [numerator * 1_000n, denominator * BigInt(facts.weights.get(path) ?? 1_000)];
+function groupShare(model: ReferenceModel, path: string): Fraction {
+  const [numerator, denominator] = share(model, path, null);
+  return [numerator * 1_000n, denominator * BigInt(model.weights.get(path) ?? 1_000)];
 }
 
-function share(facts: Facts, path: string, framework: number | null): Fraction {
-  const mine = facts.held.filter(
-    (one) => isWithin(path, one.role) && (framework ?? one.framework) === one.framework,
+function share(model: ReferenceModel, path: string, framework: number | null): Fraction {
+  const allocations = model.held.filter(
+    (entry) => isWithin(path, entry.role) && (framework ?? entry.framework) === entry.framework,
   );
   let largest: Fraction = [0n, 1n];
-  const counted = countedOnce(mine);
-  for (const name of ["cpus", "mem", "gpus", "disk"].filter((each) => !facts.excluded.includes(each))) {
-    const total = [...facts.agents.values()].reduce((all, agent) => all + scalarOf(agent.total, name), 0);
-    const held = sum(counted.filter((one) => one.name === name));
+  const counted = countedOnce(allocations);
+  for (const name of ["cpus", "mem", "gpus", "disk"].filter((item) => !model.excluded.includes(item))) {
+    const total = [...model.agents.values()].reduce((all, agent) => all + scalarOf(agent.total, name), 0);
+    const held = sum(counted.filter((entry) => entry.name === name));
     const fraction: Fraction = [BigInt(held), BigInt(total)];
     if (total > 0 && compare(fraction, largest) > 0) largest = fraction;
   }

@@ -1,18 +1,27 @@
 import { describe, expect, it } from "vitest";
-import { equal, format, formatMillis, parse, parseMillis, scalarOf } from "../../../src/allocator/index.ts";
+import {
+  equal,
+  formatMillis,
+  formatResources,
+  parseMillis,
+  parseResources,
+  scalarOf,
+} from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { arbitraryResources } from "./arbitrary.ts";
 import { res } from "./helpers.ts";
 
 describe("the --resources syntax", () => {
   it("parses scalars, ranges and sets", () => {
-    expect(format(res("cpus:2;mem:4096;disk:8192;ports:[31000-32000, 22-22];zones:{a,b}"))).toBe(
+    expect(formatResources(res("cpus:2;mem:4096;disk:8192;ports:[31000-32000, 22-22];zones:{a,b}"))).toBe(
       "cpus:2; disk:8192; mem:4096; ports:[22-22,31000-32000]; zones:{a,b}",
     );
   });
 
   it("allows whitespace, empty parts and repeated names", () => {
-    expect(format(res(" cpus : 1.5 ;; cpus:0.5; ports:[ 1 - 2 , 3 - 4 ]; "))).toBe("cpus:2; ports:[1-4]");
+    expect(formatResources(res(" cpus : 1.5 ;; cpus:0.5; ports:[ 1 - 2 , 3 - 4 ]; "))).toBe(
+      "cpus:2; ports:[1-4]",
+    );
     expect(res("")).toEqual([]);
   });
 
@@ -31,17 +40,17 @@ describe("the --resources syntax", () => {
     ["ports:[1-2", "Resource 'ports': '[1-2' is not a number"],
     ["mem:1000000000.001", "Resource 'mem': '1000000000.001' exceeds 1000000000"],
   ])("rejects %s", (text, problem) => {
-    expect(parse(text)).toEqual({ ok: false, error: problem });
+    expect(parseResources(text)).toEqual({ ok: false, error: problem });
   });
 
   it("reserves resources that name a role other than *", () => {
-    expect(format(res("cpus(dev/eu):1; cpus:2; mem(*):64"))).toBe(
+    expect(formatResources(res("cpus(dev/eu):1; cpus:2; mem(*):64"))).toBe(
       "cpus:2; cpus(reservations: [(STATIC,dev/eu)]):1; mem:64",
     );
   });
 
   it("rejects text above the length limit", () => {
-    expect(parse("x".repeat(100_001)).ok).toBe(false);
+    expect(parseResources("x".repeat(100_001)).ok).toBe(false);
   });
 
   it.each([
@@ -62,7 +71,7 @@ describe("the --resources syntax", () => {
   it("round-trips any resources without metadata", () => {
     fc.assert(
       fc.property(arbitraryResources(), (resources) => {
-        expect(equal(res(format(resources)), resources)).toBe(true);
+        expect(equal(res(formatResources(resources)), resources)).toBe(true);
       }),
     );
   });

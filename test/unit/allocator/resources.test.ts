@@ -3,7 +3,7 @@ import {
   add,
   contains,
   equal,
-  format,
+  formatResources,
   isEmpty,
   makeResources,
   NO_RESOURCES,
@@ -28,7 +28,7 @@ const ports = (...ends: [number, number][]): ResourcePart => ({
 });
 const zones = (...items: string[]): ResourcePart => ({ name: "zones", value: { kind: "set", items } });
 
-function made(...parts: ResourcePart[]) {
+function resourcesOf(...parts: ResourcePart[]) {
   const result = makeResources(parts);
   if (!result.ok) throw new Error(result.error);
   return result.value;
@@ -36,28 +36,30 @@ function made(...parts: ResourcePart[]) {
 
 describe("makeResources", () => {
   it("combines equal names and sorts by name", () => {
-    expect(format(made(scalar("mem", 1_000), scalar("cpus", 500), scalar("cpus", 250)))).toBe(
+    expect(formatResources(resourcesOf(scalar("mem", 1_000), scalar("cpus", 500), scalar("cpus", 250)))).toBe(
       "cpus:0.75; mem:1",
     );
   });
 
   it("keeps resources with different metadata separate, but sums them by name", () => {
-    const two = made(scalar("cpus", 1_000), scalar("cpus", 500, "r"));
+    const two = resourcesOf(scalar("cpus", 1_000), scalar("cpus", 500, "r"));
     expect(two).toHaveLength(2);
     expect(scalarOf(two, "cpus")).toBe(1_500);
-    expect(contains(two, made(scalar("cpus", 1_500)))).toBe(false);
+    expect(contains(two, resourcesOf(scalar("cpus", 1_500)))).toBe(false);
   });
 
   it("merges overlapping and adjacent ranges", () => {
-    expect(format(made(ports([5, 6], [1, 2], [3, 3], [6, 9], [20, 20])))).toBe("ports:[1-3,5-9,20-20]");
+    expect(formatResources(resourcesOf(ports([5, 6], [1, 2], [3, 3], [6, 9], [20, 20])))).toBe(
+      "ports:[1-3,5-9,20-20]",
+    );
   });
 
   it("sorts and deduplicates set items", () => {
-    expect(format(made(zones("b", "a", "b")))).toBe("zones:{a,b}");
+    expect(formatResources(resourcesOf(zones("b", "a", "b")))).toBe("zones:{a,b}");
   });
 
   it("drops empty resources", () => {
-    expect(isEmpty(made(scalar("cpus", 0), ports(), zones()))).toBe(true);
+    expect(isEmpty(resourcesOf(scalar("cpus", 0), ports(), zones()))).toBe(true);
   });
 
   it.each<[string, ResourcePart[], string]>([
@@ -96,7 +98,7 @@ describe("makeResources", () => {
 
   it("accepts many parts with the same name", () => {
     const parts = Array.from({ length: 100_000 }, (_v, i) => ports([i, i]));
-    expect(format(made(...parts))).toBe("ports:[0-99999]");
+    expect(formatResources(resourcesOf(...parts))).toBe("ports:[0-99999]");
   });
 });
 
@@ -112,7 +114,7 @@ describe("arithmetic", () => {
     const some = res("cpus:0.5;ports:[3-4];zones:{b}");
     expect(contains(all, some)).toBe(true);
     expect(contains(some, all)).toBe(false);
-    expect(format(subtract(all, some))).toBe("cpus:1.5; mem:1024; ports:[1-2,5-10]; zones:{a}");
+    expect(formatResources(subtract(all, some))).toBe("cpus:1.5; mem:1024; ports:[1-2,5-10]; zones:{a}");
     expect(equal(add(subtract(all, some), some), all)).toBe(true);
     expect(equal(sum([some, subtract(all, some)]), all)).toBe(true);
   });
@@ -120,7 +122,7 @@ describe("arithmetic", () => {
   it("asserts containment in subtract, and saturates at zero in without", () => {
     expect(() => subtract(res("cpus:1"), res("cpus:2"))).toThrow(InvariantError);
     expect(() => subtract(res("cpus:1"), res("gpus:1"))).toThrow(InvariantError);
-    expect(format(without(res("cpus:1;mem:5"), res("cpus:2;gpus:1;mem:1")))).toBe("mem:4");
+    expect(formatResources(without(res("cpus:1;mem:5"), res("cpus:2;gpus:1;mem:1")))).toBe("mem:4");
   });
 
   it("treats every value as containing itself and the empty value", () => {

@@ -1,8 +1,13 @@
 // Hierarchical roles: shares, weights and tie-breaking at every level. The property tests cover the same against the
 // reference allocator.
 import { describe, expect, it } from "vitest";
-import { type AllocatorState, checkAllocator, recover, setWeight } from "../../../src/allocator/index.ts";
-import { cluster, cycle, join, role } from "./helpers.ts";
+import {
+  type AllocatorState,
+  checkAllocator,
+  recoverResources,
+  setWeight,
+} from "../../../src/allocator/index.ts";
+import { cluster, cycle, role, subscribe } from "./helpers.ts";
 
 const unit = "cpus:1;mem:64";
 
@@ -11,7 +16,7 @@ function agents(count: number): string[] {
 }
 
 /** Returns the number of agents allocated to each role, as `a:2 a/x:1`. */
-function given(state: AllocatorState): string {
+function agentsPerRole(state: AllocatorState): string {
   const counts = new Map<string, number>();
   for (const { role: name } of cycle(state)) counts.set(name, (counts.get(name) ?? 0) + 1);
   checkAllocator(state);
@@ -23,7 +28,7 @@ function given(state: AllocatorState): string {
 
 describe("the role tree", () => {
   it("divides resources among top-level roles first, regardless of their number of children", () => {
-    expect(given(cluster(agents(12), ["eng/ads", "eng/web", "eng/mail", "sales"]))).toBe(
+    expect(agentsPerRole(cluster(agents(12), ["eng/ads", "eng/web", "eng/mail", "sales"]))).toBe(
       "eng/ads:2 eng/mail:2 eng/web:2 sales:6",
     );
   });
@@ -32,59 +37,61 @@ describe("the role tree", () => {
     const state = cluster(agents(12), ["eng", "eng", "eng/ads"]);
     setWeight(state, role("eng"), 9_000);
     setWeight(state, role("eng/ads"), 2_000);
-    expect(given(state)).toBe("eng:4 eng/ads:8");
+    expect(agentsPerRole(state)).toBe("eng:4 eng/ads:8");
   });
 
   it("applies a role's weight only among its siblings", () => {
     const state = cluster(agents(18), ["eng/ads", "eng/web", "sales"]);
     setWeight(state, role("eng"), 2_000);
     setWeight(state, role("eng/web"), 5_000);
-    expect(given(state)).toBe("eng/ads:2 eng/web:10 sales:6");
+    expect(agentsPerRole(state)).toBe("eng/ads:2 eng/web:10 sales:6");
   });
 
   it("supports deep nesting", () => {
-    expect(given(cluster(agents(8), ["a/b/c/d", "a/b/c", "a", "b"]))).toBe("a:2 a/b/c:1 a/b/c/d:1 b:4");
+    expect(agentsPerRole(cluster(agents(8), ["a/b/c/d", "a/b/c", "a", "b"]))).toBe(
+      "a:2 a/b/c:1 a/b/c/d:1 b:4",
+    );
   });
 
   it("does not treat a role with the same name prefix as a child", () => {
-    expect(given(cluster(agents(4), ["eng", "engine", "eng/x"]))).toBe("eng:1 eng/x:1 engine:2");
+    expect(agentsPerRole(cluster(agents(4), ["eng", "engine", "eng/x"]))).toBe("eng:1 eng/x:1 engine:2");
   });
 });
 
 describe("tie-breaking in the role tree", () => {
   /** Returns the sequence of offers when all are declined without a filter. */
-  function turns(state: AllocatorState, count: number): string[] {
+  function offerSequence(state: AllocatorState, count: number): string[] {
     return Array.from({ length: count }, () => {
       const [offer] = cycle(state, 0, 1);
       if (offer === undefined) return "nobody";
-      recover(state, offer.frameworkId, offer.role, offer.agentId, offer.resources);
+      recoverResources(state, offer.frameworkId, offer.role, offer.agentId, offer.resources);
       return offer.role;
     });
   }
 
   it("alternates between equal shares at each level", () => {
     const state = cluster([unit], ["a/x", "a/y", "b"]);
-    expect(turns(state, 8)).toEqual(["a/x", "b", "a/y", "b", "a/x", "b", "a/y", "b"]);
+    expect(offerSequence(state, 8)).toEqual(["a/x", "b", "a/y", "b", "a/x", "b", "a/y", "b"]);
   });
 
   it("does not favor frameworks that join a role whose children have had many offers", () => {
     const state = cluster([unit], ["a/x"]);
-    turns(state, 9);
-    join(state, 2, "a");
-    expect(turns(state, 4)).toEqual(["a", "a/x", "a", "a/x"]);
+    offerSequence(state, 9);
+    subscribe(state, 2, "a");
+    expect(offerSequence(state, 4)).toEqual(["a", "a/x", "a", "a/x"]);
   });
 
   it("does not favor a new child of a role whose frameworks have had many offers", () => {
     const state = cluster([unit], ["a"]);
-    turns(state, 9);
-    join(state, 2, "a/x");
-    expect(turns(state, 4)).toEqual(["a", "a/x", "a", "a/x"]);
+    offerSequence(state, 9);
+    subscribe(state, 2, "a/x");
+    expect(offerSequence(state, 4)).toEqual(["a", "a/x", "a", "a/x"]);
   });
 
   it("does not favor a new subtree", () => {
     const state = cluster([unit], ["a/x"]);
-    turns(state, 9);
-    join(state, 2, "b/y/z");
-    expect(turns(state, 4)).toEqual(["a/x", "b/y/z", "a/x", "b/y/z"]);
+    offerSequence(state, 9);
+    subscribe(state, 2, "b/y/z");
+    expect(offerSequence(state, 4)).toEqual(["a/x", "b/y/z", "a/x", "b/y/z"]);
   });
 });

@@ -11,7 +11,7 @@ const weight = fc.oneof(fc.constant(1), fc.integer({ min: 1, max: 1_000_000_000 
 const fraction = fc.record({ amount: fc.oneof(fc.constant(0), whole), total: whole, weight });
 type Fraction = Parameters<typeof compareFractions>[0];
 
-function exactly(a: Fraction, b: Fraction): number {
+function compareExactly(a: Fraction, b: Fraction): number {
   const left = BigInt(a.amount) * BigInt(b.total) * BigInt(b.weight);
   const right = BigInt(b.amount) * BigInt(a.total) * BigInt(a.weight);
   return left < right ? -1 : left > right ? 1 : 0;
@@ -21,7 +21,7 @@ describe("compareFractions", () => {
   it("is exact for arbitrary fractions", () => {
     fc.assert(
       fc.property(fraction, fraction, (a, b) => {
-        expect(Math.sign(compareFractions(a, b))).toBe(exactly(a, b));
+        expect(Math.sign(compareFractions(a, b))).toBe(compareExactly(a, b));
       }),
       { numRuns: 2_000 },
     );
@@ -32,8 +32,8 @@ describe("compareFractions", () => {
       fc.property(fc.integer({ min: 2, max: 2 ** 50 }), fc.integer({ min: -2, max: 2 }), (n, off) => {
         const a = { amount: n, total: n + 1, weight: 1 };
         const b = { amount: n + 1 + off, total: n + 2, weight: 1 };
-        expect(Math.sign(compareFractions(a, b))).toBe(exactly(a, b));
-        expect(Math.sign(compareFractions(b, a))).toBe(exactly(b, a));
+        expect(Math.sign(compareFractions(a, b))).toBe(compareExactly(a, b));
+        expect(Math.sign(compareFractions(b, a))).toBe(compareExactly(b, a));
       }),
       { numRuns: 2_000 },
     );

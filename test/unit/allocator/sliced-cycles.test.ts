@@ -8,17 +8,17 @@ import {
   allocate,
   allocateTo,
   ConstraintCache,
-  recover,
+  recoverResources,
   SlicedCycles,
 } from "../../../src/allocator/index.ts";
 import { BEHIND_SLICES_MAX, NEW_AGENTS_PER_SLICE_MAX } from "../../../src/allocator/limits.ts";
-import { agent, at, cluster, framework, res, show, star } from "./helpers.ts";
+import { agent, at, cluster, formatAllocation, framework, res, star } from "./helpers.ts";
 
 const FRAMEWORKS = 50;
 const AGENTS = 20;
 
 /** Every framework except the last has a long filter on every agent. */
-function refusedByAllButOne(): AllocatorState {
+function declinedByAllButOne(): AllocatorState {
   const agents = Array.from({ length: AGENTS }, () => "cpus:1;mem:64");
   const state = cluster(
     agents,
@@ -32,8 +32,8 @@ function refusedByAllButOne(): AllocatorState {
   return state;
 }
 
-function carryOut(state: AllocatorState, made: readonly Allocation[]): void {
-  for (const { frameworkId, role, agentId, resources } of made) {
+function applyOffers(state: AllocatorState, allocations: readonly Allocation[]): void {
+  for (const { frameworkId, role, agentId, resources } of allocations) {
     allocateTo(state, frameworkId, role, agentId, resources);
   }
 }
@@ -42,27 +42,27 @@ function carryOut(state: AllocatorState, made: readonly Allocation[]): void {
 function slices(state: AllocatorState, workMax: number): readonly (readonly Allocation[])[] {
   const [cycles, all]: [SlicedCycles, (readonly Allocation[])[]] = [new SlicedCycles(), []];
   do {
-    const made = cycles.next(state, at(0), { workMax }, all.flat().length);
-    carryOut(state, made);
-    all.push(made);
-  } while (cycles.isUnderWay);
+    const allocations = cycles.next(state, at(0), { workMax }, all.flat().length);
+    applyOffers(state, allocations);
+    all.push(allocations);
+  } while (cycles.isInProgress);
   return all;
 }
 
 describe("a slice", () => {
   it("ends at its work limit, even with few allocations", () => {
-    const state = refusedByAllButOne();
-    const whole = allocate(state, at(0)).map(show);
-    const made = slices(state, 200);
-    expect(made.flat().map(show)).toEqual(whole);
+    const state = declinedByAllButOne();
+    const whole = allocate(state, at(0)).map(formatAllocation);
+    const allocations = slices(state, 200);
+    expect(allocations.flat().map(formatAllocation)).toEqual(whole);
     expect(whole).toHaveLength(AGENTS);
-    expect(Math.max(...made.map(({ length }) => length))).toBeLessThanOrEqual(1 + 200 / FRAMEWORKS);
+    expect(Math.max(...allocations.map(({ length }) => length))).toBeLessThanOrEqual(1 + 200 / FRAMEWORKS);
   });
 
   it("visits at least one agent, so that every cycle terminates", () => {
-    const made = slices(refusedByAllButOne(), 1);
-    expect(made.flat()).toHaveLength(AGENTS);
-    expect(made.length).toBeLessThanOrEqual(2 * AGENTS);
+    const allocations = slices(declinedByAllButOne(), 1);
+    expect(allocations.flat()).toHaveLength(AGENTS);
+    expect(allocations.length).toBeLessThanOrEqual(2 * AGENTS);
   });
 
   it("sorts a bounded number of new agents", () => {
@@ -71,10 +71,10 @@ describe("a slice", () => {
     for (let place = 0; place < number; place++) addAgent(state, agent(place), res("mem:1"));
     const cycles = new SlicedCycles();
     expect(cycles.next(state, at(0), { workMax: number }, 0)).toEqual([]);
-    expect(cycles.isUnderWay).toBe(true);
+    expect(cycles.isInProgress).toBe(true);
     cycles.next(state, at(0), { workMax: number }, 0);
     cycles.next(state, at(0), { workMax: 2 * number }, 0);
-    expect(cycles.isUnderWay).toBe(false);
+    expect(cycles.isInProgress).toBe(false);
   });
 });
 
@@ -88,14 +88,14 @@ describe("a cycle", () => {
     let turn = 0;
     let count = 0;
     do {
-      const made = cycles.next(state, at(0), { offersMax: 3 }, turn);
-      turn += made.length;
-      carryOut(state, made);
-      for (const { frameworkId, role, agentId, resources } of made) {
-        recover(state, frameworkId, role, agentId, resources);
+      const allocations = cycles.next(state, at(0), { offersMax: 3 }, turn);
+      turn += allocations.length;
+      applyOffers(state, allocations);
+      for (const { frameworkId, role, agentId, resources } of allocations) {
+        recoverResources(state, frameworkId, role, agentId, resources);
       }
       count++;
-    } while (cycles.isUnderWay && count < 100);
+    } while (cycles.isInProgress && count < 100);
     expect(turn).toBe(AGENTS);
   });
 });
@@ -113,20 +113,20 @@ describe("a cycle with expensive constraints", () => {
     ] as const;
     const requirements = {
       cache: new ConstraintCache({ workMax: 1 }),
-      factsOf: () => facts,
+      propertiesOf: () => facts,
       requirementsOf: (frameworkId: string) =>
         frameworkId === framework(1) ? { constraints, minimum: null } : null,
     };
     const cycles = new SlicedCycles();
-    const made: Allocation[] = [];
+    const allocations: Allocation[] = [];
     let slicesMade = 0;
     do {
-      const slice = cycles.next(state, at(0), { requirements }, made.length);
-      carryOut(state, slice);
-      made.push(...slice);
+      const slice = cycles.next(state, at(0), { requirements }, allocations.length);
+      applyOffers(state, slice);
+      allocations.push(...slice);
       slicesMade++;
-    } while (cycles.isUnderWay && slicesMade < 1_000);
+    } while (cycles.isInProgress && slicesMade < 1_000);
     expect(slicesMade).toBeLessThanOrEqual(BEHIND_SLICES_MAX + 2);
-    expect(made).toHaveLength(agents);
+    expect(allocations).toHaveLength(agents);
   });
 });

@@ -25,7 +25,7 @@ it("moves the first taken element to its new sorted position", () => {
       const turns = new SortedList(list, compare);
       for (const { passed, by } of all) {
         let asked = 0;
-        const taken = turns.first((each) => {
+        const taken = turns.takeFirst((each) => {
           if (asked++ < passed) return null;
           each.key += by;
           return each.id;

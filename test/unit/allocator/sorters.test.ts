@@ -5,10 +5,10 @@ import {
   type AllocatorState,
   allocate,
   explain,
-  hold,
   setWeight,
+  trackAllocation,
 } from "../../../src/allocator/index.ts";
-import { agent, at, cluster, framework, res, role, show } from "./helpers.ts";
+import { agent, at, cluster, formatAllocation, framework, res, role } from "./helpers.ts";
 
 const AGENTS = 2_000;
 const RANDOM: AllocateOptions = { roleSorter: "random", frameworkSorter: "random", seed: "c-O7" };
@@ -31,7 +31,7 @@ function counts(
 }
 
 /** Allows five standard deviations of the binomial distribution in each direction. */
-function expectPart(count: number | undefined, part: number): void {
+function expectFraction(count: number | undefined, part: number): void {
   const slack = 5 * Math.sqrt(AGENTS * part * (1 - part));
   expect(count).toBeGreaterThan(AGENTS * part - slack);
   expect(count).toBeLessThan(AGENTS * part + slack);
@@ -42,27 +42,27 @@ describe("the random sorter", () => {
     const state = cluster([...agents(), "cpus:5000"], ["a", "b", "c"]);
     setWeight(state, role("b"), 2_000);
     setWeight(state, role("c"), 5_000);
-    hold(state, framework(3), role("c"), agent(AGENTS), res("cpus:5000"));
+    trackAllocation(state, framework(3), role("c"), agent(AGENTS), res("cpus:5000"));
     const found = counts(state, RANDOM, "role");
-    expectPart(found.get("a"), 1 / 8);
-    expectPart(found.get("b"), 2 / 8);
-    expectPart(found.get("c"), 5 / 8);
+    expectFraction(found.get("a"), 1 / 8);
+    expectFraction(found.get("b"), 2 / 8);
+    expectFraction(found.get("c"), 5 / 8);
   });
 
   it("picks level by level, with a role's own frameworks as one more child of weight 1", () => {
     const state = cluster(agents(), ["eng", "eng/ads", "ops"]);
     setWeight(state, role("eng/ads"), 3_000);
     const found = counts(state, RANDOM, "role");
-    expectPart(found.get("ops"), 1 / 2);
-    expectPart(found.get("eng"), 1 / 8);
-    expectPart(found.get("eng/ads"), 3 / 8);
+    expectFraction(found.get("ops"), 1 / 2);
+    expectFraction(found.get("eng"), 1 / 8);
+    expectFraction(found.get("eng/ads"), 3 / 8);
   });
 
   it("picks a role's frameworks uniformly", () => {
     const state = cluster(agents(), ["a", "a", "a", "b"]);
     const found = counts(state, { frameworkSorter: "random", seed: "s" }, "frameworkId");
     expect(found.get(framework(4))).toBe(AGENTS / 2);
-    for (const number of [1, 2, 3]) expectPart(found.get(framework(number)), 1 / 6);
+    for (const number of [1, 2, 3]) expectFraction(found.get(framework(number)), 1 / 6);
   });
 
   it("falls through to another client if the picked one is not eligible", () => {
@@ -73,7 +73,7 @@ describe("the random sorter", () => {
 
   it("produces the same offers for the same state and seed, and different ones for another seed", () => {
     const offers = (seed: string) =>
-      allocate(cluster(agents(), ["a", "b"]), at(0), { ...RANDOM, seed }).map(show);
+      allocate(cluster(agents(), ["a", "b"]), at(0), { ...RANDOM, seed }).map(formatAllocation);
     expect(offers("c-O7")).toEqual(offers("c-O7"));
     expect(offers("c-O8")).not.toEqual(offers("c-O7"));
   });
@@ -135,8 +135,8 @@ describe("a resource excluded from fair sharing", () => {
 
   function holding(): AllocatorState {
     const state = cluster(["cpus:10;gpus:2", "cpus:10"], ["a", "b"]);
-    hold(state, framework(1), role("a"), agent(0), res("cpus:1;gpus:2"));
-    hold(state, framework(2), role("b"), agent(0), res("cpus:3"));
+    trackAllocation(state, framework(1), role("a"), agent(0), res("cpus:1;gpus:2"));
+    trackAllocation(state, framework(2), role("b"), agent(0), res("cpus:3"));
     return state;
   }
 

@@ -15,7 +15,7 @@
 import { describe, expect, it } from "vitest";
 import { availableOn, checkAllocator, contains } from "../../../src/allocator/index.ts";
 import { fc } from "../../support/seeded.ts";
-import { type Amounts, fill, taskShare, total, type User, worth } from "./filling.ts";
+import { equivalentTasks, fill, type Quantities, taskShare, total, type User } from "./filling.ts";
 import { agent as agentId, res } from "./helpers.ts";
 
 /** The tolerance for comparing sums of quotients of small integers. */
@@ -36,7 +36,7 @@ const cluster = fc.array(
 );
 const runs = { numRuns: 150 };
 
-function sharesOf(all: readonly User[], whole: Amounts): number[] {
+function sharesOf(all: readonly User[], whole: Quantities): number[] {
   return all.map((user) => taskShare(user.demand, whole));
 }
 
@@ -72,7 +72,7 @@ describe("on one agent", () => {
         for (const [a, { demand: mine }] of all.entries()) {
           for (const [b, { demand: other }] of all.entries()) {
             const slack = 1 + (sizes[b] ?? 0) / (sizes[a] ?? 1);
-            const couldRun = Math.floor(worth(tasks[b] ?? 0, other, mine) + ROUNDING);
+            const couldRun = Math.floor(equivalentTasks(tasks[b] ?? 0, other, mine) + ROUNDING);
             expect(couldRun).toBeLessThanOrEqual((tasks[a] ?? 0) + slack + ROUNDING);
           }
         }
@@ -91,7 +91,9 @@ describe("on one agent", () => {
         const truth = all[liar]?.demand ?? lie;
         const honest = fill([whole], all).tasks[liar] ?? 0;
         const lying = all.map((user, index) => (index === liar ? { demand: lie } : user));
-        const gained = Math.floor(worth(fill([whole], lying).tasks[liar] ?? 0, lie, truth) + ROUNDING);
+        const gained = Math.floor(
+          equivalentTasks(fill([whole], lying).tasks[liar] ?? 0, lie, truth) + ROUNDING,
+        );
         const slack = 2 * (sum(sharesOf(all, whole)) + taskShare(lie, whole));
         expect((gained - honest) * taskShare(truth, whole)).toBeLessThanOrEqual(slack + ROUNDING);
       }),
@@ -130,7 +132,7 @@ describe("on several agents", () => {
       fc.property(cluster, weighted, (agents, all) => {
         const whole = total(agents);
         const refused = new Set<string>();
-        for (const { user, agent, took, before } of fill(agents, all).turns) {
+        for (const { user, agent, accepted: took, before } of fill(agents, all).offers) {
           const rivals = [...all.keys()].filter((rival) => !refused.has(`${rival} ${agent}`));
           const lower = rivals.filter((rival) => isLower(all, before, rival, user, whole));
           expect(lower).toEqual([]);
@@ -166,7 +168,7 @@ function isLower(
   tasks: readonly number[],
   first: number,
   other: number,
-  whole: Amounts,
+  whole: Quantities,
 ): boolean {
   const shareTimes = (user: number, weight: number) => {
     const { cpus = 0, mem = 0 } = all[user]?.demand ?? {};

@@ -2,7 +2,7 @@
 import { expect, it } from "vitest";
 import { masterInfo, masterPid } from "../../../src/api/advertised.ts";
 import { PROTOCOL_VERSION } from "../../../src/contract/agent-protocol.ts";
-import { ask, call } from "./support/client.ts";
+import { call, sendRequest } from "./support/client.ts";
 import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
 
@@ -32,16 +32,20 @@ it("shows an agent's IPv6 address and accepts it as a machine id", async () => {
     executors,
   });
   await agent.nextOf("registered");
-  const { slaves } = JSON.parse((await ask(port, { path: "/state" })).text);
+  const { slaves } = JSON.parse((await sendRequest(port, { path: "/state" })).text);
   expect(slaves[0]).toMatchObject({ hostname: "a", pid: "slave(1)@[fd00::7]:5051" });
   const machine = { hostname: "a", ip: "fd00:0:0::7" };
   const schedule = {
     windows: [{ machine_ids: [machine], unavailability: { start: { nanoseconds: 1 } } }],
   };
-  const order = { type: "UPDATE_MAINTENANCE_SCHEDULE", update_maintenance_schedule: { schedule } };
-  expect(await call(port, "/api/v1", order)).toMatchObject({ status: 200 });
-  expect((await ask(port, { path: "/maintenance/schedule" })).text).toContain('"ip":"fd00::7"');
-  const down = await ask(port, { method: "POST", path: "/machine/down", body: JSON.stringify([machine]) });
+  const sendCall = { type: "UPDATE_MAINTENANCE_SCHEDULE", update_maintenance_schedule: { schedule } };
+  expect(await call(port, "/api/v1", sendCall)).toMatchObject({ status: 200 });
+  expect((await sendRequest(port, { path: "/maintenance/schedule" })).text).toContain('"ip":"fd00::7"');
+  const down = await sendRequest(port, {
+    method: "POST",
+    path: "/machine/down",
+    body: JSON.stringify([machine]),
+  });
   expect(down.status).toBe(200);
   expect(await agent.untilClosed()).not.toBeNull();
 });

@@ -15,7 +15,7 @@ import {
 } from "../../../src/contract/agent-protocol.ts";
 import { encodeReports } from "../../../src/contract/status-reports.ts";
 import { type AgentId, asId, type FrameworkId, type Millis, type RoleName } from "../../../src/kernel/ids.ts";
-import { ask, call } from "./support/client.ts";
+import { call, sendRequest } from "./support/client.ts";
 import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
 import { CLUSTER, OTHER } from "./support/local-master.ts";
@@ -69,7 +69,7 @@ describe("an agent", () => {
     expect(await comeAgain()).toEqual({ kind: "redirect", leader: null });
     await first.nextOf("ping");
     await expect.poll(comeAgain).toMatchObject({ twin: true, reason: expect.stringContaining(agentId) });
-    expect(first.closedFor).toBeNull();
+    expect(first.closeReason).toBeNull();
     first.close();
   });
 
@@ -78,7 +78,7 @@ describe("an agent", () => {
     const first = new FakeAgent(port);
     first.register();
     const { agentId } = await first.nextOf("registered");
-    first.answersPings = false;
+    first.respondsToPings = false;
     const hasty = new FakeAgent(port);
     hasty.register(agentId);
     expect(await hasty.nextOf("redirect")).toEqual({ kind: "redirect", leader: null });
@@ -96,14 +96,14 @@ describe("an agent", () => {
     agent.register();
     const { agentId } = await agent.nextOf("registered");
     const late = new FakeAgent(port);
-    late.answersPings = false;
+    late.respondsToPings = false;
     late.register(agentId);
     await late.nextOf("ping");
     const commands = master.commands.length;
     late.close();
     await new Promise((resolve) => setTimeout(resolve, 20));
     expect(master.commands).toHaveLength(commands);
-    expect(agent.closedFor).toBeNull();
+    expect(agent.closeReason).toBeNull();
     expect(master.state().agents.get(agentId as never)?.connection.kind).toBe("connected");
     agent.close();
   });
@@ -118,10 +118,10 @@ describe("an agent", () => {
       await agent.nextOf("ping");
       await new Promise((resolve) => setTimeout(resolve, 10));
     }
-    expect(agent.closedFor).toBeNull();
-    agent.answersPings = false;
+    expect(agent.closeReason).toBeNull();
+    agent.respondsToPings = false;
     for (let i = 0; i < 4; i++) clock.advance(5_000);
-    expect(agent.closedFor).toBeNull();
+    expect(agent.closeReason).toBeNull();
     clock.advance(6_000);
     await agent.untilClosed();
     expect(master.state().agents.get(agentId as never)?.connection.kind).toBe("disconnected");
@@ -138,7 +138,7 @@ describe("an agent", () => {
     await new Promise((resolve) => setTimeout(resolve, 50));
     clock.advance(1_000);
     await new Promise((resolve) => setTimeout(resolve, 50));
-    expect(agent.closedFor).toBeNull();
+    expect(agent.closeReason).toBeNull();
     agent.close();
   });
 
@@ -187,7 +187,7 @@ describe("an agent", () => {
 
 describe("an agent's volumes", () => {
   const volumes = [{ role: asId<RoleName>("dev"), id: "v", since: 7, source: null }];
-  const told = {
+  const sent = {
     to: "agent",
     message: { kind: "volumes", registeredAt: 5 as Millis, asOf: 7, volumes },
   } as const;
@@ -198,7 +198,7 @@ describe("an agent's volumes", () => {
     agent.register(undefined, undefined, { takesVolumes: true });
     const { agentId } = await agent.nextOf("registered");
     const id = asId<AgentId>(agentId);
-    api.deliver({ ...told, agentId: id, message: { ...told.message, agentId: id } });
+    api.deliver({ ...sent, agentId: id, message: { ...sent.message, agentId: id } });
     expect(await agent.next()).toEqual({ kind: "volumes", registration: `${agentId} 5`, asOf: 7, volumes });
   });
 
@@ -208,7 +208,7 @@ describe("an agent's volumes", () => {
     agent.register();
     const { agentId } = await agent.nextOf("registered");
     const id = asId<AgentId>(agentId);
-    api.deliver({ ...told, agentId: id, message: { ...told.message, agentId: id } });
+    api.deliver({ ...sent, agentId: id, message: { ...sent.message, agentId: id } });
     const frameworkId = asId<FrameworkId>("f");
     api.deliver({ to: "agent", agentId: id, message: { kind: "shutdown-framework", frameworkId } });
     expect(await agent.next()).toMatchObject({ kind: "shutdown-framework" });
@@ -310,12 +310,12 @@ describe("an invalid frame closes the connection and submits no command", () => 
 
 it("rejects the agent path without an upgrade, and ignores upgrades to other protocols", async () => {
   const { port } = await startApi();
-  expect((await ask(port, { path: AGENT_CONNECTION_PATH })).status).toBe(426);
+  expect((await sendRequest(port, { path: AGENT_CONNECTION_PATH })).status).toBe(426);
   for (const Upgrade of ["h2c", "websocket", AGENT_CONNECTION_UPGRADE]) {
     const headers = { Connection: "Upgrade, HTTP2-Settings", "HTTP2-Settings": "AAEAAEAAAAIAAAAB", Upgrade };
-    expect((await ask(port, { path: "/version", headers })).status).toBe(200);
-    const answer = await call(port, "/api/v1", { type: "GET_VERSION" }, headers);
-    expect([answer.status, answer.text]).toEqual([200, expect.stringContaining("version_info")]);
+    expect((await sendRequest(port, { path: "/version", headers })).status).toBe(200);
+    const response = await call(port, "/api/v1", { type: "GET_VERSION" }, headers);
+    expect([response.status, response.text]).toEqual([200, expect.stringContaining("version_info")]);
   }
 });
 
@@ -326,7 +326,7 @@ it("ignores other upgrades on Node versions that detach every upgrade request", 
   const { port } = server.address() as AddressInfo;
   const headers = { Connection: "Upgrade", Upgrade: "h2c" };
   for (const body of ["", "short", "x".repeat(1_000_000)]) {
-    expect((await ask(port, { method: "POST", headers, body })).text).toBe(body);
+    expect((await sendRequest(port, { method: "POST", headers, body })).text).toBe(body);
   }
   server.close().closeAllConnections();
 });

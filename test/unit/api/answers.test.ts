@@ -3,18 +3,18 @@
 
 import { describe, expect, it } from "vitest";
 import { equal, type Resources } from "../../../src/allocator/resources.ts";
-import { Answers } from "../../../src/api/answers/answers.ts";
+import { BuildQueue } from "../../../src/api/answers/answers.ts";
 import { OperatorLists } from "../../../src/api/answers/operator-lists.ts";
 import { tasksPage } from "../../../src/api/answers/tasks-page.ts";
 import { type Usage, UsageSums } from "../../../src/api/operator/usage.ts";
 import { LegacyState } from "../../../src/api/paths/state.ts";
 import { StateSummary } from "../../../src/api/paths/summary.ts";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec.ts";
-import type { Pieces } from "../../../src/contract/composed.ts";
+import type { Chunks } from "../../../src/contract/composed.ts";
 import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import { asMillis, type RoleName } from "../../../src/kernel/ids.ts";
-import { Moment } from "../../../src/state/checkpoint/moment.ts";
+import { ReadView } from "../../../src/state/checkpoint/moment.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
@@ -22,31 +22,36 @@ import { createClusterState } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
 import { Cluster } from "../state/cluster.ts";
 import { clusterAfter, type Step, steps } from "../state/random-commands.ts";
-import { PatientCluster } from "../state/waiting.ts";
+import { StarvationCheckingCluster } from "../state/waiting.ts";
 import { LocalMaster } from "./support/local-master.ts";
 import { ManualClock } from "./support/manual-clock.ts";
-import { usageByHolders } from "./support/usage-by-holders.ts";
+import { referenceUsage } from "./support/usage-by-holders.ts";
 
-type Answer = (moment: Moment) => Generator<void, Pieces>;
+type Builder = (readView: ReadView) => Generator<void, Chunks>;
 
 const ADVERTISED = { id: "m1", host: "127.0.0.1", port: 5050, version: "0" };
 const MASTER = { advertised: () => ADVERTISED, startedAt: asMillis(0), flags: {} };
 
 const NEWEST_TASKS = { limit: 5, offset: 1, isAscending: false, frameworkId: null, taskId: null };
 
-interface Happening {
+interface TimedEvent {
   readonly event: Event;
   readonly time: Parameters<typeof evolve>[2];
 }
 
 /** Every other history uses optimistic offers. */
-function historyOf(all: readonly Step[]): readonly Happening[] {
-  const cluster = clusterAfter(all, all.length % 2 === 0 ? new Cluster() : new PatientCluster(1_000));
-  return cluster.log.flatMap(({ time, events }) => events.map((event) => ({ event: legible(event), time })));
+function historyOf(all: readonly Step[]): readonly TimedEvent[] {
+  const cluster = clusterAfter(
+    all,
+    all.length % 2 === 0 ? new Cluster() : new StarvationCheckingCluster(1_000),
+  );
+  return cluster.log.flatMap(({ time, events }) =>
+    events.map((event) => ({ event: withValidEncodings(event), time })),
+  );
 }
 
 /** Replaces the placeholder bytes of the generated tasks and statuses with valid encodings. */
-function legible(event: Event): Event {
+function withValidEncodings(event: Event): Event {
   if (event.kind === "TaskLaunched" && typeof event.wire === "string") {
     return { ...event, wire: infoOf(event.taskId, event.agentId) };
   }
@@ -65,83 +70,83 @@ function infoOf(taskId: string, agentId: string) {
   return encodedTaskInfo({ name: `${taskId}ü`, task_id: { value: taskId }, agent_id: { value: agentId } });
 }
 
-function stateAfter(history: readonly Happening[]): ClusterState {
+function stateAfter(history: readonly TimedEvent[]): ClusterState {
   const state = createClusterState();
   for (const { event, time } of history) evolve(state, event, time);
   return state;
 }
 
-function inOneGo(answer: Answer, state: ClusterState): string {
-  return whileGoingOn(answer, state, [], 1);
+function buildAtOnce(build: Builder, state: ClusterState): string {
+  return buildDuringEvents(build, state, [], 1);
 }
 
 /** @param pace the number of build steps between two events */
-function whileGoingOn(
-  answer: Answer,
+function buildDuringEvents(
+  build: Builder,
   state: ClusterState,
-  events: readonly Happening[],
+  events: readonly TimedEvent[],
   pace: number,
 ): string {
-  const moment = new Moment(state);
-  const building = answer(moment);
+  const readView = new ReadView(state);
+  const building = build(readView);
   const rest = [...events];
   for (let i = 1; ; i++) {
     const step = building.next();
     if (step.done === true) return Buffer.concat(step.value).toString("latin1");
     const next = i % pace === 0 ? rest.shift() : undefined;
     if (next === undefined) continue;
-    moment.before(next.event);
+    readView.before(next.event);
     evolve(state, next.event, next.time);
   }
 }
 
 /** Reports the position of the first difference. */
-function expectSameText(given: string, expected: string): void {
+function expectSameText(actual: string, expected: string): void {
   let at = 0;
-  while (at < given.length && given[at] === expected[at]) at += 1;
+  while (at < actual.length && actual[at] === expected[at]) at += 1;
   const around = (text: string) => text.slice(Math.max(0, at - 200), at + 200);
-  expect(around(given)).toBe(around(expected));
-  expect(given.length).toBe(expected.length);
+  expect(around(actual)).toBe(around(expected));
+  expect(actual.length).toBe(expected.length);
 }
 
-function expectSame(given: Usage, expected: Usage | undefined): void {
+function expectSame(actual: Usage, expected: Usage | undefined): void {
   for (const part of ["allocated", "offered"] as const) {
     const sums = expected?.[part] ?? new Map<RoleName, Resources>();
-    expect([...given[part].keys()].sort()).toEqual([...sums.keys()].sort());
+    expect([...actual[part].keys()].sort()).toEqual([...sums.keys()].sort());
     for (const [role, resources] of sums) {
-      expect(equal(given[part].get(role) ?? [], resources), `${part} ${role}`).toBe(true);
+      expect(equal(actual[part].get(role) ?? [], resources), `${part} ${role}`).toBe(true);
     }
   }
 }
 
 describe("a response built while the state changes", () => {
   it("reflects the state at its start in every format, whatever it reuses from earlier responses", () => {
-    const forms: readonly (() => Answer)[] = [
+    const forms: readonly (() => Builder)[] = [
       () => {
         const lists = new OperatorLists("json");
-        return (moment) => lists.state(moment);
+        return (readView) => lists.state(readView);
       },
       () => {
         const lists = new OperatorLists("protobuf");
-        return (moment) => lists.state(moment);
+        return (readView) => lists.state(readView);
       },
       () => {
         const legacy = new LegacyState(MASTER);
-        return (moment) => legacy.of(moment);
+        return (readView) => legacy.build(readView);
       },
       () => {
         const legacy = new LegacyState(MASTER);
-        return (moment) => legacy.slaves(moment, null);
+        return (readView) => legacy.slaves(readView, null);
       },
       () => {
         const legacy = new LegacyState(MASTER);
-        return (moment) => legacy.frameworks(moment, null);
+        return (readView) => legacy.frameworks(readView, null);
       },
       () => {
         const summary = new StateSummary();
-        return (moment) => summary.of(moment, "here");
+        return (readView) => summary.build(readView, "here");
       },
-      () => (moment) => tasksPage(moment, NEWEST_TASKS),
+      () => (readView) => tasksPage(readView, NEWEST_TASKS),
     ];
     fc.assert(
       fc.property(
@@ -151,14 +156,14 @@ describe("a response built while the state changes", () => {
         fc.nat({ max: 6 }),
         (all, from, pace, form) => {
           const history = historyOf(all);
-          const newAnswer = forms[form] ?? forms[0];
-          if (newAnswer === undefined) throw new Error("there are forms");
-          const answer = newAnswer();
+          const newBuilder = forms[form] ?? forms[0];
+          if (newBuilder === undefined) throw new Error("there are forms");
+          const build = newBuilder();
           const start = from % history.length;
           const state = stateAfter(history.slice(0, start));
           for (let at = start; at <= history.length; at = state.eventCount) {
-            const expected = inOneGo(newAnswer(), state);
-            expectSameText(whileGoingOn(answer, state, history.slice(at), pace), expected);
+            const expected = buildAtOnce(newBuilder(), state);
+            expectSameText(buildDuringEvents(build, state, history.slice(at), pace), expected);
             if (state.eventCount === at) break;
           }
         },
@@ -172,11 +177,11 @@ describe("a response built while the state changes", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const state = stateAfter(historyOf(all));
-        const json = inOneGo((moment) => new OperatorLists("json").state(moment), state);
+        const json = buildAtOnce((readView) => new OperatorLists("json").state(readView), state);
         const text = Buffer.from(json, "latin1").toString("utf8");
         const decoded = decodeJson(type, text);
         expect(decoded.ok && encodeJson(type, decoded.value)).toBe(text);
-        const protobuf = inOneGo((moment) => new OperatorLists("protobuf").state(moment), state);
+        const protobuf = buildAtOnce((readView) => new OperatorLists("protobuf").state(readView), state);
         const same = decodeProtobuf(type, Buffer.from(protobuf, "latin1"));
         expect(same.ok && encodeJson(type, same.value)).toBe(text);
       }),
@@ -189,13 +194,14 @@ it("the usage of agents and frameworks equals the sum of their tasks, executors 
   fc.assert(
     fc.property(steps, (all) => {
       const state = stateAfter(historyOf(all));
-      const moment = new Moment(state);
-      const sums = new UsageSums(moment);
-      const expected = usageByHolders(state);
-      for (const each of moment.agents()) {
+      const readView = new ReadView(state);
+      const sums = new UsageSums(readView);
+      const expected = referenceUsage(state);
+      for (const each of readView.agents()) {
         expectSame(sums.add(each), expected.agents.get(each.agent.id));
       }
-      for (const { id } of moment.frameworks) expectSame(sums.of(id), expected.frameworks.get(id));
+      for (const { id } of readView.frameworks)
+        expectSame(sums.forFramework(id), expected.frameworks.get(id));
     }),
     { numRuns: 60 },
   );
@@ -220,12 +226,12 @@ describe("builds", () => {
 
   it("are interleaved, are shared by requests that arrive before they start, and fail independently", async () => {
     const clock = new BusyClock();
-    const answers = new Answers({ master: new LocalMaster(clock), clock });
+    const responses = new BuildQueue({ master: new LocalMaster(clock), clock });
     const log: string[] = [];
-    const long = answers.ask("long", () => counting(log, "long", 50));
-    const again = [1, 2].map((n) => answers.ask("long", () => counting(log, `again ${n}`, 1)));
-    const short = answers.ask("short", () => counting(log, "short", 2));
-    const bad = answers.ask("bad", () => {
+    const long = responses.request("long", () => counting(log, "long", 50));
+    const again = [1, 2].map((n) => responses.request("long", () => counting(log, `again ${n}`, 1)));
+    const short = responses.request("short", () => counting(log, "short", 2));
+    const bad = responses.request("bad", () => {
       throw new Error("no answer");
     });
     const failed = expect(bad).rejects.toThrow("no answer");
@@ -233,19 +239,19 @@ describe("builds", () => {
     for (let i = 0; i < 400; i++) clock.advance(10);
     await failed;
     const made = await Promise.all([long, ...again, short]);
-    expect(made.map((each) => each?.made)).toEqual(["long", "again 1", "again 1", "short"]);
+    expect(made.map((each) => each?.value)).toEqual(["long", "again 1", "again 1", "short"]);
     expect(log.indexOf("short")).toBeLessThan(log.lastIndexOf("long"));
   });
 
   it("are aborted when the master stops serving", async () => {
     const clock = new BusyClock();
     const master = new LocalMaster(clock);
-    const answers = new Answers({ master, clock });
+    const responses = new BuildQueue({ master, clock });
     const log: string[] = [];
-    const asked = [1, 2].map((n) => answers.ask("long", () => counting(log, `${n}`, 50)));
-    answers.abandon();
+    const request = [1, 2].map((n) => responses.request("long", () => counting(log, `${n}`, 50)));
+    responses.abort();
     clock.advance(1_000);
-    expect(await Promise.all(asked)).toEqual([null, null]);
+    expect(await Promise.all(request)).toEqual([null, null]);
     expect(log.length).toBeLessThan(5);
   });
 });

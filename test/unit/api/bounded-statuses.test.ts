@@ -1,6 +1,6 @@
 // A status from an agent is truncated to fit the log, and still reports the task's state.
 import { expect, it } from "vitest";
-import { boundedStatus } from "../../../src/api/agents/bounded-statuses.ts";
+import { limitStatusSize } from "../../../src/api/agents/bounded-statuses.ts";
 import { STATUS_BYTES_MAX, STATUS_TEXT_CHARACTERS_MAX } from "../../../src/api/limits.ts";
 import { decodeStatus, encodeStatus } from "../../../src/contract/encoded-status.ts";
 import type { TaskStatus } from "../../../src/contract/types.ts";
@@ -16,7 +16,7 @@ const short: TaskStatus = {
 };
 
 function bounded(status: TaskStatus) {
-  const cut = boundedStatus(encodeStatus(status));
+  const cut = limitStatusSize(encodeStatus(status));
   expect(cut.bytes.length + (cut.data?.length ?? 0)).toBeLessThanOrEqual(STATUS_BYTES_MAX);
   const decoded = decodeStatus(cut);
   return decoded.ok ? decoded.value : null;
@@ -38,6 +38,6 @@ it.each<[string, Partial<TaskStatus>]>([
   ["groups of its container's networks", { container_status: { network_infos: [{ groups: [large] }] } }],
   ["an agent's id", { agent_id: { value: large } }],
   ["an executor's id", { executor_id: { value: large } }],
-])("stays within the limit for other large fields: %s", (_, more) => {
-  expect(bounded({ ...short, ...more, message: "m" })).toEqual({ ...short, message: "m" });
+])("stays within the limit for other large fields: %s", (_, overrides) => {
+  expect(bounded({ ...short, ...overrides, message: "m" })).toEqual({ ...short, message: "m" });
 });

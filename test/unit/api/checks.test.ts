@@ -1,7 +1,7 @@
 // The checks that run before a call reaches the master: leadership, recovery and invalid bodies.
 import { describe, expect, it } from "vitest";
 import { asMillis } from "../../../src/kernel/ids.ts";
-import { ask, call, subscribe } from "./support/client.ts";
+import { call, sendRequest, subscribe } from "./support/client.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 import { OTHER } from "./support/local-master.ts";
 
@@ -15,26 +15,26 @@ describe("a follower", () => {
     const { master, port } = await startApi();
     master.lose(OTHER);
     for (const method of ["GET", "POST", "PUT"]) {
-      const answer = await ask(port, { method, path: `${path}?a=b`, body: "x" });
-      expect([answer.status, answer.headers.location]).toEqual([307, `//127.0.0.2:5050${path}?a=b`]);
-      expect(answer.headerNames).toEqual(["Date", "Location", "Content-Length"]);
+      const response = await sendRequest(port, { method, path: `${path}?a=b`, body: "x" });
+      expect([response.status, response.headers.location]).toEqual([307, `//127.0.0.2:5050${path}?a=b`]);
+      expect(response.headerNames).toEqual(["Date", "Location", "Content-Length"]);
     }
   });
 
   it.each([...PATHS, "/redirect"])("responds to %s with 503 while there is no leader", async (path) => {
     const { master, port } = await startApi();
     master.lose(null);
-    const answer = await ask(port, { method: "POST", path, body: "x" });
-    expect([answer.status, answer.text]).toEqual([503, "No leader elected"]);
+    const response = await sendRequest(port, { method: "POST", path, body: "x" });
+    expect([response.status, response.text]).toEqual([503, "No leader elected"]);
   });
 
   it("serves /redirect, /health, /version and its status itself", async () => {
     const { master, port } = await startApi();
     master.lose(OTHER);
-    expect((await ask(port, { path: "/redirect" })).headers.location).toBe("//127.0.0.2:5050");
-    expect((await ask(port, { path: "/health" })).status).toBe(200);
-    expect((await ask(port, { path: "/master/version" })).status).toBe(200);
-    const status = JSON.parse((await ask(port, { path: "/tepui/v1/status" })).text);
+    expect((await sendRequest(port, { path: "/redirect" })).headers.location).toBe("//127.0.0.2:5050");
+    expect((await sendRequest(port, { path: "/health" })).status).toBe(200);
+    expect((await sendRequest(port, { path: "/master/version" })).status).toBe(200);
+    const status = JSON.parse((await sendRequest(port, { path: "/tepui/v1/status" })).text);
     expect(status).toMatchObject({
       self: "m1",
       ready: false,
@@ -49,21 +49,21 @@ describe("a master", () => {
     const { master, port } = await startApi();
     master.recover();
     master.status = () => ({ ...Object.getPrototypeOf(master).status.call(master), role: "leader" });
-    const answer = await call(port, SCHEDULER, { type: "REVIVE" });
-    expect([answer.status, answer.text]).toEqual([503, "Master has not finished recovery"]);
+    const response = await call(port, SCHEDULER, { type: "REVIVE" });
+    expect([response.status, response.text]).toEqual([503, "Master has not finished recovery"]);
   });
 
   it("reports an unknown outcome if it loses leadership before the commit", async () => {
     const fixture = await startApi();
-    const { stream, later } = await framework(fixture);
+    const { stream, later: sendCall } = await framework(fixture);
     fixture.master.nextOutcome = { kind: "unknown" };
-    const answer = await later({ type: "REVIVE" });
-    expect(answer.status).toBe(503);
-    expect(answer.text).toContain("may or may not take effect");
+    const response = await sendCall({ type: "REVIVE" });
+    expect(response.status).toBe(503);
+    expect(response.text).toContain("may or may not take effect");
     fixture.master.nextOutcome = { kind: "overloaded" };
-    expect((await later({ type: "REVIVE" })).status).toBe(503);
+    expect((await sendCall({ type: "REVIVE" })).status).toBe(503);
     fixture.master.nextOutcome = { kind: "not-leader", leader: OTHER };
-    expect((await later({ type: "REVIVE" })).headers.location).toBe(`//127.0.0.2:5050${SCHEDULER}`);
+    expect((await sendCall({ type: "REVIVE" })).headers.location).toBe(`//127.0.0.2:5050${SCHEDULER}`);
     stream.close();
   });
 
@@ -72,18 +72,18 @@ describe("a master", () => {
     master.nextOutcome = { kind: "not-leader", leader: OTHER };
     const info = { user: "root", name: "x" };
     const stream = await subscribe(port, info);
-    expect([stream.answer.status, stream.answer.headers.location]).toEqual([
-      307,
-      `//127.0.0.2:5050${SCHEDULER}`,
-    ]);
+    expect([stream.head.status, stream.head.headers.location]).toEqual([307, `//127.0.0.2:5050${SCHEDULER}`]);
     master.nextOutcome = {
       kind: "rejected",
       rejection: { code: "framework-removed", message: "Framework has been removed" },
     };
-    const refused = await subscribe(port, info);
-    expect(refused.answer.status).toBe(200);
-    expect(await refused.next()).toEqual({ type: "ERROR", error: { message: "Framework has been removed" } });
-    expect(await refused.untilEnd()).toBe("in order");
+    const rejected = await subscribe(port, info);
+    expect(rejected.head.status).toBe(200);
+    expect(await rejected.next()).toEqual({
+      type: "ERROR",
+      error: { message: "Framework has been removed" },
+    });
+    expect(await rejected.untilEnd()).toBe("in order");
   });
 
   it("reports a framework as disconnected if its client left before the commit", async () => {
@@ -139,9 +139,9 @@ describe("an invalid body changes nothing", () => {
   it.each(cases)("%s", async (_, headers, body, status) => {
     const { master, port } = await startApi();
     for (const path of [SCHEDULER, "/api/v1"]) {
-      const answer = await ask(port, { method: "POST", path, headers, body });
-      expect(answer.status).toBe(status);
-      expect(answer.headers["content-type"]).toBe("text/plain; charset=utf-8");
+      const response = await sendRequest(port, { method: "POST", path, headers, body });
+      expect(response.status).toBe(status);
+      expect(response.headers["content-type"]).toBe("text/plain; charset=utf-8");
     }
     expect(master.commands).toEqual([]);
   });
@@ -149,7 +149,7 @@ describe("an invalid body changes nothing", () => {
   it("a name that is too large for the log, however compact the request", async () => {
     const { master, port } = await startApi();
     const stream = await subscribe(port, { user: "root", name: "x".repeat(3 * 1024 * 1024) });
-    expect(stream.answer.status).toBe(413);
+    expect(stream.head.status).toBe(413);
     expect(master.commands).toEqual([]);
   });
 
@@ -181,26 +181,26 @@ describe("a stream id", () => {
     const fixture = await startApi();
     const { stream, id } = await framework(fixture);
     const before = fixture.master.commands.length;
-    const answer = await call(
+    const response = await call(
       fixture.port,
       SCHEDULER,
       { type: "REVIVE", framework_id: { value: id } },
       headers,
     );
-    expect(answer.status).toBe(400);
-    expect(answer.text).toContain(text);
+    expect(response.status).toBe(400);
+    expect(response.text).toContain(text);
     expect(fixture.master.commands.length).toBe(before);
     stream.close();
   });
 
   it("of a disconnected framework gets a 403", async () => {
     const fixture = await startApi();
-    const { stream, id, later } = await framework(fixture);
+    const { stream, id, later: sendCall } = await framework(fixture);
     const known = fixture.master.state().frameworks.get(id as never);
     if (known !== undefined) {
       known.connection = { kind: "disconnected", since: asMillis(0), deadline: asMillis(1) };
     }
-    expect((await later({ type: "REVIVE" })).status).toBe(403);
+    expect((await sendCall({ type: "REVIVE" })).status).toBe(403);
     stream.close();
   });
 });
@@ -209,7 +209,7 @@ async function framework(fixture: Fixture) {
   const stream = await subscribe(fixture.port, { user: "root", name: "x", failover_timeout: 9 });
   const id: string = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
   const headers = { "Mesos-Stream-Id": stream.streamId() };
-  const later = (body: object) =>
+  const sendCall = (body: object) =>
     call(fixture.port, SCHEDULER, { framework_id: { value: id }, ...body }, headers);
-  return { stream, id, later };
+  return { stream, id, later: sendCall };
 }

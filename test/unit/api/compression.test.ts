@@ -1,8 +1,8 @@
 // Compression of responses: negotiation, the size threshold, and equality with the uncompressed body.
 import { gunzipSync } from "node:zlib";
 import { expect, it } from "vitest";
-import { isWorthGzip } from "../../../src/contract/gzip.ts";
-import { ask } from "./support/client.ts";
+import { shouldGzip } from "../../../src/contract/gzip.ts";
+import { sendRequest } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 
 const FLAGS = Object.fromEntries(Array.from({ length: 5_000 }, (_, i) => [`flag_${i}`, "some value"]));
@@ -18,15 +18,15 @@ it.each([
   ["gzip;q=0", false],
   ["gzip; q=0.000, *", false],
 ])("%s accepts gzip: %s", (accepted, asks) => {
-  expect(isWorthGzip(1_024, accepted)).toBe(asks);
-  expect(isWorthGzip(1_023, accepted)).toBe(false);
+  expect(shouldGzip(1_024, accepted)).toBe(asks);
+  expect(shouldGzip(1_023, accepted)).toBe(false);
 });
 
 it("compresses long responses on request, whether they are sent at once or in pieces", async () => {
   const { port } = await startApi({}, undefined, { flags: FLAGS });
   for (const path of ["/help", "/flags", "/state"]) {
-    const plain = await ask(port, { path });
-    const both = await Promise.all([1, 2].map(() => ask(port, { path, headers: GZIP })));
+    const plain = await sendRequest(port, { path });
+    const both = await Promise.all([1, 2].map(() => sendRequest(port, { path, headers: GZIP })));
     for (const { headers, body } of both) {
       expect([headers["content-encoding"], headers["content-length"]]).toEqual(["gzip", `${body.length}`]);
       expect(gunzipSync(body).toString()).toBe(plain.text);
@@ -34,6 +34,6 @@ it("compresses long responses on request, whether they are sent at once or in pi
     }
     expect(plain.headers["content-encoding"]).toBeUndefined();
   }
-  const short = await ask(port, { path: "/version", headers: GZIP });
+  const short = await sendRequest(port, { path: "/version", headers: GZIP });
   expect(short.headers["content-encoding"]).toBeUndefined();
 });

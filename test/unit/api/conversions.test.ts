@@ -1,17 +1,21 @@
 // Conversions between the wire format and the state, in both directions and both encodings.
 
 import { describe, expect, it } from "vitest";
-import { encodeFrame, encodeFrames, frameReader } from "../../../src/api/agents/frames.ts";
+import { createFrameReader, encodeFrame, encodeFrames } from "../../../src/api/agents/frames.ts";
 import { frameworkSpec } from "../../../src/api/convert/frameworks.ts";
-import { problemOfId } from "../../../src/api/convert/ids.ts";
-import { resourcesFromWire, resourcesReader, resourcesToWire } from "../../../src/api/convert/resources.ts";
+import { validateId } from "../../../src/api/convert/ids.ts";
+import {
+  createResourcesParser,
+  resourcesFromWire,
+  resourcesToWire,
+} from "../../../src/api/convert/resources.ts";
 import { taskSpec } from "../../../src/api/convert/tasks.ts";
 import { failoverMsOf, refuseMsOf } from "../../../src/api/convert/times.ts";
-import { formatOfAnswer } from "../../../src/api/http/formats.ts";
-import { commandOf } from "../../../src/api/scheduler/commands.ts";
+import { negotiateFormat } from "../../../src/api/http/formats.ts";
+import { toCommand } from "../../../src/api/scheduler/commands.ts";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
-import { problemOfRole } from "../../../src/contract/role-names.ts";
+import { validateRole } from "../../../src/contract/role-names.ts";
 import type { Resource, SchedulerCall, TaskInfo } from "../../../src/contract/types.ts";
 import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
@@ -28,7 +32,7 @@ const ports = fc.record({
   type: fc.constant("RANGES" as const),
   ranges: fc.record({
     range: fc.array(
-      fc.tuple(fc.nat(60_000), fc.nat(500)).map(([begin, more]) => ({ begin, end: begin + more })),
+      fc.tuple(fc.nat(60_000), fc.nat(500)).map(([begin, overrides]) => ({ begin, end: begin + overrides })),
       { minLength: 1, maxLength: 4 },
     ),
   }),
@@ -199,8 +203,8 @@ it("a call produces the same command in JSON and in protobuf", () => {
         encodeProtobuf(messageTypes.SchedulerCall, call),
       );
       if (!json.ok || !protobuf.ok) throw new Error("a call of ours is not read back");
-      const fromProtobuf = plain(commandOf(protobuf.value, frameworkId, state));
-      const fromJson = plain(commandOf(json.value, frameworkId, state));
+      const fromProtobuf = plain(toCommand(protobuf.value, frameworkId, state));
+      const fromJson = plain(toCommand(json.value, frameworkId, state));
       expect(fromProtobuf).toEqual(fromJson);
       expect(fromJson).not.toBeNull();
     }),
@@ -293,21 +297,21 @@ describe("a task", () => {
 describe("ids and roles", () => {
   it("are accepted or rejected as in Mesos", () => {
     for (const bad of ["", ".", "..", "a/b", "a\\b", "a\nb", "a\u007f", "x".repeat(256)]) {
-      expect(problemOfId(bad), JSON.stringify(bad)).not.toBeNull();
+      expect(validateId(bad), JSON.stringify(bad)).not.toBeNull();
     }
     for (const fine of ["a", "a b", "...", "x".repeat(255), "ünïcödé"])
-      expect(problemOfId(fine), fine).toBeNull();
+      expect(validateId(fine), fine).toBeNull();
     for (const bad of ["", "/a", "a/", "a//b", "a/../b", "a/*", "-a", "a/-b", "a b", "a\tb"]) {
-      expect(problemOfRole(bad), JSON.stringify(bad)).not.toBeNull();
+      expect(validateRole(bad), JSON.stringify(bad)).not.toBeNull();
     }
-    for (const fine of ["*", "a", "a/b/c", "a-b", "a.b"]) expect(problemOfRole(fine), fine).toBeNull();
+    for (const fine of ["*", "a", "a/b/c", "a-b", "a.b"]) expect(validateRole(fine), fine).toBeNull();
   });
 
   it("have a limited length and depth, because each level of a role is another role", () => {
     const deep = (levels: number) => Array.from({ length: levels }, () => "r").join("/");
-    expect([deep(32), "r".repeat(1_024)].map(problemOfRole)).toEqual([null, null]);
-    expect(problemOfRole(deep(33))).toContain("more than 32 components");
-    expect(problemOfRole("r".repeat(1_025))).toBe(
+    expect([deep(32), "r".repeat(1_024)].map(validateRole)).toEqual([null, null]);
+    expect(validateRole(deep(33))).toContain("more than 32 components");
+    expect(validateRole("r".repeat(1_025))).toBe(
       "Role must not be greater than 1024 characters (ROLE_CHARACTERS_MAX)",
     );
   });
@@ -341,12 +345,12 @@ it("a framework has one role without MULTI_ROLE, and a list of roles with it", (
 });
 
 it("prefers JSON over protobuf regardless of q-values, and rejects a client that accepts neither", () => {
-  expect([undefined, "*/*", "application/*", "application/json"].map(formatOfAnswer)).toEqual(
+  expect([undefined, "*/*", "application/*", "application/json"].map(negotiateFormat)).toEqual(
     Array(4).fill("json"),
   );
-  expect(formatOfAnswer("application/x-protobuf;q=1, application/json;q=0.1")).toBe("json");
-  expect(formatOfAnswer("application/x-protobuf")).toBe("protobuf");
-  expect(formatOfAnswer("text/html")).toBeNull();
+  expect(negotiateFormat("application/x-protobuf;q=1, application/json;q=0.1")).toBe("json");
+  expect(negotiateFormat("application/x-protobuf")).toBe("protobuf");
+  expect(negotiateFormat("text/html")).toBeNull();
 });
 
 describe("frames", () => {
@@ -357,7 +361,7 @@ describe("frames", () => {
         const bytes = Buffer.concat(sent.map((frame) => encodeFrame(frame)));
         expect(Buffer.from(encodeFrames(sent))).toEqual(bytes);
         const received: number[][] = [];
-        const read = frameReader(100, (frame) => void received.push([...frame]));
+        const read = createFrameReader(100, (frame) => void received.push([...frame]));
         let at = 0;
         for (let i = 0; at < bytes.length; i++) {
           const size = sizes[i % sizes.length] ?? 1;
@@ -371,7 +375,7 @@ describe("frames", () => {
 
   it("that are too large are rejected before they have fully arrived", () => {
     const received: Uint8Array[] = [];
-    const reader = () => frameReader(100, (frame) => void received.push(frame));
+    const reader = () => createFrameReader(100, (frame) => void received.push(frame));
     expect(reader()(Uint8Array.from([0, 0, 0, 101]))).toBe(false);
     expect(reader()(Uint8Array.from([0, 0, 0, 100]))).toBe(true);
     expect(received).toEqual([]);
@@ -402,7 +406,7 @@ describe("the resources of the tasks in one call", () => {
   it("parse as they would individually, even if the lists are equal or nearly equal", () => {
     fc.assert(
       fc.property(fc.array(list, { maxLength: 12 }), (lists) => {
-        const read = resourcesReader();
+        const read = createResourcesParser();
         for (const each of lists) expect(read(each)).toEqual(resourcesFromWire(each));
       }),
       { numRuns: 300 },
@@ -410,7 +414,7 @@ describe("the resources of the tasks in one call", () => {
   });
 
   it("are the same object if the lists are equal", () => {
-    const read = resourcesReader();
+    const read = createResourcesParser();
     const cpus = () => [{ name: "cpus", type: "SCALAR" as const, scalar: { value: 1 } }];
     expect(read(cpus())).toBe(read(cpus()));
   });

@@ -1,23 +1,23 @@
 // The steps before a request's handler: routing, authentication and authorization.
 import { describe, expect, it } from "vitest";
-import { type Gate, OPEN_GATE } from "../../../src/api/entrance.ts";
+import { ALLOW_ALL_GATE, type Gate } from "../../../src/api/entrance.ts";
 import { text } from "../../../src/api/http/reply.ts";
 import {
   MASTER_CALLS,
   MASTER_PATHS,
-  type PathRow,
+  type PathSpec,
   SCHEDULER_CALLS,
 } from "../../../src/contract/master-calls.ts";
-import type { Need } from "../../../src/contract/permissions.ts";
+import type { RequiredPermission } from "../../../src/contract/permissions.ts";
 import { err, ok } from "../../../src/kernel/result.ts";
-import { ask, call } from "./support/client.ts";
+import { call, sendRequest } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 
-const paths: readonly (readonly [string, PathRow])[] = Object.entries(MASTER_PATHS);
+const paths: readonly (readonly [string, PathSpec])[] = Object.entries(MASTER_PATHS);
 /** Rejects every unauthenticated client. */
-const CLOSED: Gate = {
-  ...OPEN_GATE,
-  identify: (_request, isOpen) => (isOpen ? ok(null) : err(text(401, "Who are you?"))),
+const SECURED_GATE: Gate = {
+  ...ALLOW_ALL_GATE,
+  authenticate: (_request, isOpen) => (isOpen ? ok(null) : err(text(401, "Who are you?"))),
 };
 
 describe("routing", () => {
@@ -33,7 +33,7 @@ describe("routing", () => {
     ["//", 404],
   ])("responds to %s with %i", async (path, status) => {
     const { port } = await startApi();
-    expect((await ask(port, { path })).status).toBe(status);
+    expect((await sendRequest(port, { path })).status).toBe(status);
   });
 
   it.each(["/api/v1", "/api/v1/operator", "/master/api/v1/", "/master/api/v1/operator/x"])(
@@ -53,11 +53,11 @@ describe("routing", () => {
 
 describe("a secured master", () => {
   it("serves only public endpoints to unauthenticated clients", async () => {
-    const { port } = await startApi({}, undefined, { gate: CLOSED });
+    const { port } = await startApi({}, undefined, { gate: SECURED_GATE });
     const open: string[] = [];
     for (const [name] of paths) {
       const [method = "", path = ""] = name.split(" ");
-      const { status } = await ask(port, { method: method === "ANY" ? "GET" : method, path });
+      const { status } = await sendRequest(port, { method: method === "ANY" ? "GET" : method, path });
       if (status !== 401) open.push(path);
     }
     for (const type of Object.keys(MASTER_CALLS)) {
@@ -78,25 +78,27 @@ describe("a secured master", () => {
   });
 
   it("requires the same permissions on the same objects for a call and its legacy endpoint", async () => {
-    const asked: (readonly Need[])[] = [];
+    const request: (readonly RequiredPermission[])[] = [];
     const gate: Gate = {
-      ...OPEN_GATE,
-      identify: async () => ok({ name: "ops" }),
-      refusal: (caller, needs) => {
-        asked.push(needs);
-        return needs.length === 0 ? null : text(403, `${caller?.name} may not`);
+      ...ALLOW_ALL_GATE,
+      authenticate: async () => ok({ name: "ops" }),
+      authorize: (principal, requests) => {
+        request.push(requests);
+        return requests.length === 0 ? null : text(403, `${principal?.name} may not`);
       },
     };
     const { port, master } = await startApi({}, undefined, { gate });
     const weights = [{ role: "dev", weight: 2 }];
     const update_weights = { weight_infos: weights };
-    const answers = [
+    const responses = [
       await call(port, "/api/v1", { type: "UPDATE_WEIGHTS", update_weights }),
-      await ask(port, { method: "PUT", path: "/weights", body: JSON.stringify(weights) }),
+      await sendRequest(port, { method: "PUT", path: "/weights", body: JSON.stringify(weights) }),
     ];
-    expect(answers.map(({ status, text }) => `${status} ${text}`)).toEqual(Array(2).fill("403 ops may not"));
-    expect(asked).toEqual(Array(2).fill([{ permission: "update_weights", subject: { role: "dev" } }]));
+    expect(responses.map(({ status, text }) => `${status} ${text}`)).toEqual(
+      Array(2).fill("403 ops may not"),
+    );
+    expect(request).toEqual(Array(2).fill([{ permission: "update_weights", subject: { role: "dev" } }]));
     expect(master.state().weights.size).toBe(0);
-    expect((await ask(port, { path: "/weights" })).status).toBe(200);
+    expect((await sendRequest(port, { path: "/weights" })).status).toBe(200);
   });
 });

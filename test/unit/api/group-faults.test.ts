@@ -1,6 +1,6 @@
 // The validation errors that fail all tasks of a LAUNCH_GROUP, with Mesos' messages where they exist.
 import { expect, test } from "vitest";
-import { groupOf } from "../../../src/api/convert/groups.ts";
+import { toLaunchGroup } from "../../../src/api/convert/groups.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../../src/contract/agent-protocol.ts";
 import type { ExecutorInfo, Resource, TaskInfo } from "../../../src/contract/types.ts";
 import { frameworkSpec } from "../state/cluster.ts";
@@ -15,14 +15,14 @@ const executor: ExecutorInfo = {
   resources: [scalar("cpus", 0.01), scalar("mem", 32), scalar("disk", 1)],
 };
 
-function task(id: string, more: Partial<TaskInfo> = {}): TaskInfo {
+function task(id: string, overrides: Partial<TaskInfo> = {}): TaskInfo {
   const ids = { task_id: { value: id }, agent_id: { value: "a" } };
-  return { name: id, ...ids, resources: [scalar("cpus", 0.1)], command: { value: "true" }, ...more };
+  return { name: id, ...ids, resources: [scalar("cpus", 0.1)], command: { value: "true" }, ...overrides };
 }
 
-function faultOf(tasks: readonly TaskInfo[], more: Partial<ExecutorInfo> = {}): string | null {
+function validationError(tasks: readonly TaskInfo[], overrides: Partial<ExecutorInfo> = {}): string | null {
   const context = { operationId: null, role: null, framework: frameworkSpec(), encoded: null };
-  return groupOf({ executor: { ...executor, ...more }, task_group: { tasks } }, context).invalid;
+  return toLaunchGroup({ executor: { ...executor, ...overrides }, task_group: { tasks } }, context).invalid;
 }
 
 const ownCgroups = { type: "MESOS", linux_info: { share_cgroups: false } } as const;
@@ -35,11 +35,11 @@ test.each([
     "a custom executor, which may have an image",
     { ...custom, container: { type: "MESOS", mesos: { image: {} } } },
   ],
-] as const)("accepts %s", (_what, more) => {
+] as const)("accepts %s", (_label, overrides) => {
   expect(
-    faultOf(
-      [task("a"), task("b", { executor: { ...executor, ...more } as ExecutorInfo })],
-      more as ExecutorInfo,
+    validationError(
+      [task("a"), task("b", { executor: { ...executor, ...overrides } as ExecutorInfo })],
+      overrides as ExecutorInfo,
     ),
   ).toBe(null);
 });
@@ -62,14 +62,14 @@ test.each<[string, Partial<ExecutorInfo>]>([
     { resources: [scalar("cpus", 1), scalar("mem", 31), scalar("disk", 1)] },
   ],
   ["Executor 'pod' uses no disk", { resources: [scalar("cpus", 1), scalar("mem", 32)] }],
-])("rejects an invalid executor: %s", (fault, more) => {
-  expect(faultOf([task("a")], more)).toBe(fault);
+])("rejects an invalid executor: %s", (error, overrides) => {
+  expect(validationError([task("a")], overrides)).toBe(error);
 });
 
 test("rejects an executor without a type", () => {
   const { type: _none, ...untyped } = executor;
   const context = { operationId: null, role: null, framework: undefined, encoded: null };
-  const group = groupOf({ executor: untyped, task_group: { tasks: [task("a")] } }, context);
+  const group = toLaunchGroup({ executor: untyped, task_group: { tasks: [task("a")] } }, context);
   expect(group.invalid).toBe("'ExecutorInfo.type' must be set");
 });
 
@@ -88,24 +88,24 @@ test.each<[string, Partial<TaskInfo>]>([
     { limits: { cpus: { value: 0.05 } }, container: ownCgroups },
   ],
   ["Task uses no resources", { resources: [] }],
-])("rejects an invalid task: %s", (fault, more) => {
-  expect(faultOf([task("good"), task("bad", more)])).toBe(`Task 'bad' is invalid: ${fault}`);
+])("rejects an invalid task: %s", (error, overrides) => {
+  expect(validationError([task("good"), task("bad", overrides)])).toBe(`Task 'bad' is invalid: ${error}`);
 });
 
 test("rejects tasks that conflict with each other", () => {
-  expect(faultOf([task("a"), task("a")])).toBe("Two tasks of the task group have the same ID");
-  expect(faultOf([task("a", { executor: { ...executor, name: "another" } })])).toContain(
+  expect(validationError([task("a"), task("a")])).toBe("Two tasks of the task group have the same ID");
+  expect(validationError([task("a", { executor: { ...executor, name: "another" } })])).toContain(
     "is different from executor 'pod'",
   );
-  expect(faultOf([task("a"), task("b", { container: ownCgroups })])).toContain(
+  expect(validationError([task("a"), task("b", { container: ownCgroups })])).toContain(
     "'share_cgroups' must be the same",
   );
   const limited = { container: ownCgroups, limits: { cpus: { value: Number.POSITIVE_INFINITY } } };
-  expect(faultOf([task("a", limited), task("b", { container: ownCgroups })])).toBe(null);
+  expect(validationError([task("a", limited), task("b", { container: ownCgroups })])).toBe(null);
 });
 
 test("rejects a group that does not fit in one frame", () => {
   const labels = { labels: [{ key: "k", value: "x".repeat(AGENT_FRAME_BYTES_MAX / 2) }] };
-  expect(faultOf([task("a", { labels })])).toBe(null);
-  expect(faultOf([task("a", { labels }), task("b", { labels })])).toContain("AGENT_FRAME_BYTES_MAX");
+  expect(validationError([task("a", { labels })])).toBe(null);
+  expect(validationError([task("a", { labels }), task("b", { labels })])).toContain("AGENT_FRAME_BYTES_MAX");
 });

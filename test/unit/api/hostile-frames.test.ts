@@ -103,11 +103,11 @@ function packed(value: unknown): Uint8Array {
   }
 }
 
-function replaced(whole: unknown, [first, ...rest]: readonly (string | number)[], value: unknown): unknown {
+function replaced(message: unknown, [first, ...rest]: readonly (string | number)[], value: unknown): unknown {
   if (first === undefined) return value;
-  if (Array.isArray(whole))
-    return whole.map((item, at) => (at === first ? replaced(item, rest, value) : item));
-  const fields = whole as Readonly<Record<string, unknown>>;
+  if (Array.isArray(message))
+    return message.map((item, at) => (at === first ? replaced(item, rest, value) : item));
+  const fields = message as Readonly<Record<string, unknown>>;
   return { ...fields, [first]: replaced(fields[first], rest, value) };
 }
 

@@ -16,11 +16,11 @@ function sendFirst(port: number, head: string, piece: Buffer, last: string): Pro
       else socket.end(last).resume();
     };
     socket.write(head, write);
-    let answer = "";
+    let response = "";
     socket.setEncoding("latin1").on("data", (text) => {
-      answer += text;
+      response += text;
     });
-    socket.on("error", reject).on("end", () => resolve(answer));
+    socket.on("error", reject).on("end", () => resolve(response));
   });
 }
 
@@ -34,16 +34,16 @@ test.each([
   ],
 ])("responds with 413 to an oversized body %s", async (_, length, piece, last) => {
   const { port } = await startApi();
-  for (const [path, kept] of [
+  for (const [path, connection] of [
     ["/api/v1/scheduler", "close"],
     ["/api/v1", "keep-alive"],
     ["/quota", "close"],
     ["/tepui/v1/members", "keep-alive"],
   ]) {
-    const type = `Content-Type: application/json\r\nConnection: ${kept}`;
+    const type = `Content-Type: application/json\r\nConnection: ${connection}`;
     const head = `POST ${path} HTTP/1.1\r\nHost: x\r\n${type}\r\n${length}\r\n\r\n`;
-    const answer = await sendFirst(port, head, piece, last);
-    expect(answer).toMatch(/^HTTP\/1.1 413 .*\((REQUEST|MEMBERS)_BODY_BYTES_MAX\)$/s);
+    const response = await sendFirst(port, head, piece, last);
+    expect(response).toMatch(/^HTTP\/1.1 413 .*\((REQUEST|MEMBERS)_BODY_BYTES_MAX\)$/s);
   }
 });
 

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import type { Target } from "../../conformance/recorded/target.ts";
 import { TestFramework } from "../../conformance/recorded/target.ts";
-import { ask, call, type Json } from "./support/client.ts";
+import { call, type Json, sendRequest } from "./support/client.ts";
 import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
 import { startLocalTarget } from "./support/local-target.ts";
@@ -24,8 +24,8 @@ afterAll(async () => {
   await target.stop();
 });
 
-async function shown(path: string): Promise<Json> {
-  const { status, text } = await ask(target.port, { path });
+async function getJson(path: string): Promise<Json> {
+  const { status, text } = await sendRequest(target.port, { path });
   return status === 200 ? JSON.parse(text) : `${status} ${text}`;
 }
 
@@ -39,7 +39,7 @@ describe("/tasks", () => {
     ["?framework_id=nobody", []],
     ["/two", ["three", "two", "one"]],
   ])("%s", async (query, ids) => {
-    const { tasks } = await shown(`/tasks${query}`);
+    const { tasks } = await getJson(`/tasks${query}`);
     expect(tasks.map(({ id }: Json) => id)).toEqual(ids);
   });
 
@@ -48,16 +48,16 @@ describe("/tasks", () => {
     ["offset=1.5", "Invalid offset '1.5': expecting a whole number"],
     ["order=up", "Invalid order 'up': expecting asc or des"],
   ])("rejects %s", async (query, why) => {
-    expect(await shown(`/tasks?${query}`)).toBe(`400 ${why}`);
+    expect(await getJson(`/tasks?${query}`)).toBe(`400 ${why}`);
   });
 });
 
 it("/slaves and /frameworks filter by id", async () => {
   const { agent = "", framework: id = "" } = framework.ids();
-  expect((await shown(`/slaves?slave_id=${agent}`)).slaves.map((each: Json) => each.id)).toEqual([agent]);
-  expect((await shown("/slaves?slave_id=nobody")).slaves).toEqual([]);
-  expect((await shown(`/frameworks?framework_id=${id}`)).frameworks[0].completed_tasks).toHaveLength(3);
-  expect(await shown("/frameworks?framework_id=nobody")).toEqual({
+  expect((await getJson(`/slaves?slave_id=${agent}`)).slaves.map((each: Json) => each.id)).toEqual([agent]);
+  expect((await getJson("/slaves?slave_id=nobody")).slaves).toEqual([]);
+  expect((await getJson(`/frameworks?framework_id=${id}`)).frameworks[0].completed_tasks).toHaveLength(3);
+  expect(await getJson("/frameworks?framework_id=nobody")).toEqual({
     frameworks: [],
     completed_frameworks: [],
     unregistered_frameworks: [],
@@ -65,7 +65,7 @@ it("/slaves and /frameworks filter by id", async () => {
 });
 
 it("/state-summary counts the tasks of agents and frameworks", async () => {
-  const { slaves, frameworks } = await shown("/state-summary");
+  const { slaves, frameworks } = await getJson("/state-summary");
   for (const { TASK_FINISHED, TASK_RUNNING } of [slaves[0], frameworks[0]]) {
     expect([TASK_FINISHED, TASK_RUNNING]).toEqual([3, 0]);
   }
@@ -93,7 +93,7 @@ it("merges ranges and sets of the same name, regardless of reservations", async 
   const reserve_resources = { agent_id: { value: agentId }, resources: [ports] };
   expect((await call(port, "/api/v1", { type: "RESERVE_RESOURCES", reserve_resources })).status).toBe(202);
   for (const path of ["/state", "/slaves", "/state-summary"]) {
-    const [slave] = JSON.parse((await ask(port, { path })).text).slaves;
+    const [slave] = JSON.parse((await sendRequest(port, { path })).text).slaves;
     expect(slave.resources).toMatchObject({ ports: "[31000-32000]", zones: "{a, b, c}" });
     expect(slave.unreserved_resources.ports).toBe("[31000-31004, 31006-32000]");
     expect(slave.reserved_resources.dev).toMatchObject({ ports: "[31005-31005]", zones: "{c}" });

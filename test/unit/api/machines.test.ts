@@ -1,6 +1,6 @@
 // /machine/down and /machine/up: the cases that the recordings do not cover.
 import { expect, it } from "vitest";
-import { ask, call } from "./support/client.ts";
+import { call, sendRequest } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 
 const NO_LIST = "Failed to parse the list of machines: expecting a JSON array";
@@ -13,16 +13,19 @@ it.each([
   ["deeply nested lists", "[".repeat(NESTED) + "]".repeat(NESTED), NO_LIST],
   ["an empty list", "[]", "List of machines is empty"],
   ["a machine without a name", "[{}]", "Both 'hostname' and 'ip' for a machine are empty"],
-])("rejects a body with %s and says why", async (_name, body, problem) => {
+])("rejects a body with %s and says why", async (_name, body, error) => {
   const { port } = await startApi();
   for (const path of ["/machine/down", "/master/machine/up"])
-    expect(await ask(port, { method: "POST", path, body })).toMatchObject({ status: 400, text: problem });
+    expect(await sendRequest(port, { method: "POST", path, body })).toMatchObject({
+      status: 400,
+      text: error,
+    });
 });
 
 it("accepts a body in any Unicode encoding and rejects a legacy code page", async () => {
   const { port } = await startApi();
   const text = JSON.stringify([{ hostname: "küche", ip: "10.0.0.1" }]);
-  const post = (body: Buffer) => ask(port, { method: "POST", path: "/machine/down", body });
+  const post = (body: Buffer) => sendRequest(port, { method: "POST", path: "/machine/down", body });
   const unknown = { status: 400, text: expect.stringContaining("küche") };
   for (const body of [
     Buffer.from(text),
@@ -30,13 +33,13 @@ it("accepts a body in any Unicode encoding and rejects a legacy code page", asyn
     Buffer.from(`\ufeff${text}`, "utf16le"),
   ])
     expect(await post(body)).toMatchObject(unknown);
-  const refused = { status: 400, text: "The body is not UTF-8 (line 1)" };
-  expect(await post(Buffer.from(text, "latin1"))).toMatchObject(refused);
+  const rejected = { status: 400, text: "The body is not UTF-8 (line 1)" };
+  expect(await post(Buffer.from(text, "latin1"))).toMatchObject(rejected);
   const call = { type: "UPDATE_QUOTA", update_quota: { quota_configs: [{ role: "küche" }] } };
   const headers = { "Content-Type": "application/json", Accept: "application/json" };
-  const order = (body: Buffer) => ask(port, { method: "POST", path: "/api/v1", headers, body });
-  expect(await order(Buffer.from(JSON.stringify(call), "latin1"))).toMatchObject(refused);
-  expect(await order(Buffer.from(`\ufeff${JSON.stringify(call)}`))).toMatchObject({ status: 200 });
+  const sendCall = (body: Buffer) => sendRequest(port, { method: "POST", path: "/api/v1", headers, body });
+  expect(await sendCall(Buffer.from(JSON.stringify(call), "latin1"))).toMatchObject(rejected);
+  expect(await sendCall(Buffer.from(`\ufeff${JSON.stringify(call)}`))).toMatchObject({ status: 200 });
 });
 
 it("takes machines down and brings them up", async () => {
@@ -50,9 +53,9 @@ it("takes machines down and brings them up", async () => {
   });
   expect(scheduled).toMatchObject({ status: 200, text: "" });
   const body = JSON.stringify([machine]);
-  const status = async () => JSON.parse((await ask(port, { path: "/maintenance/status" })).text);
-  expect((await ask(port, { method: "POST", path: "/machine/down", body })).status).toBe(200);
+  const status = async () => JSON.parse((await sendRequest(port, { path: "/maintenance/status" })).text);
+  expect((await sendRequest(port, { method: "POST", path: "/machine/down", body })).status).toBe(200);
   expect(await status()).toEqual({ down_machines: [machine] });
-  expect((await ask(port, { method: "POST", path: "/machine/up", body })).status).toBe(200);
+  expect((await sendRequest(port, { method: "POST", path: "/machine/up", body })).status).toBe(200);
   expect(await status()).toEqual({});
 });

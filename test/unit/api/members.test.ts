@@ -1,7 +1,7 @@
 // /tepui/v1/members: redirects, request validation and how outcomes are reported.
 import { describe, expect, it } from "vitest";
 import type { MembersOutcome } from "../../../src/master/members.ts";
-import { ask } from "./support/client.ts";
+import { sendRequest } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 import { OTHER } from "./support/local-master.ts";
 
@@ -9,23 +9,23 @@ const PATH = "/tepui/v1/members";
 const ADD = { kind: "add-learner", id: "m4", raftAddress: "10.0.0.4:5052", apiAddress: "[::1]:5050" };
 
 async function post(port: number, body: unknown) {
-  const answer = await ask(port, { method: "POST", path: PATH, body: JSON.stringify(body) });
-  return { status: answer.status, text: answer.text, location: answer.headers.location };
+  const response = await sendRequest(port, { method: "POST", path: PATH, body: JSON.stringify(body) });
+  return { status: response.status, text: response.text, location: response.headers.location };
 }
 
 describe("the leader", () => {
   it("lists the members", async () => {
     const { port } = await startApi();
-    const answer = await ask(port, { path: PATH });
-    const view = JSON.parse(answer.text);
+    const response = await sendRequest(port, { path: PATH });
+    const view = JSON.parse(response.text);
     expect(view).toMatchObject({ leader: "m1", lastIndex: expect.any(Number) });
     expect(view.members[1]).toMatchObject({ id: "m2", kind: "voter", apiAddress: "127.0.0.2:5050" });
   });
 
   it("executes a valid request", async () => {
     const { master, port } = await startApi();
-    for (const order of [ADD, { kind: "promote", id: "m4" }, { kind: "remove", id: "m2" }])
-      expect((await post(port, order)).status).toBe(200);
+    for (const sendCall of [ADD, { kind: "promote", id: "m4" }, { kind: "remove", id: "m2" }])
+      expect((await post(port, sendCall)).status).toBe(200);
     expect(master.changes).toEqual([
       {
         kind: "add-learner",
@@ -60,15 +60,17 @@ describe("the leader", () => {
     ["no address", JSON.stringify({ ...ADD, apiAddress: undefined })],
   ])("rejects %s with 400", async (_, body) => {
     const { master, port } = await startApi();
-    const answer = await ask(port, { method: "POST", path: PATH, body });
-    expect(answer.status).toBe(400);
+    const response = await sendRequest(port, { method: "POST", path: PATH, body });
+    expect(response.status).toBe(400);
     expect(master.changes).toEqual([]);
   });
 
   it("rejects an oversized body and other methods", async () => {
     const { port } = await startApi();
-    expect((await ask(port, { method: "POST", path: PATH, body: "x".repeat(20_000) })).status).toBe(413);
-    expect((await ask(port, { method: "DELETE", path: PATH })).status).toBe(405);
+    expect((await sendRequest(port, { method: "POST", path: PATH, body: "x".repeat(20_000) })).status).toBe(
+      413,
+    );
+    expect((await sendRequest(port, { method: "DELETE", path: PATH })).status).toBe(405);
   });
 
   it.each([
@@ -80,8 +82,8 @@ describe("the leader", () => {
   ] as const)("reports the failure %s as a %d", async (reason, status) => {
     const { master, port } = await startApi();
     master.nextChange = { kind: "refused", reason } satisfies MembersOutcome;
-    const answer = await post(port, ADD);
-    expect([answer.status, JSON.parse(answer.text)]).toEqual([status, { refused: reason }]);
+    const response = await post(port, ADD);
+    expect([response.status, JSON.parse(response.text)]).toEqual([status, { refused: reason }]);
   });
 });
 

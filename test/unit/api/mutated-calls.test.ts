@@ -13,10 +13,10 @@ import {
   recordingOf,
 } from "../../conformance/recorded/recordings.ts";
 import { registeredAgent, TestFramework, withoutLength } from "../../conformance/recorded/target.ts";
-import { type Asked, askForHead } from "./support/client.ts";
+import { requestHead, type TestRequest } from "./support/client.ts";
 import { FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
-import { holdsPlaces, mutant } from "./support/mutants.ts";
+import { mayContainAddress, mutateRequest } from "./support/mutants.ts";
 
 const MUTANTS = Number(process.env.TEPUI_MUTANTS ?? 12);
 /** Tepui's own calls, for which there are no recordings. */
@@ -34,7 +34,7 @@ const rows = [
 ];
 
 /** Returns the recorded requests for a call or endpoint, or a minimal one. */
-function requestsTo(row: string, ids: Ids): readonly Asked[] {
+function requestsTo(row: string, ids: Ids): readonly TestRequest[] {
   const [first = "", second = ""] = row.split(" ");
   const isCall = first.startsWith("/");
   const isOfRow = ({ request: { method, path, body } }: Recording) =>
@@ -64,7 +64,7 @@ it("calls in protobuf", () =>
       .filter((name) => !name.startsWith("protobuf/agent"))
       .map(recordingOf)
       .map((recording) => ({ recording, body: bodyOf(recording, ids) ?? Buffer.alloc(0) }))
-      .filter(({ body }) => !holdsPlaces(body))
+      .filter(({ body }) => !mayContainAddress(body))
       .map(({ recording: { request }, body }) => ({
         ...request,
         headers: { ...withoutLength(request.headers), ...streamOf(ids) },
@@ -72,7 +72,7 @@ it("calls in protobuf", () =>
       })),
   ));
 
-async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly Asked[]): Promise<void> {
+async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly TestRequest[]): Promise<void> {
   const { port, master, traced } = await startApi();
   const agent = new FakeAgent(port);
   agent.register();
@@ -83,24 +83,24 @@ async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly Asked
   const random = seededRandom(seed);
   const events: Event["kind"][] = [];
   master.watch(({ kind }) => void events.push(kind));
-  const answers: { close(): void }[] = [];
+  const responses: { close(): void }[] = [];
   for (let i = 0; i < Math.max(MUTANTS, requests.length); i++) {
-    const asked = mutant(random, requests[i % requests.length] ?? {});
+    const request = mutateRequest(random, requests[i % requests.length] ?? {});
     events.length = 0;
-    const answer = await askForHead(port, asked);
-    const { status, said } = answer;
+    const response = await requestHead(port, request);
+    const { status, text } = response;
     if (status < 400) {
-      answers.push(answer);
+      responses.push(response);
       continue;
     }
-    const about = `${JSON.stringify(asked)}: ${status} ${said}`;
+    const about = `${JSON.stringify(request)}: ${status} ${text}`;
     // 501 means that the feature is not configured on this master.
     if (status !== 501) expect(status, about).toBeLessThan(500);
     expect(events, about).toEqual([]);
-    if (status !== 404) expect(said, about).not.toBe("");
+    if (status !== 404) expect(text, about).not.toBe("");
   }
   expect(traced.filter(({ event }) => event === "request failed")).toEqual([]);
-  for (const answer of answers) answer.close();
+  for (const response of responses) response.close();
   framework.stream.close();
   agent.close();
 }
@@ -113,7 +113,7 @@ it("never mutates addresses, hosts or ports", () => {
   for (const body of bodies.map((each) => JSON.stringify(each))) {
     const before = new Set(body.match(ADDRESS));
     for (let i = 0; i < 20; i++) {
-      const { body: after } = mutant(random, { method: "POST", path: "/", body });
+      const { body: after } = mutateRequest(random, { method: "POST", path: "/", body });
       expect([...(String(after).match(ADDRESS) ?? [])].filter((place) => !before.has(place))).toEqual([]);
     }
   }

@@ -2,7 +2,7 @@
 // errors and display.
 import { describe, expect, it } from "vitest";
 import type { AgentInfo } from "../../../src/contract/types.ts";
-import { ask, call, type Json, RecordStream } from "./support/client.ts";
+import { call, type Json, RecordStream, sendRequest } from "./support/client.ts";
 import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 
@@ -15,8 +15,8 @@ const INFO = {
 };
 const HEADERS = { "Content-Type": "application/json", Accept: "application/json" };
 
-function subscribe(port: number, more: object = {}, info: object = {}): Promise<RecordStream> {
-  const body = { type: "SUBSCRIBE", subscribe: { framework_info: { ...INFO, ...info }, ...more } };
+function subscribe(port: number, overrides: object = {}, info: object = {}): Promise<RecordStream> {
+  const body = { type: "SUBSCRIBE", subscribe: { framework_info: { ...INFO, ...info }, ...overrides } };
   return RecordStream.open(port, {
     method: "POST",
     path: "/api/v1/scheduler",
@@ -35,7 +35,7 @@ function update(
   fixture: Fixture,
   stream: RecordStream,
   id: string,
-  more: object,
+  overrides: object,
   info: object = {},
 ): Promise<Json> {
   return call(
@@ -44,7 +44,7 @@ function update(
     {
       framework_id: { value: id },
       type: "UPDATE_FRAMEWORK",
-      update_framework: { framework_info: { ...INFO, ...info, id: { value: id } }, ...more },
+      update_framework: { framework_info: { ...INFO, ...info, id: { value: id } }, ...overrides },
     },
     { "Mesos-Stream-Id": stream.streamId() },
   );
@@ -85,21 +85,21 @@ describe("a framework with offer constraints", () => {
   it("is listed with them and can update them", async () => {
     const fixture = await startApi();
     await register(fixture, { hostname: "h1" });
-    const given = constrained(
+    const input = constrained(
       { selector: { pseudoattribute_type: "HOSTNAME" }, predicate: { text_matches: { regex: "h[2-9]" } } },
       { selector: RACK, predicate: { exists: {} } },
     );
-    const stream = await subscribe(fixture.port, given);
+    const stream = await subscribe(fixture.port, input);
     const id = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
-    const shown = async (): Promise<Json[]> => {
+    const view = async (): Promise<Json[]> => {
       const v1 = JSON.parse((await call(fixture.port, "/api/v1", { type: "GET_FRAMEWORKS" })).text);
-      const legacy = JSON.parse((await ask(fixture.port, { path: "/state" })).text);
+      const legacy = JSON.parse((await sendRequest(fixture.port, { path: "/state" })).text);
       return [v1.get_frameworks.frameworks[0].offer_constraints, legacy.frameworks[0].offer_constraints];
     };
-    expect(await shown()).toEqual([given.offer_constraints, given.offer_constraints]);
-    const answer = await update(fixture, stream, id, {});
-    expect([answer.status, answer.text]).toEqual([200, ""]);
-    expect(await shown()).toEqual([{}, {}]);
+    expect(await view()).toEqual([input.offer_constraints, input.offer_constraints]);
+    const response = await update(fixture, stream, id, {});
+    expect([response.status, response.text]).toEqual([200, ""]);
+    expect(await view()).toEqual([{}, {}]);
     fixture.master.allocate();
     expect(await offeredHosts(stream)).toEqual(["h1"]);
   });
@@ -141,15 +141,18 @@ describe("a framework with offer constraints", () => {
       ),
       "regular expressions of more than 16384 characters together (REGEXES_CHARACTERS_MAX)",
     ],
-  ])("is rejected if they are invalid", async (given, problem) => {
+  ])("is rejected if they are invalid", async (input, error) => {
     const fixture = await startApi();
-    const message = `Offer constraints are not valid: ${problem}`;
-    const refused = await subscribe(fixture.port, given);
-    expect(await refused.nextOf("ERROR")).toEqual({ type: "ERROR", error: { message } });
+    const message = `Offer constraints are not valid: ${error}`;
+    const rejected = await subscribe(fixture.port, input);
+    expect(await rejected.nextOf("ERROR")).toEqual({ type: "ERROR", error: { message } });
     const stream = await subscribe(fixture.port);
     const id = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
-    const answer = await update(fixture, stream, id, given);
-    expect([answer.status, answer.text]).toEqual([400, `'UpdateFramework' call is not valid: ${message}`]);
+    const response = await update(fixture, stream, id, input);
+    expect([response.status, response.text]).toEqual([
+      400,
+      `'UpdateFramework' call is not valid: ${message}`,
+    ]);
   });
 });
 
@@ -174,11 +177,11 @@ describe("a framework with offer filters", () => {
     [atLeast({ cpus: { value: -1 } }), "Invalid resource quantity for 'cpus': Negative values not supported"],
   ])("is rejected if they are invalid", async (info, message) => {
     const fixture = await startApi();
-    const refused = await subscribe(fixture.port, {}, info);
-    expect(await refused.nextOf("ERROR")).toEqual({ type: "ERROR", error: { message } });
+    const rejected = await subscribe(fixture.port, {}, info);
+    expect(await rejected.nextOf("ERROR")).toEqual({ type: "ERROR", error: { message } });
     const stream = await subscribe(fixture.port);
     const id = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
-    const answer = await update(fixture, stream, id, {}, info);
-    expect([answer.status, answer.text]).toEqual([400, `'FrameworkInfo' is not valid: ${message}`]);
+    const response = await update(fixture, stream, id, {}, info);
+    expect([response.status, response.text]).toEqual([400, `'FrameworkInfo' is not valid: ${message}`]);
   });
 });

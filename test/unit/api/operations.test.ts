@@ -1,6 +1,6 @@
 // Reservations and volumes over real sockets: the cases that the recordings do not cover.
 import { describe, expect, it } from "vitest";
-import { ask, call, type Json, subscribe } from "./support/client.ts";
+import { call, type Json, sendRequest, subscribe } from "./support/client.ts";
 import { FakeAgent } from "./support/fake-agent.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 
@@ -14,8 +14,8 @@ const REFINED = {
 const PLAIN = { user: "root", name: "plain", role: "dev", failover_timeout: 100 };
 const DYNAMIC = { type: "DYNAMIC", role: "dev", principal: "op" };
 
-function cpus(value: number, more: object): object {
-  return { name: "cpus", type: "SCALAR", scalar: { value }, ...more };
+function cpus(value: number, overrides: object): object {
+  return { name: "cpus", type: "SCALAR", scalar: { value }, ...overrides };
 }
 
 async function withAgent(): Promise<{ fixture: Fixture; agent: FakeAgent; agentId: string }> {
@@ -54,7 +54,7 @@ describe("reservations", () => {
       cpus(1.5, { role: "*" }),
       cpus(0.5, { role: "dev", reservation: { principal: "op" }, reservations: [DYNAMIC] }),
     ]);
-    const state = JSON.parse((await ask(fixture.port, { method: "GET", path: "/state" })).text);
+    const state = JSON.parse((await sendRequest(fixture.port, { method: "GET", path: "/state" })).text);
     expect(state.slaves[0]).toMatchObject({
       resources: { cpus: 2 },
       reserved_resources: { dev: { cpus: 0.5 } },
@@ -66,14 +66,14 @@ describe("reservations", () => {
   it.each([
     ["reservations alone", REFINED, { reservations: [DYNAMIC] }],
     ["role and reservation alone", PLAIN, { role: "dev", reservation: { principal: "op" } }],
-  ])("are offered with %s to a framework that uses that format", async (_what, info, shown) => {
+  ])("are offered with %s to a framework that uses that format", async (_label, info, view) => {
     const { fixture, agent, agentId } = await withAgent();
     await reserve(fixture.port, agentId, [cpus(0.5, { role: "dev", reservation: { principal: "op" } })]);
     const stream = await subscribe(fixture.port, info);
     const [offer] = (await stream.nextOf("OFFERS")).offers.offers;
     const [, reserved] = cpusOf(offer.resources);
-    expect(reserved).toMatchObject({ scalar: { value: 0.5 }, ...shown });
-    expect(Object.keys(reserved).filter((field) => /^(role|reserv)/.test(field))).toEqual(Object.keys(shown));
+    expect(reserved).toMatchObject({ scalar: { value: 0.5 }, ...view });
+    expect(Object.keys(reserved).filter((field) => /^(role|reserv)/.test(field))).toEqual(Object.keys(view));
     stream.close();
     agent.close();
   });
@@ -158,7 +158,7 @@ describe("reservations", () => {
   it("are rejected if the form has no list of resources", async () => {
     const { fixture, agent, agentId } = await withAgent();
     const post = (resources: string) =>
-      ask(fixture.port, {
+      sendRequest(fixture.port, {
         method: "POST",
         path: "/master/reserve",
         headers: { "Content-Type": "application/x-www-form-urlencoded" },

@@ -1,6 +1,6 @@
 // The operator event stream, and reads whose leadership cannot be confirmed.
 import { describe, expect, it } from "vitest";
-import { ask, call, RecordStream, subscribe } from "./support/client.ts";
+import { call, RecordStream, sendRequest, subscribe } from "./support/client.ts";
 import { FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
 import { OTHER } from "./support/local-master.ts";
@@ -94,21 +94,21 @@ describe("a read", () => {
         master.lose(OTHER);
         return false;
       };
-      const answer = await call(port, "/api/v1", { type });
-      expect([answer.status, answer.headers.location]).toEqual([307, "//127.0.0.2:5050/api/v1"]);
+      const response = await call(port, "/api/v1", { type });
+      expect([response.status, response.headers.location]).toEqual([307, "//127.0.0.2:5050/api/v1"]);
     },
   );
 
   it("of /state requires confirmed leadership too, and supports jsonp", async () => {
     const { master, port } = await startApi({}, undefined, { allowJsonp: true });
-    const wrapped = await ask(port, { path: "/state?jsonp=cb" });
+    const wrapped = await sendRequest(port, { path: "/state?jsonp=cb" });
     expect(wrapped.headers["content-type"]).toBe("text/javascript");
     expect(wrapped.text.startsWith("cb({") && wrapped.text.endsWith(");")).toBe(true);
     master.confirmRead = async () => {
       master.lose(null);
       return false;
     };
-    expect((await ask(port, { path: "/state" })).status).toBe(503);
+    expect((await sendRequest(port, { path: "/state" })).status).toBe(503);
   });
 
   it("of agents lists Mesos' capabilities except resource providers", async () => {
@@ -122,7 +122,7 @@ describe("a read", () => {
       "MULTI_ROLE HIERARCHICAL_ROLE RESERVATION_REFINEMENT RESIZE_VOLUME AGENT_OPERATION_FEEDBACK AGENT_DRAINING " +
         "TASK_RESOURCE_LIMITS",
     );
-    const state = JSON.parse((await ask(port, { path: "/state" })).text);
+    const state = JSON.parse((await sendRequest(port, { path: "/state" })).text);
     expect(state.slaves[0].capabilities).toEqual(names);
   });
 });
@@ -138,8 +138,8 @@ describe("a rejection that depends on the state", () => {
       master.lose(OTHER);
       return false;
     };
-    const answer = await call(port, path, body);
-    expect([answer.status, answer.headers.location]).toEqual([307, `//127.0.0.2:5050${path}`]);
+    const response = await call(port, path, body);
+    expect([response.status, response.headers.location]).toEqual([307, `//127.0.0.2:5050${path}`]);
   });
 });
 
@@ -154,5 +154,5 @@ it("closing the API ends every stream and connection", async () => {
   await watcher.next();
   await api.close();
   await Promise.all([framework.untilEnd(), watcher.untilEnd(), agent.untilClosed()]);
-  await expect(ask(port, { path: "/health" })).rejects.toThrow();
+  await expect(sendRequest(port, { path: "/health" })).rejects.toThrow();
 });

@@ -3,10 +3,10 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, it } from "vitest";
-import { type Gate, OPEN_GATE } from "../../../src/api/entrance.ts";
+import { ALLOW_ALL_GATE, type Gate } from "../../../src/api/entrance.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import { ok } from "../../../src/kernel/result.ts";
-import { type Answer, ask, subscribe } from "./support/client.ts";
+import { sendRequest, subscribe, type TestResponse } from "./support/client.ts";
 import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
 
@@ -26,42 +26,45 @@ const echo: Handle = ({ method, url, headers }, response, body) => {
   response.end(JSON.stringify({ method, url, headers, body }));
 };
 
-async function farEnd(handle: Handle = echo): Promise<{ readonly port: number; readonly came: string[] }> {
-  const came: string[] = [];
+async function startUpstream(
+  handle: Handle = echo,
+): Promise<{ readonly port: number; readonly requests: string[] }> {
+  const requests: string[] = [];
   const server = createServer(async (request, response) => {
-    came.push(`${request.method} ${request.url}`);
+    requests.push(`${request.method} ${request.url}`);
     // Terminal input is a stream that does not end by itself.
     const isStream = request.headers["content-type"] === "application/recordio";
     handle(request, response, isStream ? "" : Buffer.concat(await request.toArray()).toString());
   });
   servers.push(server.listen(0, "127.0.0.1"));
   await once(server, "listening");
-  return { port: (server.address() as AddressInfo).port, came };
+  return { port: (server.address() as AddressInfo).port, requests };
 }
 
 /** Starts a master whose leader and only agent are both the upstream server. */
-async function masterBefore(far: { readonly port: number }, gate: Gate = OPEN_GATE) {
+async function startProxy(upstream: { readonly port: number }, gate: Gate = ALLOW_ALL_GATE) {
   const { port, master } = await startApi({}, undefined, {
-    memberApiAddress: () => `127.0.0.1:${far.port}`,
+    memberApiAddress: () => `127.0.0.1:${upstream.port}`,
     gate,
   });
   const agent = new FakeAgent(port);
-  agent.register(undefined, { ...AGENT_INFO, port: far.port });
+  agent.register(undefined, { ...AGENT_INFO, port: upstream.port });
   const { agentId } = await agent.nextOf("registered");
   return {
     port,
     master,
     agentId,
-    pass: (path: string, more = {}) => ask(port, { path: `/tepui/v1/pass/${path}`, ...more }),
+    pass: (path: string, overrides = {}) =>
+      sendRequest(port, { path: `/tepui/v1/pass/${path}`, ...overrides }),
   };
 }
 
-function said({ text }: Answer) {
+function parseBody({ text }: TestResponse) {
   return JSON.parse(text) as { method: string; url: string; headers: Record<string, string>; body: string };
 }
 
 it("forwards a request to an agent and sandboxes the response", async () => {
-  const { pass, agentId, port } = await masterBefore(await farEnd());
+  const { pass, agentId, port } = await startProxy(await startUpstream());
   const body = '{"type":"READ_FILE","read_file":{"path":"/x","offset":0}}';
   const headers = {
     Authorization: "Basic a2ltOng=",
@@ -69,80 +72,85 @@ it("forwards a request to an agent and sandboxes the response", async () => {
     Origin: `http://127.0.0.1:${port}`,
     Cookie: "c=d",
   };
-  const answer = await pass(`agents/${agentId}/api/v1`, { method: "POST", headers, body });
-  const { headers: sent, ...rest } = said(answer);
+  const response = await pass(`agents/${agentId}/api/v1`, { method: "POST", headers, body });
+  const { headers: sent, ...rest } = parseBody(response);
   expect(rest).toEqual({ method: "POST", url: "/api/v1", body });
   expect(sent).toMatchObject({ authorization: "Basic a2ltOng=", "content-type": "application/json" });
   expect([sent.origin, sent.cookie]).toEqual([undefined, undefined]);
-  expect(answer.headers["content-security-policy"]).toContain("sandbox");
-  expect(answer.headers["set-cookie"]).toBeUndefined();
-  expect(said(await pass(`agents/${agentId}/files/download?path=%2Fa%20b`)).url).toBe(
+  expect(response.headers["content-security-policy"]).toContain("sandbox");
+  expect(response.headers["set-cookie"]).toBeUndefined();
+  expect(parseBody(await pass(`agents/${agentId}/files/download?path=%2Fa%20b`)).url).toBe(
     "/files/download?path=%2Fa+b",
   );
 });
 
 it("sends an agent a ticket from the leader instead of the client's credential", async () => {
-  const far = await farEnd((request, response, body) => {
+  const upstream = await startUpstream((request, response, body) => {
     if (request.url !== "/tepui/v1/tickets") echo(request, response, body);
     else response.end(JSON.stringify({ token: `for ${body}, of ${request.headers.authorization}` }));
   });
-  const gate = { ...OPEN_GATE, identify: () => ok({ name: "kim" }) };
-  const { pass, agentId } = await masterBefore(far, gate);
+  const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: "kim" }) };
+  const { pass, agentId } = await startProxy(upstream, gate);
   const headers = { Authorization: "Basic a2ltOng=" };
   for (const path of ["a", "b"]) {
-    const { headers: sent } = said(await pass(`agents/${agentId}/files/download?path=${path}`, { headers }));
-    const agent = JSON.stringify({ agent: `127.0.0.1:${far.port}` });
+    const { headers: sent } = parseBody(
+      await pass(`agents/${agentId}/files/download?path=${path}`, { headers }),
+    );
+    const agent = JSON.stringify({ agent: `127.0.0.1:${upstream.port}` });
     expect(sent.authorization).toBe(`Bearer for ${agent}, of Basic a2ltOng=`);
   }
-  expect(far.came.filter((each) => each.startsWith("POST"))).toEqual(["POST /tepui/v1/tickets"]);
+  expect(upstream.requests.filter((each) => each.startsWith("POST"))).toEqual(["POST /tepui/v1/tickets"]);
 });
 
 it("requests a new ticket after the leader crashed while issuing one", async () => {
   let asked = 0;
-  const far = await farEnd((request, response, body) => {
+  const upstream = await startUpstream((request, response, body) => {
     if (request.url !== "/tepui/v1/tickets") return echo(request, response, body);
     if (++asked > 1) return void response.end('{"token":"whole"}');
     response.writeHead(200, { "Content-Length": 100 });
     response.write('{"tok', () => response.destroy());
   });
-  const { pass, agentId } = await masterBefore(far, { ...OPEN_GATE, identify: () => ok({ name: "kim" }) });
+  const { pass, agentId } = await startProxy(upstream, {
+    ...ALLOW_ALL_GATE,
+    authenticate: () => ok({ name: "kim" }),
+  });
   const ask = () =>
     pass(`agents/${agentId}/files/download`, { headers: { Authorization: "Basic a2ltOng=" } });
   expect((await ask()).status).toBe(503);
-  expect(said(await ask()).headers.authorization).toBe("Bearer whole");
+  expect(parseBody(await ask()).headers.authorization).toBe("Bearer whole");
 });
 
 it("does not forward credentials to a framework that only claims the services' name", async () => {
-  const far = await farEnd();
-  let caller = "kim";
-  const gate = { ...OPEN_GATE, identify: () => ok({ name: caller }) };
-  const { pass, port } = await masterBefore(far, gate);
+  const upstream = await startUpstream();
+  let principal = "kim";
+  const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: principal }) };
+  const { pass, port } = await startProxy(upstream, gate);
   const ask = () => pass("services/v2/apps", { headers: { Authorization: "Basic a2ltOng=" } });
-  const info = { name: "marathon", user: "root", webui_url: `http://127.0.0.1:${far.port}` };
+  const info = { name: "marathon", user: "root", webui_url: `http://127.0.0.1:${upstream.port}` };
   await subscribe(port, { ...info, principal: "kim" });
   expect((await ask()).status).toBe(404);
-  expect(far.came).toEqual([]);
-  caller = "services";
+  expect(upstream.requests).toEqual([]);
+  principal = "services";
   await subscribe(port, { ...info, principal: "services" });
-  expect(said(await ask()).headers.authorization).toBe("Basic a2ltOng=");
+  expect(parseBody(await ask()).headers.authorization).toBe("Basic a2ltOng=");
 });
 
 it("issues a token for a certificate-authenticated client while it is the leader", async () => {
-  const far = await farEnd((request, response, body) => {
+  const upstream = await startUpstream((request, response, body) => {
     if (request.url !== "/tepui/v1/tickets") echo(request, response, body);
     else response.end(JSON.stringify({ token: `for ${request.headers.authorization}` }));
   });
-  const gate = { ...OPEN_GATE, identify: () => ok({ name: "kim", role: "operator" as const }) };
-  const { pass, agentId, master } = await masterBefore(far, gate);
-  const asked = ["leader/tasks", "leader/tasks?limit=1"];
-  const [one, other] = await Promise.all(asked.map(async (path) => said(await pass(path)).headers));
+  const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: "kim", role: "operator" as const }) };
+  const { pass, agentId, master } = await startProxy(upstream, gate);
+  const request = ["leader/tasks", "leader/tasks?limit=1"];
+  const [one, other] = await Promise.all(request.map(async (path) => parseBody(await pass(path)).headers));
   expect(one?.authorization).toMatch(/^Bearer ./);
   expect(other?.authorization).toBe(one?.authorization);
   const [token] = [...master.state().tokens.values()];
   expect([master.state().tokens.size, token?.principal, token?.role]).toEqual([1, "kim", "operator"]);
   expect(token?.expiry).not.toBeNull();
   expect(master.state().orders).toEqual([]);
-  const { headers } = said(await pass(`agents/${agentId}/files/download`));
+  const { headers } = parseBody(await pass(`agents/${agentId}/files/download`));
   expect(headers.authorization).toBe(`Bearer for ${one?.authorization}`);
   master.lose(asId("m2"));
   expect(await pass("leader/tasks")).toMatchObject({
@@ -152,10 +160,10 @@ it("issues a token for a certificate-authenticated client while it is the leader
 });
 
 it("proxies only allowlisted requests, and only to upstreams that the cluster knows", async () => {
-  const far = await farEnd();
-  const { pass, agentId } = await masterBefore(far);
+  const upstream = await startUpstream();
+  const { pass, agentId } = await startProxy(upstream);
   const call = (type: string) => ({ method: "POST", body: JSON.stringify({ type }) });
-  const refused = [
+  const rejected = [
     pass(`agents/${agentId}/api/v1`, call("PRUNE_IMAGES")),
     pass(`agents/${agentId}/api/v1`, { method: "POST", body: "{" }),
     pass(`agents/${agentId}/sessions`, call("REMOVE_CONTAINER")),
@@ -168,28 +176,30 @@ it("proxies only allowlisted requests, and only to upstreams that the cluster kn
     pass("elsewhere/x"),
     pass(""),
   ];
-  for (const answer of await Promise.all(refused))
-    expect([answer.status, answer.text]).toEqual([404, expect.anything()]);
-  expect(far.came).toEqual([]);
+  for (const response of await Promise.all(rejected))
+    expect([response.status, response.text]).toEqual([404, expect.anything()]);
+  expect(upstream.requests).toEqual([]);
 });
 
 it("proxies to the leader, and reports a missing or deposed leader", async () => {
-  const far = await farEnd((_, response) => void response.writeHead(307, { Location: "//127.0.0.1" }).end());
-  const { pass, master } = await masterBefore(far);
+  const upstream = await startUpstream(
+    (_, response) => void response.writeHead(307, { Location: "//127.0.0.1" }).end(),
+  );
+  const { pass, master } = await startProxy(upstream);
   expect(await pass("leader/tasks?limit=1")).toMatchObject({
     status: 503,
     text: expect.stringContaining("again"),
   });
-  expect(far.came).toEqual(["GET /tasks?limit=1"]);
+  expect(upstream.requests).toEqual(["GET /tasks?limit=1"]);
   master.lose(null);
   expect((await pass("leader/tasks")).status).toBe(503);
 });
 
 it("names an unreachable upstream in the error", async () => {
-  const far = await farEnd((request) => void request.socket.destroy());
-  const { pass, agentId } = await masterBefore(far);
+  const upstream = await startUpstream((request) => void request.socket.destroy());
+  const { pass, agentId } = await startProxy(upstream);
   const { status, text } = await pass(`agents/${agentId}/files/download`);
-  expect([status, text]).toEqual([502, expect.stringContaining(`127.0.0.1:${far.port}`)]);
+  expect([status, text]).toEqual([502, expect.stringContaining(`127.0.0.1:${upstream.port}`)]);
 });
 
 it.each([
@@ -198,7 +208,7 @@ it.each([
 ])("connects a browser to %s until either side closes", async (_, type) => {
   const outputs: ServerResponse[] = [];
   const typed: Buffer[] = [];
-  const far = await farEnd((request, response, body) => {
+  const upstream = await startUpstream((request, response, body) => {
     if (body.includes(type)) outputs.push(response.writeHead(200));
     response.write("prompt");
     request.on("data", (bytes: Buffer) => {
@@ -206,7 +216,7 @@ it.each([
       outputs[0]?.write(bytes);
     });
   });
-  const { pass, agentId, port } = await masterBefore(far);
+  const { pass, agentId, port } = await startProxy(upstream);
   const launch = { method: "POST", body: JSON.stringify({ type }) };
   const open = async (): Promise<WebSocket> => {
     const { session } = JSON.parse((await pass(`agents/${agentId}/sessions`, launch)).text);
@@ -236,7 +246,7 @@ it.each([
 });
 
 it("rejects a join with an unknown session id", async () => {
-  const { port } = await masterBefore(await farEnd());
+  const { port } = await startProxy(await startUpstream());
   const page = new WebSocket(`ws://127.0.0.1:${port}/tepui/v1/pass/sessions/x`);
   await once(page, "error");
 });

@@ -1,20 +1,20 @@
 // The permissions that the operations of an ACCEPT require.
 import { expect, test } from "vitest";
-import { permittedAccept } from "../../../src/api/scheduler/permitted.ts";
-import type { Need } from "../../../src/contract/permissions.ts";
+import { authorizeAccept } from "../../../src/api/scheduler/permitted.ts";
+import type { RequiredPermission } from "../../../src/contract/permissions.ts";
 import type { OfferOperation } from "../../../src/contract/types.ts";
 
 /** @param kind the operation's kind in the command */
-function neededFor(kind: string, operation: OfferOperation): readonly Need[] {
-  const asked: Need[] = [];
+function requestsFor(kind: string, operation: OfferOperation): readonly RequiredPermission[] {
+  const request: RequiredPermission[] = [];
   const accept = { kind: "accept", operations: [{ kind, invalid: null, tasks: [] }] } as never;
   const framework = { user: "web", principal: "web" } as never;
-  const needs = (needed: readonly Need[]) => {
-    for (const need of needed) asked.push(need);
+  const needs = (needed: readonly RequiredPermission[]) => {
+    for (const need of needed) request.push(need);
     return null;
   };
-  permittedAccept(accept, [operation], framework, {} as never, { needs, secrets: () => null });
-  return asked;
+  authorizeAccept(accept, [operation], framework, {} as never, { needs, secrets: () => null });
+  return request;
 }
 
 const cpus = { name: "cpus", type: "SCALAR", scalar: { value: 1 } } as const;
@@ -29,15 +29,15 @@ test("authorizes an operation by its type and ignores its other payloads", () =>
     reserve: { resources: [reservedBy("web")] },
     unreserve: { resources: [reservedBy("bank")] },
   };
-  expect(neededFor("convert", operation)).toEqual([
-    { permission: "unreserve_resources", subject: { role: "eng", principal: "bank" } },
+  expect(requestsFor("convert", operation)).toEqual([
+    { permission: "unreserve_resources", object: { role: "eng", principal: "bank" } },
   ]);
 });
 
 test("reserving free resources requires no permission to unreserve", () => {
   const operation: OfferOperation = { type: "RESERVE", reserve: { resources: [reservedBy("web")] } };
-  expect(neededFor("convert", operation)).toEqual([
-    { permission: "reserve_resources", subject: { role: "eng", principal: "web" } },
+  expect(requestsFor("convert", operation)).toEqual([
+    { permission: "reserve_resources", object: { role: "eng", principal: "web" } },
   ]);
 });
 
@@ -51,5 +51,5 @@ test("the tasks of a group run as their executor's user unless they set their ow
       task_group: { tasks: [task, { ...task, command: { value: "id", user: "guest" } }] },
     },
   };
-  expect(neededFor("launch-group", operation).map(({ subject }) => subject.user)).toEqual(["root", "guest"]);
+  expect(requestsFor("launch-group", operation).map(({ object }) => object.user)).toEqual(["root", "guest"]);
 });

@@ -9,12 +9,12 @@ const CALLS = 64;
 /** @returns the status of each response, in order of arrival */
 function statusesOf(port: number, requests: readonly string[]): Promise<readonly number[]> {
   return new Promise((resolve, reject) => {
-    let answers = "";
+    let responses = "";
     const socket = connect({ port, host: "127.0.0.1" }, () => socket.write(requests.join("")));
     socket.on("error", reject);
     socket.on("data", (bytes) => {
-      answers += bytes.toString("latin1");
-      const statuses = [...answers.matchAll(/HTTP\/1\.1 (\d+) /g)].map(([, status]) => Number(status));
+      responses += bytes.toString("latin1");
+      const statuses = [...responses.matchAll(/HTTP\/1\.1 (\d+) /g)].map(([, status]) => Number(status));
       if (statuses.length < requests.length) return;
       socket.destroy();
       resolve(statuses);

@@ -1,6 +1,6 @@
 // Quotas over the API: the cases that the recordings do not cover.
 import { describe, expect, it } from "vitest";
-import { ask, call } from "./support/client.ts";
+import { call, sendRequest } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 import { OTHER } from "./support/local-master.ts";
 
@@ -35,22 +35,22 @@ describe("quotas", () => {
       status: 200,
       text: "",
     });
-    const shown = {
+    const view = {
       infos: [{ role: "dev" }, { role: "web" }],
       configs: [
         { role: "dev", limits: { cpus: { value: 1.235 } } },
         { role: "web", limits: { mem: { value: 0 } } },
       ],
     };
-    expect(await status(port)).toEqual(shown);
-    expect(JSON.parse((await ask(port, { path: "/master/quota" })).text)).toEqual(shown);
+    expect(await status(port)).toEqual(view);
+    expect(JSON.parse((await sendRequest(port, { path: "/master/quota" })).text)).toEqual(view);
   });
 
   it("stay listed when emptied, but not when removed", async () => {
     const { port } = await startApi();
     await update(port, [config("dev", { cpus: 1 }), config("web", { cpus: 1 })]);
     await update(port, [{ role: "dev" }]);
-    expect(await ask(port, { method: "DELETE", path: "/quota/web" })).toMatchObject({
+    expect(await sendRequest(port, { method: "DELETE", path: "/quota/web" })).toMatchObject({
       status: 200,
       text: "",
     });
@@ -59,29 +59,29 @@ describe("quotas", () => {
 
   it("that are invalid fail the whole call", async () => {
     const { port } = await startApi();
-    const refused = async (...configs: readonly object[]) => {
-      const answer = await update(port, [config("ok", { cpus: 1 }), ...configs]);
-      expect(answer.status).toBe(400);
-      return answer.text;
+    const rejected = async (...configs: readonly object[]) => {
+      const response = await update(port, [config("ok", { cpus: 1 }), ...configs]);
+      expect(response.status).toBe(400);
+      return response.text;
     };
-    expect(await refused(config("dev", { cpus: -1 }))).toContain(
+    expect(await rejected(config("dev", { cpus: -1 }))).toContain(
       "Invalid limit configuration {'cpus': -1}: ",
     );
-    expect(await refused(config("dev", {}, { mem: 1e12 }))).toContain(
+    expect(await rejected(config("dev", {}, { mem: 1e12 }))).toContain(
       "Invalid guarantee configuration {'mem': ",
     );
-    expect(await refused(config("a", { cpus: 1 }), config("a/b", { cpus: 2 }))).toBe(
+    expect(await rejected(config("a", { cpus: 1 }), config("a/b", { cpus: 2 }))).toBe(
       "Invalid QuotaConfig: The limit of role 'a/b', cpus:2, exceeds that of role 'a', cpus:1",
     );
-    expect(await refused(config("dev", { cpus: 1, mem: 1 }, { cpus: 2, mem: 1 }))).toBe(
+    expect(await rejected(config("dev", { cpus: 1, mem: 1 }, { cpus: 2, mem: 1 }))).toBe(
       "Invalid QuotaConfig: 'QuotaConfig.guarantees' { cpus: 2, mem: 1 } is not contained within the 'QuotaConfig.limits' { cpus: 1, mem: 1 }",
     );
     const many = Array.from({ length: 1_000 }, (_, n) => config(`r${n}`, { cpus: 1 }));
-    expect(await refused(...many)).toBe(
+    expect(await rejected(...many)).toBe(
       "Invalid QuotaConfig: More than 1000 quotas at once (QUOTAS_PER_CALL_MAX)",
     );
     const names = Object.fromEntries(Array.from({ length: 101 }, (_, n) => [`n${n}`, 1]));
-    expect(await refused(config("dev", names))).toContain("101 amounts");
+    expect(await rejected(config("dev", names))).toContain("101 amounts");
     expect(await status(port)).toEqual({});
   });
 
@@ -104,54 +104,56 @@ describe("quotas", () => {
 
   it("in the deprecated format accept only distinct scalars", async () => {
     const { port } = await startApi();
-    const refused = async (request: object) => {
-      const answer = await set(port, request);
-      expect(answer.status).toBe(400);
-      return answer.text.replace("Failed to validate set quota request: ", "");
+    const rejected = async (request: object) => {
+      const response = await set(port, request);
+      expect(response.status).toBe(400);
+      return response.text.replace("Failed to validate set quota request: ", "");
     };
-    expect(await refused({ guarantee: [cpus(1)] })).toBe("QuotaInfo must specify a role");
-    expect(await refused({ role: "a b", guarantee: [cpus(1)] })).toContain("QuotaInfo with invalid role: ");
-    expect(await refused({ role: "dev", guarantee: [cpus(1), cpus(1)] })).toContain(
+    expect(await rejected({ guarantee: [cpus(1)] })).toBe("QuotaInfo must specify a role");
+    expect(await rejected({ role: "a b", guarantee: [cpus(1)] })).toContain("QuotaInfo with invalid role: ");
+    expect(await rejected({ role: "dev", guarantee: [cpus(1), cpus(1)] })).toContain(
       "duplicate resource name 'cpus'",
     );
     const ports = { name: "ports", type: "RANGES", ranges: { range: [{ begin: 1, end: 2 }] } };
-    expect(await refused({ role: "dev", guarantee: [ports] })).toContain("non-scalar");
-    expect(await refused({ role: "dev", guarantee: [{ ...cpus(1), revocable: {} }] })).toContain(
+    expect(await rejected({ role: "dev", guarantee: [ports] })).toContain("non-scalar");
+    expect(await rejected({ role: "dev", guarantee: [{ ...cpus(1), revocable: {} }] })).toContain(
       "RevocableInfo",
     );
     await set(port, { role: "dev", guarantee: [cpus(1)], force: true });
-    expect(await refused({ role: "dev", guarantee: [cpus(1)], force: true })).toContain("already has quota");
+    expect(await rejected({ role: "dev", guarantee: [cpus(1)], force: true })).toContain("already has quota");
   });
 
   it("of nested roles are removed by their full path", async () => {
     const { port } = await startApi();
     await update(port, [config("a/b", { cpus: 1 })]);
-    expect((await ask(port, { method: "DELETE", path: "/master/quota/a/b?x=1" })).status).toBe(200);
-    expect(await ask(port, { method: "DELETE", path: "/quota/a%2Fb" })).toMatchObject({
+    expect((await sendRequest(port, { method: "DELETE", path: "/master/quota/a/b?x=1" })).status).toBe(200);
+    expect(await sendRequest(port, { method: "DELETE", path: "/quota/a%2Fb" })).toMatchObject({
       status: 400,
       text: "Failed to remove quota for path '/master/quota/a%2Fb': Role 'a/b' has no quota set",
     });
-    expect((await ask(port, { method: "DELETE", path: "/quota/%" })).status).toBe(400);
-    expect((await ask(port, { method: "DELETE", path: "/quota" })).status).toBe(400);
+    expect((await sendRequest(port, { method: "DELETE", path: "/quota/%" })).status).toBe(400);
+    expect((await sendRequest(port, { method: "DELETE", path: "/quota" })).status).toBe(400);
   });
 
   it("at /quota support GET, POST and DELETE on the leader", async () => {
     const { port, master } = await startApi();
     const body = JSON.stringify({ role: "old", guarantee: [cpus(1)], force: true });
-    expect((await ask(port, { method: "POST", path: "/quota", headers: JSON_TYPE, body })).status).toBe(200);
-    const bad = await ask(port, { method: "POST", path: "/quota", headers: JSON_TYPE, body: "{" });
+    expect(
+      (await sendRequest(port, { method: "POST", path: "/quota", headers: JSON_TYPE, body })).status,
+    ).toBe(200);
+    const bad = await sendRequest(port, { method: "POST", path: "/quota", headers: JSON_TYPE, body: "{" });
     expect(bad.status).toBe(400);
     expect(bad.text).toMatch(/^Failed to parse set quota request JSON '{': /);
-    const put = await ask(port, { method: "PUT", path: "/quota", headers: JSON_TYPE, body });
+    const put = await sendRequest(port, { method: "PUT", path: "/quota", headers: JSON_TYPE, body });
     expect(put).toMatchObject({ status: 405, headers: { allow: "GET, POST, DELETE" } });
     master.lose(OTHER);
-    expect((await ask(port, { path: "/quota" })).headers.location).toBe("//127.0.0.2:5050/quota");
+    expect((await sendRequest(port, { path: "/quota" })).headers.location).toBe("//127.0.0.2:5050/quota");
   });
 
   it("appear in /roles with their consumption, and make a role known", async () => {
     const { port } = await startApi();
     await update(port, [config("ops/night", { cpus: 2 }, { cpus: 1 })], true);
-    const { roles } = JSON.parse((await ask(port, { path: "/roles" })).text);
+    const { roles } = JSON.parse((await sendRequest(port, { path: "/roles" })).text);
     expect(roles).toMatchObject([
       { name: "ops", quota: { role: "ops", guarantee: {}, limit: {}, consumed: {} } },
       { name: "ops/night", quota: { guarantee: { cpus: 1 }, limit: { cpus: 2 }, consumed: {} } },

@@ -1,7 +1,7 @@
 // Batching of task launches into frames for an agent.
 import { describe, expect, it } from "vitest";
 import type { RunMessage } from "../../../src/api/agents/messages.ts";
-import { RunGatherer } from "../../../src/api/agents/run-gatherer.ts";
+import { LaunchBatcher } from "../../../src/api/agents/run-gatherer.ts";
 import { RUN_TASKS_BYTES_MAX, type ToAgent } from "../../../src/contract/agent-protocol.ts";
 import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
 import { asId, type RoleName } from "../../../src/kernel/ids.ts";
@@ -9,16 +9,23 @@ import { frameworkSpec } from "../state/cluster.ts";
 
 const spec = frameworkSpec();
 
-function run(id: string, more: Partial<RunMessage> = {}): RunMessage {
+function run(id: string, overrides: Partial<RunMessage> = {}): RunMessage {
   const resources = [{ name: "cpus", type: "SCALAR" as const, scalar: { value: 1 } }];
   const info = { name: id, task_id: { value: id }, agent_id: { value: "S0" }, resources };
   const task = encodedTaskInfo({ ...info, command: { value: "true" } });
-  return { kind: "run", frameworkId: asId("f"), framework: spec, task, role: asId<RoleName>("dev"), ...more };
+  return {
+    kind: "run",
+    frameworkId: asId("f"),
+    framework: spec,
+    task,
+    role: asId<RoleName>("dev"),
+    ...overrides,
+  };
 }
 
-function gathered(tasksMax: number): { readonly frames: ToAgent[]; readonly runs: RunGatherer } {
+function createBatcher(tasksMax: number): { readonly frames: ToAgent[]; readonly batcher: LaunchBatcher } {
   const frames: ToAgent[] = [];
-  return { frames, runs: new RunGatherer(tasksMax, (frame) => frames.push(frame)) };
+  return { frames, batcher: new LaunchBatcher(tasksMax, (frame) => frames.push(frame)) };
 }
 
 /** Returns each frame's kind and task count, such as `["run-tasks", 2]`. */
@@ -28,9 +35,9 @@ function sizes(frames: readonly ToAgent[]): readonly (readonly [string, number])
 
 describe("task launches", () => {
   it("are sent in one frame at the end of the tick, in order, with the framework id and role", async () => {
-    const { frames, runs } = gathered(10);
+    const { frames, batcher } = createBatcher(10);
     const [a, b] = [run("a"), run("b")];
-    for (const each of [a, b]) runs.add(each);
+    for (const each of [a, b]) batcher.add(each);
     expect(frames).toEqual([]);
     await Promise.resolve();
     const framework = { ...spec.wire, id: { value: "f" } };
@@ -38,11 +45,11 @@ describe("task launches", () => {
   });
 
   it("are split by framework, by role and at the agent's batch size", () => {
-    const { frames, runs } = gathered(2);
-    for (const id of ["a", "b", "c"]) runs.add(run(id));
-    runs.add(run("d", { role: asId<RoleName>("ads") }));
-    runs.add(run("e", { role: asId<RoleName>("ads"), frameworkId: asId("g") }));
-    runs.release();
+    const { frames, batcher } = createBatcher(2);
+    for (const id of ["a", "b", "c"]) batcher.add(run(id));
+    batcher.add(run("d", { role: asId<RoleName>("ads") }));
+    batcher.add(run("e", { role: asId<RoleName>("ads"), frameworkId: asId("g") }));
+    batcher.flush();
     expect(sizes(frames)).toEqual([
       ["run-tasks", 2],
       ["run-tasks", 1],
@@ -52,12 +59,12 @@ describe("task launches", () => {
   });
 
   it("are split so that no frame exceeds the size limit", () => {
-    const { frames, runs } = gathered(100);
+    const { frames, batcher } = createBatcher(100);
     const large = run("x".repeat(255));
     const count = Math.ceil(RUN_TASKS_BYTES_MAX / String(large.task).length);
     const padded = { ...large, task: String(large.task).repeat(Math.ceil(count / 10)) as typeof large.task };
-    for (let i = 0; i < 25; i++) runs.add(padded);
-    runs.release();
+    for (let i = 0; i < 25; i++) batcher.add(padded);
+    batcher.flush();
     expect(frames.length).toBeGreaterThan(2);
     for (const frame of frames) {
       const bytes = frame.kind === "run-tasks" ? frame.tasks.join("").length : Number.NaN;
@@ -66,8 +73,8 @@ describe("task launches", () => {
   });
 
   it("are sent individually, decoded and with their role, to an agent without batch support", () => {
-    const { frames, runs } = gathered(0);
-    runs.add(run("a"));
+    const { frames, batcher } = createBatcher(0);
+    batcher.add(run("a"));
     expect(frames).toMatchObject([
       {
         kind: "run",
@@ -78,9 +85,9 @@ describe("task launches", () => {
   });
 
   it("with a custom executor are sent individually, after earlier launches", () => {
-    const { frames, runs } = gathered(10);
-    runs.add(run("a"));
-    runs.add(run("b", { task: { name: "b", executor: {} } }));
+    const { frames, batcher } = createBatcher(10);
+    batcher.add(run("a"));
+    batcher.add(run("b", { task: { name: "b", executor: {} } }));
     expect(sizes(frames)).toEqual([
       ["run-tasks", 1],
       ["run", 1],

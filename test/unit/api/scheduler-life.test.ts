@@ -20,7 +20,7 @@ async function registeredAgent({ port }: Fixture): Promise<{ agent: FakeAgent; a
   return { agent, agentId };
 }
 
-function later(fixture: Fixture, stream: RecordStream, frameworkId: string, body: object): Promise<Json> {
+function sendCall(fixture: Fixture, stream: RecordStream, frameworkId: string, body: object): Promise<Json> {
   return call(
     fixture.port,
     "/api/v1/scheduler",
@@ -56,13 +56,8 @@ describe("a framework", () => {
     const fixture = await startApi();
     const { agent, agentId } = await registeredAgent(fixture);
     const stream = await subscribe(fixture.port, INFO);
-    expect(stream.answer.status).toBe(200);
-    expect(stream.answer.headerNames).toEqual([
-      "Date",
-      "Transfer-Encoding",
-      "Mesos-Stream-Id",
-      "Content-Type",
-    ]);
+    expect(stream.head.status).toBe(200);
+    expect(stream.head.headerNames).toEqual(["Date", "Transfer-Encoding", "Mesos-Stream-Id", "Content-Type"]);
 
     const subscribed = await stream.next();
     expect(subscribed).toMatchObject({ type: "SUBSCRIBED", subscribed: { heartbeat_interval_seconds: 15 } });
@@ -75,7 +70,7 @@ describe("a framework", () => {
     expect(offer.resources[0]).toEqual({ name: "cpus", type: "SCALAR", scalar: { value: 2 }, role: "*" });
     expect(offer).not.toHaveProperty("allocation_info");
 
-    const accepted = await later(fixture, stream, frameworkId, launch(offer.id.value, agentId, "t1"));
+    const accepted = await sendCall(fixture, stream, frameworkId, launch(offer.id.value, agentId, "t1"));
     expect([accepted.status, accepted.text]).toEqual([202, ""]);
     expect(accepted.headerNames).toEqual(["Date", "Content-Length"]);
     const run = await agent.nextOf("run");
@@ -92,7 +87,7 @@ describe("a framework", () => {
       task_id: { value: "t1" },
       uuid: Buffer.from(UUID).toString("base64"),
     };
-    const acknowledged = await later(fixture, stream, frameworkId, { type: "ACKNOWLEDGE", acknowledge });
+    const acknowledged = await sendCall(fixture, stream, frameworkId, { type: "ACKNOWLEDGE", acknowledge });
     expect(acknowledged.status).toBe(202);
     expect(Buffer.from((await agent.nextOf("acknowledge")).uuid)).toEqual(Buffer.from(UUID));
     agent.close();
@@ -138,9 +133,9 @@ describe("a framework", () => {
       error: { message: "Framework failed over" },
     });
     expect(await first.untilEnd()).toBe("in order");
-    const old = await later(fixture, first, id.value, { type: "REVIVE" });
+    const old = await sendCall(fixture, first, id.value, { type: "REVIVE" });
     expect(old.status).toBe(400);
-    expect((await later(fixture, second, id.value, { type: "REVIVE" })).status).toBe(202);
+    expect((await sendCall(fixture, second, id.value, { type: "REVIVE" })).status).toBe(202);
     second.close();
   });
 
@@ -160,10 +155,10 @@ describe("a framework", () => {
     const fixture = await startApi();
     const stream = await subscribe(fixture.port, INFO);
     const frameworkId = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
-    expect((await later(fixture, stream, frameworkId, { type: "TEARDOWN" })).status).toBe(202);
+    expect((await sendCall(fixture, stream, frameworkId, { type: "TEARDOWN" })).status).toBe(202);
     expect(await stream.untilEnd()).toBe("in order");
     expect(fixture.master.commands.map(({ kind }) => kind)).toEqual(["subscribe", "teardown"]);
-    const after = await later(fixture, stream, frameworkId, { type: "REVIVE" });
+    const after = await sendCall(fixture, stream, frameworkId, { type: "REVIVE" });
     expect([after.status, after.text]).toEqual([400, "Framework cannot be found"]);
   });
 
@@ -177,7 +172,7 @@ describe("a framework", () => {
     expect(await agent.nextOf("redirect")).toEqual({ kind: "redirect", leader: "127.0.0.2:5050" });
     await agent.untilClosed();
     expect(fixture.master.commands.map(({ kind }) => kind)).not.toContain("disconnect-framework");
-    const answer = await call(fixture.port, "/api/v1/scheduler", { type: "REVIVE" });
-    expect([answer.status, answer.headers.location]).toEqual([307, "//127.0.0.2:5050/api/v1/scheduler"]);
+    const response = await call(fixture.port, "/api/v1/scheduler", { type: "REVIVE" });
+    expect([response.status, response.headers.location]).toEqual([307, "//127.0.0.2:5050/api/v1/scheduler"]);
   });
 });

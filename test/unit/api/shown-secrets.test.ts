@@ -1,7 +1,7 @@
 // Views of the cluster and its log show that tasks have secrets, but never their values.
 import { expect, test } from "vitest";
 import { executorInfoOf } from "../../../src/agents/views/executor-info.ts";
-import { taskOf } from "../../../src/agents/views/tasks.ts";
+import { toTask } from "../../../src/agents/views/tasks.ts";
 import { executorView, taskBasics } from "../../../src/api/operator/views.ts";
 import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
 import type { CommandInfo, ContainerInfo, TaskInfo } from "../../../src/contract/types.ts";
@@ -34,7 +34,7 @@ test.each([
     () =>
       executorView({ ...ids, wire: { executor_id: { value: "e" }, command, container } } as never, asId("f")),
   ],
-  ["a task of an agent", () => taskOf({ info, statuses: [], updates: [] } as never, "a")],
+  ["a task of an agent", () => toTask({ info, statuses: [], updates: [] } as never, "a")],
   [
     "an executor of an agent",
     () => executorInfoOf({ executor: { executor_id: { value: "e" }, command, container } } as never, []),

@@ -9,11 +9,11 @@ test.each([
   ["https://host/@scope/a", "https://host/@scope/a"],
   ["/a/b@c?d", "/a/b@c?d"],
   ["file:///a/b@c?d", "file:///a/b@c?d"],
-])("%s is shown as %s", (value, shown) => {
+])("%s is shown as %s", (value, view) => {
   const wire = { executor_id: { value: "e" }, command: { value: "run", uris: [{ value, cache: true }] } };
   const executor = { id: asId("e"), agentId: asId("a"), resources: [], role: "*", wire } as never;
   expect(executorView(executor, asId("f")).executor_info.command).toEqual({
     value: "run",
-    uris: [{ value: shown, cache: true }],
+    uris: [{ value: view, cache: true }],
   });
 });

@@ -15,7 +15,7 @@ import { RecordStream, subscribe } from "./support/client.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 
 const INFO = { user: "root", name: "slow", failover_timeout: 100 };
-const NOBODY = asId<FrameworkId>("nobody");
+const UNKNOWN_FRAMEWORK = asId<FrameworkId>("nobody");
 const CHUNK = new Uint8Array(256 * 1024);
 
 function flood({ master }: Fixture, frameworkId: FrameworkId, times: number): void {
@@ -35,14 +35,14 @@ it("disconnects a framework that stops reading, and no other", async () => {
   const quick = await subscribe(fixture.port, INFO);
   const quickId = (await quick.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
   slow.pause();
-  for (let i = 0; i < 100 && !isGone(fixture, slowId); i++) {
+  for (let i = 0; i < 100 && !isDisconnected(fixture, slowId); i++) {
     flood(fixture, slowId, 1);
     flood(fixture, quickId, 1);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
-  expect(isGone(fixture, slowId)).toBe(true);
-  expect(isGone(fixture, quickId)).toBe(false);
-  expect(fixture.traced.some(({ facts }) => facts.reason === "reader too slow")).toBe(true);
+  expect(isDisconnected(fixture, slowId)).toBe(true);
+  expect(isDisconnected(fixture, quickId)).toBe(false);
+  expect(fixture.traced.some(({ facts: fields }) => fields.reason === "reader too slow")).toBe(true);
   quick.close();
   slow.close();
 });
@@ -69,14 +69,14 @@ it("the response to RECONCILE may exceed the limit of unsent bytes", async () =>
   const frameworkId = (await framework.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
   for (let i = 0; i < 1_000; i++) {
     const taskId = asId<TaskId>(`task-${i}`);
-    const facts = {
+    const fields = {
       taskId,
       agentId: null,
       state: "TASK_RUNNING",
       reason: "RECONCILIATION",
       message: "",
     } as const;
-    const status = masterStatus(facts, asWallMillis(0));
+    const status = masterStatus(fields, asWallMillis(0));
     const event = { kind: "update", status, taskId, agentId: null, reconciled: true } as const;
     fixture.master.effect({ to: "framework", frameworkId, event });
   }
@@ -84,7 +84,7 @@ it("the response to RECONCILE may exceed the limit of unsent bytes", async () =>
     const { update } = await framework.nextOf("UPDATE");
     expect(update.status.task_id.value).toBe(`task-${i}`);
   }
-  expect(isGone(fixture, frameworkId)).toBe(false);
+  expect(isDisconnected(fixture, frameworkId)).toBe(false);
   framework.close();
 });
 
@@ -98,17 +98,17 @@ it("at the shared limit, the client stalled longest is disconnected first and a 
   const ids: FrameworkId[] = [];
   for (const each of [slow, later, quick])
     ids.push((await each.nextOf("SUBSCRIBED")).subscribed.framework_id.value);
-  const [slowId = NOBODY, laterId = NOBODY, quickId = NOBODY] = ids;
+  const [slowId = UNKNOWN_FRAMEWORK, laterId = UNKNOWN_FRAMEWORK, quickId = UNKNOWN_FRAMEWORK] = ids;
   slow.pause();
-  for (let i = 0; i < 200 && !isGone(fixture, slowId); i++) {
+  for (let i = 0; i < 200 && !isDisconnected(fixture, slowId); i++) {
     flood(fixture, slowId, 1);
     flood(fixture, laterId, 1);
     flood(fixture, quickId, 1);
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
-  expect([slowId, laterId, quickId].map((id) => isGone(fixture, id))).toEqual([true, false, false]);
-  const word = fixture.traced.find(({ event }) => event.startsWith("disconnected the slowest reader"));
-  expect(word?.facts).toMatchObject({ what: "scheduler event stream" });
+  expect([slowId, laterId, quickId].map((id) => isDisconnected(fixture, id))).toEqual([true, false, false]);
+  const warning = fixture.traced.find(({ event }) => event.startsWith("disconnected the slowest reader"));
+  expect(warning?.facts).toMatchObject({ what: "scheduler event stream" });
   for (const each of [slow, later, quick]) each.close();
 });
 
@@ -120,18 +120,18 @@ it("a long response is streamed to a slow client and arrives complete", async ()
   const [host, headers] = ["127.0.0.1", { "Content-Type": "application/json" }];
   const asked = request({ host, port: fixture.port, method: "POST", path: "/api/v1", headers });
   asked.end('{"type":"GET_FRAMEWORKS"}');
-  const [answer] = (await once(asked, "response")) as [IncomingMessage];
+  const [response] = (await once(asked, "response")) as [IncomingMessage];
   let text = "";
-  for await (const piece of answer) {
+  for await (const piece of response) {
     text += String(piece);
     await new Promise((resolve) => setImmediate(resolve));
   }
-  expect(text.length).toBe(Number(answer.headers["content-length"]));
+  expect(text.length).toBe(Number(response.headers["content-length"]));
   expect(JSON.parse(text).get_frameworks.frameworks.length).toBe(frameworks.length);
   for (const framework of frameworks) framework.close();
 });
 
-function isGone({ master }: Fixture, frameworkId: string): boolean {
+function isDisconnected({ master }: Fixture, frameworkId: string): boolean {
   return master.commands.some(
     (command) => command.kind === "disconnect-framework" && command.frameworkId === frameworkId,
   );

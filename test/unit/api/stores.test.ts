@@ -1,44 +1,51 @@
 // The store API: ownership, access to secrets, watches and validation errors.
 import { createHash } from "node:crypto";
 import { expect, test, vi } from "vitest";
-import { readAcls } from "../../../src/access/acls.ts";
-import { credentialsOfJson } from "../../../src/access/credentials.ts";
-import { accessGate } from "../../../src/api/index.ts";
-import { headerOf } from "../../../src/contract/authorization.ts";
-import { Store, type StoreNews } from "../../../src/frameworks/sdk/index.ts";
-import { secretBoxOf } from "../../../src/host/store-key.ts";
+import { parseAcls } from "../../../src/access/acls.ts";
+import { parseCredentialsJson } from "../../../src/access/credentials.ts";
+import { createAccessGate } from "../../../src/api/index.ts";
+import { formatAuthorization } from "../../../src/contract/authorization.ts";
+import { Store, type StoreWatchEvent } from "../../../src/frameworks/sdk/index.ts";
+import { createSecretBox } from "../../../src/host/store-key.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
-import { ask } from "./support/client.ts";
+import { sendRequest } from "./support/client.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 
-const PEOPLE = [
+const CREDENTIALS = [
   { principal: "ops", secret: "ops", role: "operator" },
   { principal: "vera", secret: "vera", role: "viewer" },
   { principal: "web", secret: "web", role: "framework" },
   { principal: "jobs", secret: "jobs", role: "framework" },
 ];
-const SECRETS = secretBoxOf(["one key of at least 32 characters", "another key of at least 32 characters"]);
+const SECRETS = createSecretBox([
+  "one key of at least 32 characters",
+  "another key of at least 32 characters",
+]);
 
-async function start(more: Parameters<typeof startApi>[2] = {}): Promise<Fixture> {
-  const fixture = await startApi({}, undefined, more);
+async function start(overrides: Parameters<typeof startApi>[2] = {}): Promise<Fixture> {
+  const fixture = await startApi({}, undefined, overrides);
   await fixture.master.submit({ kind: "raise-format", format: FORMAT_VERSION });
   return fixture;
 }
 
-function startClosed(): Promise<Fixture> {
+function startSecured(): Promise<Fixture> {
   const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
-  const credentials = credentialsOfJson(PEOPLE, digest);
-  const acls = readAcls({});
+  const credentials = parseCredentialsJson(CREDENTIALS, digest);
+  const acls = parseAcls({});
   if (!credentials.ok || !acls.ok) throw new Error("the fixture is wrong");
   const register = {
     digest,
     credentials: () => credentials.value,
-    tokenCalled: () => null,
-    certificateHolds: () => true,
-    holderOf: async () => null,
+    findToken: () => null,
+    isCertificateValid: () => true,
+    verifyJwt: async () => null,
   };
   const asks = { readonly: false, readwrite: true, frameworks: true, agents: true };
-  const gate = accessGate({ register, acls: () => acls.value, asks });
+  const gate = createAccessGate({
+    authenticator: register,
+    acls: () => acls.value,
+    requiresAuthentication: asks,
+  });
   return start({ gate, secrets: SECRETS });
 }
 
@@ -51,21 +58,23 @@ function storeOf(name: string, { port }: Fixture): Store {
 }
 
 test("each principal has its own stores, and only the owner sees their secrets", async () => {
-  const fixture = await startClosed();
+  const fixture = await startSecured();
   const web = storeOf("web", fixture);
   await web.change({ put: { host: "db1", password: { value: "sesame", secret: true } } });
   expect(await web.get("password")).toMatchObject({ value: "sesame", secret: true });
   expect((await storeOf("jobs", fixture).list()).entries).toEqual([]);
   await expect(storeOf("vera", fixture).list()).rejects.toMatchObject({ code: "refused", status: 403 });
 
-  const seenBy = async (name: string | null) => {
+  const visibleTo = async (name: string | null) => {
     const headers =
-      name === null ? {} : { Authorization: headerOf({ kind: "basic", principal: name, secret: name }) };
-    return await ask(fixture.port, { path: "/tepui/v1/stores/state?owner=web", headers });
+      name === null
+        ? {}
+        : { Authorization: formatAuthorization({ kind: "basic", principal: name, secret: name }) };
+    return await sendRequest(fixture.port, { path: "/tepui/v1/stores/state?owner=web", headers });
   };
-  expect((await seenBy("jobs")).status).toBe(403);
-  expect((await seenBy(null)).status).toBe(401);
-  expect(JSON.parse((await seenBy("ops")).text).entries).toMatchObject([
+  expect((await visibleTo("jobs")).status).toBe(403);
+  expect((await visibleTo(null)).status).toBe(401);
+  expect(JSON.parse((await visibleTo("ops")).text).entries).toMatchObject([
     { key: "host", value: "db1" },
     { key: "password", value: "", hidden: true },
   ]);
@@ -80,7 +89,7 @@ test("a watch starts with a listing, resumes from a revision, and indicates when
   await store.change({ put: { "a/1": "x", b: "x" } });
   const off = new AbortController();
   const watch = store.watch("a/", undefined, off.signal)[Symbol.asyncIterator]();
-  const next = async (from = watch): Promise<StoreNews> => (await from.next()).value as StoreNews;
+  const next = async (from = watch): Promise<StoreWatchEvent> => (await from.next()).value as StoreWatchEvent;
   const first = await next();
   expect(first).toMatchObject({ kind: "listing", entries: [{ key: "a/1" }] });
   await store.change({ put: { c: "not asked for" } });
@@ -108,11 +117,11 @@ test("a watch that starts while its store is removed ends, so that the client st
     await master.submit({ kind: "remove-store", store: { owner: "", name: "state" } });
     return true;
   });
-  const { text } = await ask(port, { path: "/tepui/v1/stores/state?watch" });
+  const { text } = await sendRequest(port, { path: "/tepui/v1/stores/state?watch" });
   expect(JSON.parse(text)).toMatchObject({ kind: "listing", entries: [{ key: "a" }] });
 });
 
-const WRONG: readonly (readonly [body: string, status: number, words: string])[] = [
+const INVALID_CHANGES: readonly (readonly [body: string, status: number, words: string])[] = [
   ["", 400, "JSON object"],
   ['{"puts": {}}', 400, '"puts"'],
   ['{"put": {"a": {"b": 1}}}', 400, "Serialize JSON values as strings"],
@@ -131,20 +140,26 @@ const WRONG: readonly (readonly [body: string, status: number, words: string])[]
 
 test("an invalid change is rejected with the reason and changes nothing", async () => {
   const { port, master } = await start();
-  for (const [body, status, words] of WRONG) {
-    const answer = await ask(port, { method: "POST", path: "/tepui/v1/stores/state", body });
-    expect([answer.status, answer.text]).toEqual([status, expect.stringContaining(words)]);
+  for (const [body, status, expectedText] of INVALID_CHANGES) {
+    const response = await sendRequest(port, { method: "POST", path: "/tepui/v1/stores/state", body });
+    expect([response.status, response.text]).toEqual([status, expect.stringContaining(expectedText)]);
   }
-  const noName = await ask(port, { method: "POST", path: "/tepui/v1/stores", body: '{"put": {"a": "x"}}' });
+  const noName = await sendRequest(port, {
+    method: "POST",
+    path: "/tepui/v1/stores",
+    body: '{"put": {"a": "x"}}',
+  });
   expect(noName.text).toContain("Specify the store");
   expect(master.state().stores.all.size).toBe(0);
 });
 
 test("a secret decrypts only at its own location and with one of the configured keys", () => {
-  const older = secretBoxOf(["another key of at least 32 characters"]);
+  const older = createSecretBox(["another key of at least 32 characters"]);
   const sealed = older.seal("sesame", "state/password");
   expect(sealed).not.toBe(older.seal("sesame", "state/password"));
   expect(SECRETS.open(sealed, "state/password")).toBe("sesame");
   expect(SECRETS.open(sealed, "state/shown")).toBeNull();
-  expect(secretBoxOf(["a third key of at least 32 characters"]).open(sealed, "state/password")).toBeNull();
+  expect(
+    createSecretBox(["a third key of at least 32 characters"]).open(sealed, "state/password"),
+  ).toBeNull();
 });

@@ -6,13 +6,13 @@ import { withSealedSecrets } from "../../../src/api/task-secrets/seal.ts";
 import type { RunGroup } from "../../../src/contract/agent-protocol.ts";
 import type { ExecutorInfo, SchedulerCall, Secret, TaskInfo } from "../../../src/contract/types.ts";
 import { mapSecrets, withoutSecrets } from "../../../src/contract/without-secrets.ts";
-import { secretBoxOf } from "../../../src/host/store-key.ts";
+import { createSecretBox } from "../../../src/host/store-key.ts";
 import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import type { ClusterState, Framework } from "../../../src/state/model.ts";
-import { noStores } from "../../../src/state/stores.ts";
+import { createStores } from "../../../src/state/stores.ts";
 
 const OLD_KEY = "one key of at least 32 characters";
-const BOX = secretBoxOf([OLD_KEY]);
+const BOX = createSecretBox([OLD_KEY]);
 const ID = asId<FrameworkId>("f1");
 const secret: Secret = { type: "VALUE", value: { data: Buffer.from("sesame") } };
 const EXECUTOR: ExecutorInfo = {
@@ -47,7 +47,7 @@ function logged(format: number, box = BOX, running?: ExecutorInfo): RunGroup {
 }
 
 function delivered(launch: RunGroup, box = BOX, frameworkId = ID) {
-  const state = { stores: noStores() } as ClusterState;
+  const state = { stores: createStores() } as ClusterState;
   return withResolvedSecrets(launch, { frameworkId, framework: { principal: null } as never, state, box });
 }
 
@@ -76,12 +76,12 @@ test("an executor's logged form stays the same across an upgrade and a key rotat
   const { executor } = logged(7);
   expect(logged(7).executor).toEqual(executor);
   expect(logged(7, BOX, EXECUTOR).executor).toEqual(EXECUTOR);
-  const rotated = secretBoxOf(["a new key of at least 32 characters", OLD_KEY]);
+  const rotated = createSecretBox(["a new key of at least 32 characters", OLD_KEY]);
   expect(logged(7, rotated, executor).executor).toEqual(executor);
 });
 
 test("with a different key or framework, the launch fails and carries no ciphertext", () => {
-  const otherKey = secretBoxOf(["another key of at least 32 characters"]);
+  const otherKey = createSecretBox(["another key of at least 32 characters"]);
   for (const launch of [delivered(logged(7), otherKey), delivered(logged(7), BOX, asId("f2"))]) {
     expect(launch.secretError).toContain("--store-key");
     expect(valuesIn(launch)).toEqual([]);

@@ -1,26 +1,26 @@
 // An UPDATE record built directly from a status' bytes must match the encoder's output.
 
 import { expect, it } from "vitest";
-import { statusAfter, statusToWire } from "../../../src/api/convert/statuses.ts";
+import { inheritStatusFields, statusToWire } from "../../../src/api/convert/statuses.ts";
 import { updateRecord } from "../../../src/api/scheduler/update-record.ts";
 import { decodeProtobuf } from "../../../src/contract/codec.ts";
 import { encodeStatus } from "../../../src/contract/encoded-status.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import { RecordDecoder } from "../../../src/contract/record-io.ts";
 import type { TaskStatus } from "../../../src/contract/types.ts";
-import { encodedOf } from "../../../src/kernel/encoded.ts";
+import { toEncodedMessage } from "../../../src/kernel/encoded.ts";
 import { fc } from "../../support/seeded.ts";
 import { encodedStatusOf, statusOf } from "../state/cluster.ts";
 
-function held(status: TaskStatus) {
+function stored(status: TaskStatus) {
   const { bytes, data } = encodeStatus(status);
   return encodedStatusOf(status.state, null, 1, bytes, data ?? undefined);
 }
 
 /** Returns the status in the form that it has after a checkpoint. */
-function heldAsText(status: TaskStatus) {
-  const inBytes = held(status);
-  return { ...inBytes, wire: encodedOf(inBytes.wire as Uint8Array) };
+function storedAsText(status: TaskStatus) {
+  const inBytes = stored(status);
+  return { ...inBytes, wire: toEncodedMessage(inBytes.wire as Uint8Array) };
 }
 
 it("contains the status and its data at any length", () => {
@@ -32,7 +32,7 @@ it("contains the status and its data at any length", () => {
         message: "m".repeat(textLength),
         ...(hasData ? { data: new Uint8Array(dataBytes).fill(7) } : {}),
       };
-      for (const same of [held(status), heldAsText(status)]) {
+      for (const same of [stored(status), storedAsText(status)]) {
         const record = updateRecord(same);
         const bytes = Buffer.alloc(3 + (record?.byteLength ?? 0));
         expect(record?.write(bytes, 3)).toBe(bytes.length);
@@ -60,7 +60,7 @@ it("a status from the master inherits health, checks and container from the prev
   };
   const own = statusOf("TASK_RUNNING", null, 1);
   const expected = { ...statusToWire(own), healthy: true, container_status: { executor_pid: 7 } };
-  expect(statusAfter(own, held(before))).toEqual(expected);
-  expect(statusAfter(own, { ...own, wire: { ...before } })).toEqual(expected);
-  expect(statusAfter(own, undefined)).toEqual(own.wire);
+  expect(inheritStatusFields(own, stored(before))).toEqual(expected);
+  expect(inheritStatusFields(own, { ...own, wire: { ...before } })).toEqual(expected);
+  expect(inheritStatusFields(own, undefined)).toEqual(own.wire);
 });

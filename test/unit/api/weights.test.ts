@@ -1,7 +1,7 @@
 // Weights over the API: the cases that the recordings do not cover.
 import { describe, expect, it } from "vitest";
 import { parseInitialWeights } from "../../../src/host/initial-weights.ts";
-import { ask, call, subscribe } from "./support/client.ts";
+import { call, sendRequest, subscribe } from "./support/client.ts";
 import { startApi } from "./support/fixture.ts";
 import { OTHER } from "./support/local-master.ts";
 
@@ -12,11 +12,11 @@ function update(port: number, ...weight_infos: readonly object[]) {
 }
 
 function put(port: number, body: string) {
-  return ask(port, { method: "PUT", path: "/master/weights", headers: JSON_TYPE, body });
+  return sendRequest(port, { method: "PUT", path: "/master/weights", headers: JSON_TYPE, body });
 }
 
 async function weights(port: number) {
-  return JSON.parse((await ask(port, { method: "GET", path: "/weights" })).text);
+  return JSON.parse((await sendRequest(port, { method: "GET", path: "/weights" })).text);
 }
 
 describe("weights", () => {
@@ -46,11 +46,11 @@ describe("weights", () => {
 
   it("that are invalid fail the whole call", async () => {
     const { port } = await startApi();
-    const refused = async (weight: number) =>
+    const rejected = async (weight: number) =>
       (await update(port, { role: "ok", weight: 1 }, { role: "dev", weight })).text;
-    expect(await refused(0)).toContain("Invalid weight '0': Weights must be positive");
-    expect(await refused(0.0004)).toContain("Weights must be between 0.001 and 1000000");
-    expect(await refused(1e9)).toContain("Weights must be between 0.001 and 1000000");
+    expect(await rejected(0)).toContain("Invalid weight '0': Weights must be positive");
+    expect(await rejected(0.0004)).toContain("Weights must be between 0.001 and 1000000");
+    expect(await rejected(1e9)).toContain("Weights must be between 0.001 and 1000000");
     const many = Array.from({ length: 1_001 }, (_, n) => ({ role: `r${n}`, weight: 2 }));
     expect((await update(port, ...many)).text).toBe("More than 1000 weights at once (WEIGHTS_PER_CALL_MAX)");
     expect(await weights(port)).toEqual([]);
@@ -66,16 +66,21 @@ describe("weights", () => {
 
   it("cannot be set with a method that Mesos does not support here", async () => {
     const { port } = await startApi();
-    const answer = await ask(port, { method: "POST", path: "/weights", headers: JSON_TYPE, body: "[]" });
-    expect(answer).toMatchObject({ status: 405, headers: { allow: "GET, PUT" } });
-    expect(answer.text).toContain("Expecting one of { 'GET', 'PUT' }, but received 'POST'.");
+    const response = await sendRequest(port, {
+      method: "POST",
+      path: "/weights",
+      headers: JSON_TYPE,
+      body: "[]",
+    });
+    expect(response).toMatchObject({ status: 405, headers: { allow: "GET, PUT" } });
+    expect(response.text).toContain("Expecting one of { 'GET', 'PUT' }, but received 'POST'.");
   });
 
   it("are served only by the leader", async () => {
     const { master, port } = await startApi();
     master.lose(OTHER);
     expect((await put(port, "[]")).headers.location).toBe("//127.0.0.2:5050/master/weights");
-    expect((await ask(port, { method: "GET", path: "/weights" })).status).toBe(307);
+    expect((await sendRequest(port, { method: "GET", path: "/weights" })).status).toBe(307);
   });
 });
 
@@ -96,7 +101,7 @@ describe("roles", () => {
       { name: "ops", weight: 1 },
       { name: "ops/night", weight: 1 },
     ]);
-    const legacy = JSON.parse((await ask(port, { method: "GET", path: "/roles" })).text).roles;
+    const legacy = JSON.parse((await sendRequest(port, { method: "GET", path: "/roles" })).text).roles;
     expect(legacy.map(({ name, weight }: { name: string; weight: number }) => [name, weight])).toEqual(
       listed.map(({ name, weight }: { name: string; weight: number }) => [name, weight]),
     );

@@ -3,10 +3,10 @@ import { describe, expect, it } from "vitest";
 import {
   type AgentRow,
   agentsTable,
-  durationOf,
-  idOf,
+  formatAgentState,
   parseSeconds,
-  stateText,
+  resolveAgentId,
+  toDuration,
 } from "../../../src/cli/agents.ts";
 
 const agent: AgentRow = { id: "c-S0", hostname: "h", port: 5051, active: true, deactivated: false };
@@ -30,7 +30,7 @@ describe("agent state", () => {
     ],
     [{ ...draining, drain_info: { state: "DRAINED", config: {} } }, "drained"],
   ])("is formatted in a word or two (case %#)", (row, text) => {
-    expect(stateText(row, 100_000)).toBe(text);
+    expect(formatAgentState(row, 100_000)).toBe(text);
   });
 
   it("is listed with the number of tasks", () => {
@@ -45,20 +45,24 @@ describe("resolving an agent", () => {
   const state = { slaves, frameworks: [] };
 
   it("accepts an ID or a unique hostname, and treats an unknown name as an ID", () => {
-    expect(["c-S1", "h", "c-S7"].map((which) => idOf(which, state))).toEqual(["c-S1", "c-S0", "c-S7"]);
+    expect(["c-S1", "h", "c-S7"].map((which) => resolveAgentId(which, state))).toEqual([
+      "c-S1",
+      "c-S0",
+      "c-S7",
+    ]);
   });
 
   it("accepts an address or the last part of an ID", () => {
-    expect(["h:5051", "S2"].map((which) => idOf(which, state))).toEqual(["c-S0", "c-S2"]);
+    expect(["h:5051", "S2"].map((which) => resolveAgentId(which, state))).toEqual(["c-S0", "c-S2"]);
   });
 
   it("rejects a hostname that has several agents", () => {
-    expect(() => idOf("g", state)).toThrow('"g" matches 2 agents; use an ID (c-S1, c-S2)');
+    expect(() => resolveAgentId("g", state)).toThrow('"g" matches 2 agents; use an ID (c-S1, c-S2)');
   });
 });
 
 it("durations are parsed as seconds and converted to protobuf Durations", () => {
-  expect([parseSeconds("60"), parseSeconds("2.5")].map(durationOf)).toEqual([
+  expect([parseSeconds("60"), parseSeconds("2.5")].map(toDuration)).toEqual([
     { seconds: 60, nanos: 0 },
     { seconds: 2, nanos: 500_000_000 },
   ]);

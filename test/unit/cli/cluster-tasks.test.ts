@@ -2,13 +2,13 @@
 import { describe, expect, test } from "vitest";
 import {
   type ClusterTask,
-  isMeantBy,
+  findTask,
   type LegacyTask,
-  taskCalled,
-  tasksIn,
+  matchesAll,
+  tasksFromState,
 } from "../../../src/cli/cluster-tasks.ts";
 import { tasksTable } from "../../../src/cli/ps.ts";
-import { usageOf, usageTable } from "../../../src/cli/top.ts";
+import { computeUsage, usageTable } from "../../../src/cli/top.ts";
 
 const slaves = [{ id: "S1", hostname: "host-1", pid: "slave(1)@10.0.0.7:5051" }];
 
@@ -29,7 +29,7 @@ function task(id: string, state: string, more: Partial<LegacyTask> = {}): Legacy
 
 function cluster(...tasks: readonly LegacyTask[]): readonly ClusterTask[] {
   const framework = { id: "F", name: "jobs", tasks, unreachable_tasks: [], completed_tasks: [] };
-  return tasksIn({ slaves, frameworks: [framework], completed_frameworks: [] });
+  return tasksFromState({ slaves, frameworks: [framework], completed_frameworks: [] });
 }
 
 test("a row shows a task's agent, start time and ports", () => {
@@ -59,8 +59,8 @@ test("the sandbox path includes the task's container, also in a pod", () => {
 
 test("search terms match any field of a row", () => {
   const [web = expect.fail()] = cluster(task("web-1", "TASK_RUNNING"));
-  expect(isMeantBy(["JOBS", "host-1", "running"], web)).toBe(true);
-  expect(isMeantBy(["jobs", "failed"], web)).toBe(false);
+  expect(matchesAll(["JOBS", "host-1", "running"], web)).toBe(true);
+  expect(matchesAll(["jobs", "failed"], web)).toBe(false);
 });
 
 describe("finding a task", () => {
@@ -78,15 +78,15 @@ describe("finding a task", () => {
     ["b-2", "web-2"],
     ["d", "d"],
   ])("resolves %s to %s", (which, id) => {
-    expect(taskCalled(which, tasks).id).toBe(id);
+    expect(findTask(which, tasks).id).toBe(id);
   });
 
   test("rejects an ambiguous or unknown name", () => {
-    expect(() => taskCalled("db", tasks)).toThrow(
+    expect(() => findTask("db", tasks)).toThrow(
       "use an ID or a unique part of one: db-1 (jobs), db-2 (jobs)",
     );
-    expect(() => taskCalled("nope", tasks)).toThrow('task "nope" not found');
-    expect(() => taskCalled("", tasks)).toThrow("not found");
+    expect(() => findTask("nope", tasks)).toThrow('task "nope" not found');
+    expect(() => findTask("", tasks)).toThrow("not found");
   });
 });
 
@@ -115,7 +115,7 @@ test("computes CPU usage between two samples and sorts by it, highest first", ()
       ["of-idle", at(12, 1)],
     ]),
   };
-  const usage = usageOf(before, now);
+  const usage = computeUsage(before, now);
   expect(usage.map(({ id, cpus }) => [id, cpus])).toEqual([
     ["busy", 1.5],
     ["idle", 0],

@@ -3,9 +3,9 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { COMMANDS } from "../../../src/cli/commands.ts";
-import { candidatesFor } from "../../../src/cli/completion-words.ts";
+import { findCandidates } from "../../../src/cli/completion-words.ts";
 
-const ANSWERS: Readonly<Record<string, object>> = {
+const RESPONSES: Readonly<Record<string, object>> = {
   "/tepui/v1/status": { leader: null, members: [{ id: "m1", apiAddress: "x:1", kind: "voter" }] },
   "/tasks": {
     tasks: [
@@ -20,8 +20,8 @@ let address: string;
 
 beforeAll(async () => {
   master = createServer((request, response) => {
-    const answer = ANSWERS[new URL(request.url ?? "", "http://x").pathname];
-    response.writeHead(answer === undefined ? 404 : 200).end(JSON.stringify(answer));
+    const body = RESPONSES[new URL(request.url ?? "", "http://x").pathname];
+    response.writeHead(body === undefined ? 404 : 200).end(JSON.stringify(body));
   });
   await new Promise<void>((resolve) => void master.listen(0, "127.0.0.1", resolve));
   address = `127.0.0.1:${(master.address() as AddressInfo).port}`;
@@ -29,22 +29,22 @@ beforeAll(async () => {
 
 afterAll(() => new Promise((resolve) => void master.close(resolve)));
 
-const after = async (...words: string[]): Promise<readonly string[]> =>
-  (await candidatesFor(COMMANDS, words)).map(({ word }) => word);
+const complete = async (...words: string[]): Promise<readonly string[]> =>
+  (await findCandidates(COMMANDS, words)).map(({ word }) => word);
 
 test("completes commands, subcommands, flags and flag values", async () => {
-  expect(await after("serv")).toEqual(["service", "services"]);
-  expect(await after("agents", "dr")).toEqual(["drain"]);
-  expect(await after("ps", "--wa")).toEqual(["--watch"]);
-  expect(await after("up", "--example", "")).toEqual(["pi", "none"]);
-  expect(await after("exec", "web", "--", "")).toEqual([]);
-  expect(await after("nothing", "")).toEqual([]);
+  expect(await complete("serv")).toEqual(["service", "services"]);
+  expect(await complete("agents", "dr")).toEqual(["drain"]);
+  expect(await complete("ps", "--wa")).toEqual(["--watch"]);
+  expect(await complete("up", "--example", "")).toEqual(["pi", "none"]);
+  expect(await complete("exec", "web", "--", "")).toEqual([]);
+  expect(await complete("nothing", "")).toEqual([]);
 });
 
 test("completes names from the running cluster", async () => {
   const master = ["--master", address];
-  expect(await after("logs", ...master, "")).toEqual(["web.1", "old"]);
-  expect(await after("stop", ...master, "")).toEqual(["web.1"]);
-  expect(await after("members", "transfer", ...master, "")).toEqual(["m1"]);
-  expect(await after("logs", "--master", "127.0.0.1:1", "")).toEqual([]);
+  expect(await complete("logs", ...master, "")).toEqual(["web.1", "old"]);
+  expect(await complete("stop", ...master, "")).toEqual(["web.1"]);
+  expect(await complete("members", "transfer", ...master, "")).toEqual(["m1"]);
+  expect(await complete("logs", "--master", "127.0.0.1:1", "")).toEqual([]);
 });

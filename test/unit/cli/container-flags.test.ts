@@ -2,17 +2,17 @@ import { Command } from "commander";
 import { expect, test } from "vitest";
 import {
   type ContainerFlags,
-  containerParts,
   containerSettings,
-  slipIn,
+  toContainerFields,
+  validateContainerFlags,
 } from "../../../src/cli/container-flags.ts";
-import { optionOf } from "../../../src/cli/setting-values.ts";
+import { toOption } from "../../../src/cli/setting-values.ts";
 
 /** @throws CommanderError on a usage error */
 function read(...words: string[]): ContainerFlags {
   const command = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
   command.option("--image <image>");
-  for (const setting of containerSettings) command.addOption(optionOf(setting));
+  for (const setting of containerSettings) command.addOption(toOption(setting));
   return command.parse(words, { from: "user" }).opts();
 }
 
@@ -21,8 +21,8 @@ test("converts flags to Docker parameters in the TaskInfo", () => {
     ...["--image", "app", "-v", "/a:/b:ro", "-v", "/c:/d", "-e", "X=1=2", "-w", "/w", "--cap-drop", "all"],
     ...["--privileged", "--memory-limit", "1g"],
   );
-  expect(slipIn(flags)).toBeNull();
-  expect(containerParts(flags)).toEqual({
+  expect(validateContainerFlags(flags)).toBeNull();
+  expect(toContainerFields(flags)).toEqual({
     container: {
       docker: {
         image: "app",
@@ -42,14 +42,14 @@ test("converts flags to Docker parameters in the TaskInfo", () => {
 
 test("a task without an image accepts only environment variables, limits and volumes", () => {
   const flags = read("-e", "PATH", "--memory-limit", "64", "-v", "/a:b");
-  expect(slipIn(flags)).toBeNull();
-  expect(containerParts(flags)).toEqual({
+  expect(validateContainerFlags(flags)).toBeNull();
+  expect(toContainerFields(flags)).toEqual({
     container: { volumes: [{ container_path: "b", host_path: "/a", mode: "RW" }] },
     environment: { PATH: process.env.PATH },
     limits: { mem: { value: 64 } },
   });
-  expect(slipIn(read("--workdir", "/tmp"))).toContain("--workdir");
-  expect(slipIn(read("--privileged"))).toContain("--image");
+  expect(validateContainerFlags(read("--workdir", "/tmp"))).toContain("--workdir");
+  expect(validateContainerFlags(read("--privileged"))).toContain("--image");
 });
 
 test.each([

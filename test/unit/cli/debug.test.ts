@@ -7,10 +7,10 @@ import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { beginSession, type Reply, type Session } from "../../../src/cli/debug-session.ts";
-import { carryOut, completionsOf } from "../../../src/cli/debug-words.ts";
+import { type DebugSession, type Reply, startDebugSession } from "../../../src/cli/debug-session.ts";
+import { completeLine, runDebugCommand } from "../../../src/cli/debug-words.ts";
 import { createNodeDisk } from "../../../src/host/node-disk.ts";
-import { openRecorded, type RecordedHistory } from "../../../src/host/recorded-history.ts";
+import { type OfflineHistory, openOfflineHistory } from "../../../src/host/recorded-history.ts";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { openLog } from "../../../src/log/index.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
@@ -18,106 +18,106 @@ import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { Cluster } from "../state/cluster.ts";
 
 const RECORDED = resolve("test/histories/v5");
-const opened: RecordedHistory[] = [];
-let folder: string;
-let session: Session;
+const opened: OfflineHistory[] = [];
+let dir: string;
+let session: DebugSession;
 
-async function open(source: string): Promise<Session> {
-  const history = await openRecorded(source, {
+async function open(source: string): Promise<DebugSession> {
+  const history = await openOfflineHistory(source, {
     pause: () => Promise.resolve(),
     onProgress: () => undefined,
   });
   opened.push(history);
-  return await beginSession(source, history, undefined);
+  return await startDebugSession(source, history, undefined);
 }
 
-const say = (line: string): Promise<Reply> => carryOut(session, line);
+const run = (line: string): Promise<Reply> => runDebugCommand(session, line);
 
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-debug-test-"));
-  vi.stubEnv("XDG_CACHE_HOME", join(folder, "cache"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-debug-test-"));
+  vi.stubEnv("XDG_CACHE_HOME", join(dir, "cache"));
   session = await open(RECORDED);
 });
 
 afterAll(async () => {
   for (const each of opened) await each.close();
   vi.unstubAllEnvs();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 test("stepping forward and back returns to the same entry and state", async () => {
   const { last } = session.history.past;
-  await say("goto 100");
-  const digest = await say("print digest");
-  await say("step 30");
-  await say("back 30");
+  await run("goto 100");
+  const digest = await run("print digest");
+  await run("step 30");
+  await run("back 30");
   expect(session.at).toBe(100);
-  expect(await say("print digest")).toEqual(digest);
-  await say("goto last");
+  expect(await run("print digest")).toEqual(digest);
+  await run("goto last");
   expect(session.at).toBe(last);
-  expect((await say("step")).isNothing).toBe(true);
+  expect((await run("step")).isNotFound).toBe(true);
 });
 
 test("breakpoints trigger in both directions, and commands can be abbreviated", async () => {
-  await say("goto first");
-  await say("break AgentRegistered");
-  const forth = await say("c");
+  await run("goto first");
+  await run("break AgentRegistered");
+  const forth = await run("c");
   expect(forth.lines.join("\n")).toMatch(/> AgentRegistered/);
   const { at } = session;
-  await say("step");
-  await say("rc");
+  await run("step");
+  await run("rc");
   expect(session.at).toBe(at);
-  await say("delete");
+  await run("delete");
 });
 
 test("manual and automatic bisection find the same entry, and a mark can be changed", async () => {
-  await say("bisect tasks > 0");
+  await run("bisect tasks > 0");
   const { at } = session;
-  expect((await say("good last")).json).toMatchObject({ bad: null });
-  expect((await say("bad last")).json).toMatchObject({ good: null });
-  let reply = await say("good first");
+  expect((await run("good last")).json).toMatchObject({ bad: null });
+  expect((await run("bad last")).json).toMatchObject({ good: null });
+  let reply = await run("good first");
   while ("good" in (reply.json as object))
-    reply = await say((await say("print tasks > 0")).json === true ? "bad" : "good");
+    reply = await run((await run("print tasks > 0")).json === true ? "bad" : "good");
   expect(reply.lines).toContain("This is the first bad entry.");
   expect(session.at).toBe(at);
 });
 
 test("an exported slice reproduces the same states byte for byte", async () => {
-  const file = join(folder, "slice.tepui");
+  const file = join(dir, "slice.tepui");
   const { last } = session.history.past;
-  await say("goto last");
-  const digest = (await say("print digest")).json;
-  await say(`export ${file} ${last - 20} ${last}`);
+  await run("goto last");
+  const digest = (await run("print digest")).json;
+  await run(`export ${file} ${last - 20} ${last}`);
   const here = session;
   session = await open(file);
-  expect((await say("print digest")).json).toBe(digest);
+  expect((await run("print digest")).json).toBe(digest);
   expect(session.history.past).toMatchObject({ first: last - 21, last });
-  expect((await say("list 5")).json).toEqual((await carryOut(here, "list 5")).json);
+  expect((await run("list 5")).json).toEqual((await runDebugCommand(here, "list 5")).json);
   session = here;
-  await expect(say(`export ${file}`)).rejects.toThrow("already exists");
+  await expect(run(`export ${file}`)).rejects.toThrow("already exists");
 });
 
 test("unpacks a file again after an interrupted unpack", async () => {
-  const file = join(folder, "cut-short.tepui");
-  await say(`export ${file} 10 20`);
+  const file = join(dir, "cut-short.tepui");
+  await run(`export ${file} 10 20`);
   const options = { pause: () => Promise.resolve(), onProgress: () => undefined };
-  const { dataDirectory, close } = await openRecorded(file, options);
+  const { dataDirectory, close } = await openOfflineHistory(file, options);
   await close();
   await rename(join(dataDirectory, "log"), join(dataDirectory, "log.importing"));
-  const again = await openRecorded(file, options);
+  const again = await openOfflineHistory(file, options);
   expect(again.past.last).toBe(20);
   await again.close();
 });
 
 /** Writes the cluster's log to disk and opens a session on it. */
-async function stored(cluster: Cluster, name: string): Promise<Session> {
-  const { log } = await openLog({ disk: createNodeDisk(join(folder, name)), directory: "log" });
+async function openSession(cluster: Cluster, name: string): Promise<DebugSession> {
+  const { log } = await openLog({ disk: createNodeDisk(join(dir, name)), directory: "log" });
   const entries = cluster.entries().map((entry, i) => {
     return { index: asIndex(i + 1), term: asTerm(1), payload: encodeEntry(entry, FORMAT_VERSION) };
   });
   await log.append({ entries });
   await log.close();
-  return await open(join(folder, name));
+  return await open(join(dir, name));
 }
 
 test("hides secret values in stores", async () => {
@@ -125,9 +125,9 @@ test("hides secret values in stores", async () => {
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const put = [{ key: "password", value: "sealed-text", secret: true }] as const;
   cluster.do({ kind: "change-store", store: { owner: "", name: "web" }, expect: [], put, deleted: [] });
-  const other = await stored(cluster, "secrets");
+  const other = await openSession(cluster, "secrets");
   const lines = ["list", "diff first last", "show", "print events"];
-  const said = JSON.stringify(await Promise.all(lines.map((line) => carryOut(other, line))));
+  const said = JSON.stringify(await Promise.all(lines.map((line) => runDebugCommand(other, line))));
   expect(said).toContain("password (secret)");
   expect(said).toContain("+ store web: keys 1");
   expect(said).not.toContain("sealed-text");
@@ -143,7 +143,7 @@ test.each([
   ["bisect tasks >", "expected expression after >"],
   ["step none", "must be a positive integer"],
 ])("rejects %s with a helpful message", async (line, words) => {
-  const answer = await say(line).then(
+  const answer = await run(line).then(
     ({ lines }) => lines.join("\n"),
     (error: Error) => error.message,
   );
@@ -151,22 +151,22 @@ test.each([
 });
 
 test("completes commands, names and columns", async () => {
-  expect((await completionsOf(session, "bi"))[0]).toEqual(["bisect "]);
-  expect((await completionsOf(session, "print tasks.runn"))[0]).toEqual(["tasks.running "]);
+  expect((await completeLine(session, "bi"))[0]).toEqual(["bisect "]);
+  expect((await completeLine(session, "print tasks.runn"))[0]).toEqual(["tasks.running "]);
 });
 
 test("does not complete names that contain control characters", async () => {
   const cluster = new Cluster();
   for (const name of ["pi", "pi\u001b[2J"]) cluster.subscribe({ name });
-  expect((await completionsOf(await stored(cluster, "names"), "why p"))[0]).toEqual(["pi "]);
+  expect((await completeLine(await openSession(cluster, "names"), "why p"))[0]).toEqual(["pi "]);
 });
 
 test("rejects a path that is neither a data directory nor an exported log", async () => {
-  const file = join(folder, "text");
+  const file = join(dir, "text");
   await writeFile(file, "no log");
   await expect(open(file)).rejects.toThrow("not an exported log");
-  await expect(open(join(folder, "nothing"))).rejects.toThrow("no such file");
-  await expect(open(folder)).rejects.toThrow("specify a master's data directory");
+  await expect(open(join(dir, "nothing"))).rejects.toThrow("no such file");
+  await expect(open(dir)).rejects.toThrow("specify a master's data directory");
 });
 
 test("tepui debug runs one command with JSON output, or reads commands from a pipe", async () => {

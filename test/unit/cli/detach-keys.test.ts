@@ -1,14 +1,14 @@
 // The key sequence that detaches from a task.
 import { expect, test } from "vitest";
-import { KeyWatch, readKeys } from "../../../src/cli/detach-keys.ts";
+import { DetachKeyDetector, parseDetachKeys } from "../../../src/cli/detach-keys.ts";
 
-function typed(watch: KeyWatch, text: string): readonly [rest: string, isLeaving: boolean] {
-  const { rest, isLeaving } = watch.take(Buffer.from(text));
+function typed(watch: DetachKeyDetector, text: string): readonly [rest: string, isLeaving: boolean] {
+  const { rest, shouldDetach: isLeaving } = watch.take(Buffer.from(text));
   return [Buffer.from(rest).toString(), isLeaving];
 }
 
 test("detaches only on the full sequence and forwards a partial match", () => {
-  const watch = new KeyWatch(readKeys("ctrl-p,ctrl-q"));
+  const watch = new DetachKeyDetector(parseDetachKeys("ctrl-p,ctrl-q"));
   expect(typed(watch, "ls\x10")).toEqual(["ls", false]);
   expect(typed(watch, "x")).toEqual(["\x10x", false]);
   expect(typed(watch, "\x10\x10")).toEqual(["\x10", false]);
@@ -16,6 +16,6 @@ test("detaches only on the full sequence and forwards a partial match", () => {
 });
 
 test("parses Docker's syntax", () => {
-  expect([...readKeys("Ctrl-A, d")]).toEqual([1, 100]);
-  expect(() => readKeys("shift-q")).toThrow("ctrl-p,ctrl-q");
+  expect([...parseDetachKeys("Ctrl-A, d")]).toEqual([1, 100]);
+  expect(() => parseDetachKeys("shift-q")).toThrow("ctrl-p,ctrl-q");
 });

@@ -4,8 +4,8 @@ import { expect, test } from "vitest";
 import {
   type FetcherCache,
   type FetcherFlags,
-  fetcherCacheOf,
   fetcherSettings,
+  toFetcherCache,
 } from "../../../src/cli/fetcher-settings.ts";
 import { withSettings } from "../../../src/cli/settings.ts";
 
@@ -14,11 +14,11 @@ async function cacheOf(workDir: string, ...words: string[]): Promise<FetcherCach
     .exitOverride()
     .configureOutput({ writeErr: () => undefined });
   await command.action(() => undefined).parseAsync(words, { from: "user" });
-  return fetcherCacheOf({ workDir, ...command.opts<Omit<FetcherFlags, "workDir">>() });
+  return toFetcherCache({ workDir, ...command.opts<Omit<FetcherFlags, "workDir">>() });
 }
 
 test("defaults to 2 GB in the work directory and accepts Mesos' size formats", async () => {
-  expect(await cacheOf("/work")).toEqual({ folder: "/work/fetched", bytesMax: 2 * 1024 ** 3 });
+  expect(await cacheOf("/work")).toEqual({ dir: "/work/fetched", bytesMax: 2 * 1024 ** 3 });
   expect((await cacheOf("/work", "--fetcher-cache-size", "500MB")).bytesMax).toBe(500 * 1024 ** 2);
   await expect(cacheOf("/work", "--fetcher-cache-size", "much")).rejects.toThrow('such as "2GB"');
 });
@@ -26,6 +26,6 @@ test("defaults to 2 GB in the work directory and accepts Mesos' size formats", a
 test("gives each agent its own subdirectory of a shared cache directory", async () => {
   const words = ["--fetcher-cache-dir", "/cache"];
   const [one, two] = [await cacheOf("/one", ...words), await cacheOf("/two", ...words)];
-  expect(one.folder).toMatch(/^\/cache\/tepui-\w+$/);
-  expect(two.folder).not.toBe(one.folder);
+  expect(one.dir).toMatch(/^\/cache\/tepui-\w+$/);
+  expect(two.dir).not.toBe(one.dir);
 });

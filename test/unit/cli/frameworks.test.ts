@@ -1,6 +1,6 @@
 // Framework lookup for `tepui frameworks teardown`.
 import { expect, it } from "vitest";
-import { frameworkCalled } from "../../../src/cli/frameworks.ts";
+import { findFramework } from "../../../src/cli/frameworks.ts";
 
 function row(id: string, name: string, connected = true) {
   return { id, name, connected, registered_time: 0, tasks: [{ id: "t" }], unreachable_tasks: [] };
@@ -12,14 +12,14 @@ const state = {
 };
 
 it("finds a framework by ID first, then by unique name", () => {
-  expect(frameworkCalled("f-1", state).id).toBe("f-1");
-  expect(frameworkCalled("web", state).id).toBe("f-1");
+  expect(findFramework("f-1", state).id).toBe("f-1");
+  expect(findFramework("web", state).id).toBe("f-1");
 });
 
 it("lists the candidates for an ambiguous name and reports an unknown one", () => {
-  expect(() => frameworkCalled("batch", state)).toThrow(
+  expect(() => findFramework("batch", state)).toThrow(
     "use an ID: f-2 (disconnected, 1 task), f-3 (connected, 1 task)",
   );
-  expect(() => frameworkCalled("old", state)).toThrow("has already been removed");
-  expect(() => frameworkCalled("we", state)).toThrow("tepui frameworks list");
+  expect(() => findFramework("old", state)).toThrow("has already been removed");
+  expect(() => findFramework("we", state)).toThrow("tepui frameworks list");
 });

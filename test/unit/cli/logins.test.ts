@@ -3,21 +3,21 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { keepLogin, loginAt } from "../../../src/cli/logins.ts";
+import { findLogin, saveLogin } from "../../../src/cli/logins.ts";
 
 test("uses the newest login if another cluster had the same master addresses", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-logins-"));
-  vi.stubEnv("XDG_CONFIG_HOME", folder);
+  const dir = await mkdtemp(join(tmpdir(), "tepui-logins-"));
+  vi.stubEnv("XDG_CONFIG_HOME", dir);
   onTestFinished(async () => {
     vi.unstubAllEnvs();
-    await rm(folder, { recursive: true });
+    await rm(dir, { recursive: true });
   });
   const login = { masters: ["10.0.0.1:5050", "10.0.0.2:5050"], principal: "kim", token: "old" };
-  await keepLogin("before", login);
-  await keepLogin("elsewhere", { ...login, masters: ["10.0.9.9:5050"], token: "other" });
-  await keepLogin("now", { ...login, masters: ["10.0.0.1:5050"], token: "new" });
-  expect((await loginAt(["10.0.0.1:5050"]))?.login.token).toBe("new");
-  expect((await loginAt(["10.0.9.9:5050"]))?.login.token).toBe("other");
-  await keepLogin("now", null);
-  expect(await loginAt(["10.0.0.1:5050"])).toBeUndefined();
+  await saveLogin("before", login);
+  await saveLogin("elsewhere", { ...login, masters: ["10.0.9.9:5050"], token: "other" });
+  await saveLogin("now", { ...login, masters: ["10.0.0.1:5050"], token: "new" });
+  expect((await findLogin(["10.0.0.1:5050"]))?.login.token).toBe("new");
+  expect((await findLogin(["10.0.9.9:5050"]))?.login.token).toBe("other");
+  await saveLogin("now", null);
+  expect(await findLogin(["10.0.0.1:5050"])).toBeUndefined();
 });

@@ -1,21 +1,21 @@
 // Escaping of task output on a terminal, and the start offset for `--tail`.
 import { expect, test } from "vitest";
 import { startOfLines } from "../../../src/cli/sandbox-file.ts";
-import { ShownText, shownText } from "../../../src/cli/shown-output.ts";
+import { OutputSanitizer, sanitizeOutput } from "../../../src/cli/shown-output.ts";
 
 const ESCAPE = "\u001b";
 
 test("keeps colors but escapes sequences that move the cursor or set the title", () => {
-  expect(shownText(`a\t${ESCAPE}[31mred${ESCAPE}[2J\nplain`)).toBe(
+  expect(sanitizeOutput(`a\t${ESCAPE}[31mred${ESCAPE}[2J\nplain`)).toBe(
     `a\t${ESCAPE}[31mred\\u001b[2J${ESCAPE}[0m\nplain`,
   );
-  expect(shownText("50 %\r100 %\r\ndone")).toBe("50 %\n100 %\ndone");
+  expect(sanitizeOutput("50 %\r100 %\r\ndone")).toBe("50 %\n100 %\ndone");
 });
 
 test("gives the same result for chunked and whole input", () => {
   const written = Buffer.from(`ü${ESCAPE}[1;32m€ok${ESCAPE}[0m\r\nnext`);
-  const text = new ShownText();
-  const shown = [...written].map((byte) => text.take(Uint8Array.of(byte))).join("") + text.end();
+  const text = new OutputSanitizer();
+  const shown = [...written].map((byte) => text.write(Uint8Array.of(byte))).join("") + text.end();
   expect(shown.replaceAll(`${ESCAPE}[0m`, "")).toBe(`ü${ESCAPE}[1;32m€ok\nnext`);
 });
 

@@ -1,7 +1,7 @@
 // The flags of `tepui master`.
 import { expect, test } from "vitest";
 import { parseMembers } from "../../../src/cli/member-contacts.ts";
-import { shownOfMaster } from "../../../src/cli/shown-flags.ts";
+import { reportedMasterFlags } from "../../../src/cli/shown-flags.ts";
 
 test("parses members with their Raft and API addresses", () => {
   expect(parseMembers(["m1=10.0.0.1:5052,10.0.0.1:5050", "m2=[::1]:1,h:2"])).toEqual([
@@ -20,7 +20,7 @@ test("rejects an invalid member with the reason", () => {
 
 test("reports flags under both Mesos-style and former names, without credentials in URLs", () => {
   const flags = { exportRedis: "rediss://user:p@ss@redis:6379/0", port: 5050, plain: "redis://redis:6379" };
-  expect(shownOfMaster(flags)).toEqual({
+  expect(reportedMasterFlags(flags)).toEqual({
     export_redis: "rediss://***@redis:6379/0",
     exportRedis: "rediss://***@redis:6379/0",
     port: "5050",

@@ -1,6 +1,6 @@
 // Parsing of log positions, with the clock fixed at noon local time on December 21.
 import { describe, expect, it } from "vitest";
-import { momentOf } from "../../../src/cli/moments.ts";
+import { parseLogPositionAt } from "../../../src/cli/moments.ts";
 
 const NOW = new Date(2026, 11, 21, 12, 0, 0).getTime();
 const MINUTE = 60_000;
@@ -11,7 +11,7 @@ function local(day: number, hour: number, minute = 0, second = 0): number {
 
 describe("a log position", () => {
   it("can be an index", () => {
-    expect(momentOf("120", NOW)).toEqual({ kind: "index", index: 120 });
+    expect(parseLogPositionAt("120", NOW)).toEqual({ kind: "index", index: 120 });
   });
 
   it.each([
@@ -29,13 +29,13 @@ describe("a log position", () => {
     ["2 days", NOW - 2 * 24 * 60 * MINUTE],
     [String(NOW), NOW],
   ])("can be the time %s", (text, ms) => {
-    expect(momentOf(text, NOW)).toMatchObject({ kind: "time", ms });
+    expect(parseLogPositionAt(text, NOW)).toMatchObject({ kind: "time", ms });
   });
 
   it.each(["abc", "", "-5", "25:00", "2026-13-01", "2026-02-30", "10 months", "14:5", "1.5"])(
     "rejects %j and lists the valid forms",
     (text) => {
-      expect(() => momentOf(text, NOW)).toThrow(/a log index, 14:05, .* 10m/);
+      expect(() => parseLogPositionAt(text, NOW)).toThrow(/a log index, 14:05, .* 10m/);
     },
   );
 });

@@ -1,20 +1,20 @@
 // Parsing and validation of the master's DNS flags.
 import { Command } from "commander";
 import { expect, test } from "vitest";
-import { type NamesFlags, namesOf, namesSettings } from "../../../src/cli/names-settings.ts";
+import { type DnsFlags, dnsSettings, toDnsConfig } from "../../../src/cli/names-settings.ts";
 import { withSettings } from "../../../src/cli/settings.ts";
 
-async function parsed(...words: readonly string[]): Promise<NamesFlags> {
-  const command = withSettings(new Command("master"), namesSettings).exitOverride();
+async function parsed(...words: readonly string[]): Promise<DnsFlags> {
+  const command = withSettings(new Command("master"), dnsSettings).exitOverride();
   command.configureOutput({ writeErr: () => undefined }).action(() => undefined);
   await command.parseAsync(words, { from: "user" });
-  return command.opts<NamesFlags>();
+  return command.opts<DnsFlags>();
 }
 
 test("parses the DNS flags leniently", async () => {
-  expect(namesOf(await parsed())).toBeNull();
+  expect(toDnsConfig(await parsed())).toBeNull();
   const words = ["--dns-port", "53", "--dns-domain", ".Prod.Mesos.", "--dns-ip-sources", "Host, netinfo"];
-  expect(namesOf(await parsed(...words, "--dns-forwarders", "10.0.0.2, [fd00::1]:5353"))).toEqual({
+  expect(toDnsConfig(await parsed(...words, "--dns-forwarders", "10.0.0.2, [fd00::1]:5353"))).toEqual({
     port: 53,
     httpPort: null,
     domain: "prod.mesos",
@@ -29,7 +29,7 @@ test("parses the DNS flags leniently", async () => {
     await parsed("--dns-port", "53"),
     await parsed("--dns-port", "53", "--dns-forwarders", "None"),
   ];
-  expect([namesOf(some)?.forwarders, namesOf(none)?.forwarders]).toEqual([null, []]);
+  expect([toDnsConfig(some)?.forwarders, toDnsConfig(none)?.forwarders]).toEqual([null, []]);
 });
 
 test.each([
@@ -43,5 +43,5 @@ test.each([
 
 test("rejects --dns-http-port without --dns-port", async () => {
   const flags = await parsed("--dns-http-port", "8123");
-  expect(() => namesOf(flags)).toThrow("--dns-http-port requires --dns-port");
+  expect(() => toDnsConfig(flags)).toThrow("--dns-http-port requires --dns-port");
 });

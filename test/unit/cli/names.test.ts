@@ -1,6 +1,6 @@
 // The output of `tepui dns ls`.
 import { expect, test } from "vitest";
-import { namesIn, namesTable } from "../../../src/cli/names.ts";
+import { dnsTable, toDnsRows } from "../../../src/cli/names.ts";
 
 const record = (name: string, host: string) =>
   ({ name: `${name}.mesos.`, host, rtype: host.includes(":") ? "SRV" : "A" }) as const;
@@ -16,10 +16,10 @@ test("groups instances by name, with their ports", () => {
   });
   const sick = { records: [record("api-abc.marathon", "10.0.0.3")] };
   const tasks = [instance("a", "10.0.0.2", 31_001), instance("b", "10.0.0.1", 31_000), sick];
-  const rows = namesIn({ frameworks: [{ tasks }] });
+  const rows = toDnsRows({ frameworks: [{ tasks }] });
   expect(rows).toEqual([
     { name: "api-abc.marathon.mesos", places: ["10.0.0.3"] },
     { name: "web.marathon.mesos", places: ["10.0.0.1:31000", "10.0.0.2:31001"] },
   ]);
-  expect(namesTable(rows)[2]).toBe("web.marathon.mesos      10.0.0.1:31000, 10.0.0.2:31001");
+  expect(dnsTable(rows)[2]).toBe("web.marathon.mesos      10.0.0.1:31000, 10.0.0.2:31001");
 });

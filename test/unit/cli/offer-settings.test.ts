@@ -5,7 +5,7 @@ import {
   offerSettings,
   parseBytes,
   parseMinimum,
-  policyOfFlags,
+  policyFromFlags,
 } from "../../../src/cli/offer-settings.ts";
 import { LISTED_ROLES_MAX } from "../../../src/state/limits.ts";
 import { DEFAULT_POLICY } from "../../../src/state/policy.ts";
@@ -38,18 +38,18 @@ const flags: OfferFlags = {
 };
 
 test("validates the role allowlist, which is unset by default", () => {
-  expect(policyOfFlags(flags).listedRoles).toBeNull();
-  expect(policyOfFlags({ ...flags, roles: " eng/ads, dev,dev" }).listedRoles).toEqual(
+  expect(policyFromFlags(flags).listedRoles).toBeNull();
+  expect(policyFromFlags({ ...flags, roles: " eng/ads, dev,dev" }).listedRoles).toEqual(
     new Set(["eng/ads", "dev"]),
   );
-  expect(policyOfFlags({ ...flags, roles: "" }).listedRoles).toEqual(new Set());
-  expect(() => policyOfFlags({ ...flags, roles: "dev,/eng" })).toThrow("cannot start with a slash");
+  expect(policyFromFlags({ ...flags, roles: "" }).listedRoles).toEqual(new Set());
+  expect(() => policyFromFlags({ ...flags, roles: "dev,/eng" })).toThrow("cannot start with a slash");
   const many = Array.from({ length: LISTED_ROLES_MAX + 1 }, (_, i) => `r${i}`).join(",");
-  expect(() => policyOfFlags({ ...flags, roles: many })).toThrow(String(LISTED_ROLES_MAX));
+  expect(() => policyFromFlags({ ...flags, roles: many })).toThrow(String(LISTED_ROLES_MAX));
 });
 
 test("builds the policy from the flags and excludes no resource from fair sharing by default", () => {
-  expect(policyOfFlags(flags)).toEqual({
+  expect(policyFromFlags(flags)).toEqual({
     ...DEFAULT_POLICY,
     minimum: [],
     frameworkSorter: "random",
@@ -58,16 +58,16 @@ test("builds the policy from the flags and excludes no resource from fair sharin
     regexLimits: { memoryBytes: 8_192, programSize: 7 },
   });
   const excluded = { ...flags, fairSharingExcludedResourceNames: "gpus, disk,,", offerTimeout: 2 };
-  expect(policyOfFlags(excluded)).toMatchObject({
+  expect(policyFromFlags(excluded)).toMatchObject({
     fairShareExcluded: new Set(["gpus", "disk"]),
     offerTimeoutMs: 2_000,
   });
 });
 
 test("disables optimistic offers by default, and accepts fractional and zero seconds", () => {
-  expect(policyOfFlags(flags).optimisticAfterMs).toBeNull();
-  expect(policyOfFlags({ ...flags, optimisticOffersAfter: 0 }).optimisticAfterMs).toBe(0);
-  expect(policyOfFlags({ ...flags, optimisticOffersAfter: 2.5 }).optimisticAfterMs).toBe(2_500);
+  expect(policyFromFlags(flags).optimisticAfterMs).toBeNull();
+  expect(policyFromFlags({ ...flags, optimisticOffersAfter: 0 }).optimisticAfterMs).toBe(0);
+  expect(policyFromFlags({ ...flags, optimisticOffersAfter: 2.5 }).optimisticAfterMs).toBe(2_500);
   const parse = offerSettings.find(({ flags: words }) =>
     words.startsWith("--optimistic-offers-after"),
   )?.parse;

@@ -2,10 +2,10 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, describe, expect, it } from "vitest";
-import { amountsText, parseAmounts } from "../../../src/cli/amounts.ts";
+import { formatAmounts, parseAmounts } from "../../../src/cli/amounts.ts";
 import { RejectedError } from "../../../src/cli/client/http.ts";
 import { operatorQuery, operatorUpdate } from "../../../src/cli/client/masters.ts";
-import { quotaTable, refusalText } from "../../../src/cli/quota.ts";
+import { formatQuotaError, quotaTable } from "../../../src/cli/quota.ts";
 import { type RoleView, rolesTable } from "../../../src/cli/roles.ts";
 import { parseWeight } from "../../../src/cli/weights.ts";
 
@@ -13,7 +13,7 @@ describe("amounts", () => {
   it("are parsed and formatted in resource syntax", () => {
     const amounts = parseAmounts("cpus:2.5;mem:1024");
     expect(amounts).toEqual({ cpus: 2.5, mem: 1_024 });
-    expect([amountsText(amounts), amountsText({})]).toEqual(["cpus:2.5; mem:1024", "-"]);
+    expect([formatAmounts(amounts), formatAmounts({})]).toEqual(["cpus:2.5; mem:1024", "-"]);
   });
 
   it.each([
@@ -69,10 +69,10 @@ describe("tables", () => {
 });
 
 it("a rejection keeps the master's message but names the CLI's flags", () => {
-  expect(refusalText("Invalid QuotaConfig: it exceeds (use 'force' flag to bypass this check)")).toBe(
+  expect(formatQuotaError("Invalid QuotaConfig: it exceeds (use 'force' flag to bypass this check)")).toBe(
     "it exceeds (use --force to set it anyway)",
   );
-  expect(refusalText("Role 'x' has no quota set")).toContain("tepui quota list");
+  expect(formatQuotaError("Role 'x' has no quota set")).toContain("tepui quota list");
 });
 
 describe("an operator call", () => {
@@ -85,7 +85,7 @@ describe("an operator call", () => {
   });
 
   /** A fake leader that sends these responses in order. Null drops the connection. */
-  async function master(...answers: (readonly [number, string] | null)[]) {
+  async function master(...responses: (readonly [number, string] | null)[]) {
     const calls: string[] = [];
     const server = createServer((request, response) => {
       if (request.method === "GET") {
@@ -94,7 +94,7 @@ describe("an operator call", () => {
       }
       request.on("data", (part: Buffer) => void calls.push(part.toString("utf8")));
       request.on("end", () => {
-        const [status, text] = answers.shift() ?? [0, ""];
+        const [status, text] = responses.shift() ?? [0, ""];
         if (status === 0) response.destroy();
         else response.writeHead(status).end(text);
       });
@@ -109,23 +109,23 @@ describe("an operator call", () => {
   const once = { idempotent: false, checkWith: "tepui quota list" };
 
   it("is retried on the new leader if it is idempotent", async () => {
-    const { patience, calls } = await master([307, ""], [503, "lost"], null, [200, ""]);
-    await operatorUpdate({ type: "X" }, patience, twice);
+    const { patience: target, calls } = await master([307, ""], [503, "lost"], null, [200, ""]);
+    await operatorUpdate({ type: "X" }, target, twice);
     expect(calls).toEqual(Array.from({ length: 4 }, () => '{"type":"X"}'));
   });
 
   it("that is not idempotent fails with the command for checking the outcome", async () => {
-    const { patience } = await master([307, ""], null);
-    await expect(operatorUpdate({}, patience, once)).rejects.toThrow("check with `tepui quota list`");
+    const { patience: target } = await master([307, ""], null);
+    await expect(operatorUpdate({}, target, once)).rejects.toThrow("check with `tepui quota list`");
   });
 
   it("that is rejected fails with the master's message", async () => {
-    const { patience } = await master([400, "no such role"]);
-    await expect(operatorUpdate({}, patience, twice)).rejects.toThrow(new RejectedError("no such role"));
+    const { patience: target } = await master([400, "no such role"]);
+    await expect(operatorUpdate({}, target, twice)).rejects.toThrow(new RejectedError("no such role"));
   });
 
   it("that is read-only is retried", async () => {
-    const { patience } = await master(null, [503, ""], [200, '{"a":1}']);
-    expect(await operatorQuery({}, patience)).toEqual({ a: 1 });
+    const { patience: target } = await master(null, [503, ""], [200, '{"a":1}']);
+    expect(await operatorQuery({}, target)).toEqual({ a: 1 });
   });
 });

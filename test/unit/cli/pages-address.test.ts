@@ -1,16 +1,16 @@
 // The web UI address that `tepui up` prints must work in a browser regardless of which master leads.
 import { expect, test } from "vitest";
-import { BLOCKED_PORTS, pagesOf } from "../../../src/cli/pages-address.ts";
+import { BLOCKED_PORTS, webUiUrl } from "../../../src/cli/pages-address.ts";
 
 const MASTERS = [5050, 5060, 5070].map((port) => `127.0.0.1:${port}`);
 
 test("avoids the leader and the ports that browsers block", () => {
-  const ports = MASTERS.map((leader) => new URL(pagesOf(MASTERS, leader)).port);
+  const ports = MASTERS.map((leader) => new URL(webUiUrl(MASTERS, leader)).port);
   expect(ports).toEqual(["5070", "5050", "5050"]);
 });
 
 test("falls back to the leader if no other master is usable", () => {
-  expect(pagesOf(MASTERS.slice(0, 2), "127.0.0.1:5050")).toBe("http://127.0.0.1:5050/ui/");
+  expect(webUiUrl(MASTERS.slice(0, 2), "127.0.0.1:5050")).toBe("http://127.0.0.1:5050/ui/");
 });
 
 test("Node's fetch, which follows the same standard, blocks each of those ports before connecting", async () => {

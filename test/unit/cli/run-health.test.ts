@@ -3,24 +3,24 @@ import { Command } from "commander";
 import { expect, test } from "vitest";
 import {
   type HealthFlags,
-  healthOf,
   healthSettings,
-  refuseLoneHealthFlags,
+  toHealthCheck,
+  validateHealthFlags,
 } from "../../../src/cli/run-health.ts";
 import { withSettings } from "../../../src/cli/settings.ts";
-import { healthCheckOf } from "../../../src/frameworks/sdk/health-check.ts";
+import { toHealthCheck as healthCheckOf } from "../../../src/frameworks/sdk/health-check.ts";
 
 async function flagsOf(...words: readonly string[]): Promise<HealthFlags> {
   const command = withSettings(new Command().exitOverride(), healthSettings)
     .configureOutput({ writeErr: () => undefined })
-    .hook("preAction", refuseLoneHealthFlags)
+    .hook("preAction", validateHealthFlags)
     .action(() => undefined);
   await command.parseAsync(words, { from: "user" });
   return command.opts<HealthFlags>();
 }
 
 test("converts Docker's flags to a Mesos health check", async () => {
-  const { healthCheck } = healthOf(
+  const { healthCheck } = toHealthCheck(
     await flagsOf(
       "--health-cmd",
       "curl -f localhost",
@@ -42,8 +42,8 @@ test("converts Docker's flags to a Mesos health check", async () => {
 
 test("treats a plain number as seconds and zero as Docker's default", async () => {
   const flags = await flagsOf("--health-cmd", "true", "--health-interval", "5", "--health-timeout", "0s");
-  expect(healthOf(flags).healthCheck).toMatchObject({ intervalSeconds: 5, timeoutSeconds: 30 });
-  expect(healthOf(await flagsOf())).toEqual({});
+  expect(toHealthCheck(flags).healthCheck).toMatchObject({ intervalSeconds: 5, timeoutSeconds: 30 });
+  expect(toHealthCheck(await flagsOf())).toEqual({});
 });
 
 test("rejects invalid values and combinations", async () => {

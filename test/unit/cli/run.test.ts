@@ -6,7 +6,7 @@ import { ScriptedMaster } from "../frameworks/scripted-master.ts";
 test("declares the smallest offer that fits its task, so that tepui why can explain a wait", async () => {
   const master = await new ScriptedMaster().start();
   onTestFinished(() => master.close());
-  master.refuseWith = { status: 403, text: "not today" };
+  master.rejectWith = { status: 403, text: "not today" };
   const words = ["--master", master.address, "--role", "web", "--cpus", "5", "--mem", "64", "--", "true"];
   await expect(runCommand().parseAsync(words, { from: "user" })).rejects.toThrow("not today");
   const [call] = master.ofType("SUBSCRIBE");

@@ -3,18 +3,18 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { readItems } from "../../../src/cli/service-files.ts";
+import { readDefinitions } from "../../../src/cli/service-files.ts";
 
-let folder: string;
+let dir: string;
 beforeAll(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-service-files-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-service-files-"));
 });
-afterAll(() => rm(folder, { recursive: true }));
+afterAll(() => rm(dir, { recursive: true }));
 
 async function itemsIn(name: string, text: string) {
-  const file = join(folder, name);
+  const file = join(dir, name);
   await writeFile(file, text);
-  return (await readItems(file)).map(({ body, kind }) => ({ kind, ...body }));
+  return (await readDefinitions(file)).map(({ body, kind }) => ({ kind, ...body }));
 }
 
 const app = { kind: "app", id: "a", cmd: "x" };

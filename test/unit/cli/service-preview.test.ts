@@ -1,15 +1,15 @@
 // The output of `tepui service apply --dry-run`, and the app that `tepui service run` builds from flags.
 import { expect, test } from "vitest";
-import { previewLines, previewOf, type Situation } from "../../../src/cli/service-preview.ts";
-import { appOf } from "../../../src/cli/service-run.ts";
+import { type CurrentDefinitions, previewChanges, previewLines } from "../../../src/cli/service-preview.ts";
+import { toAppDefinition } from "../../../src/cli/service-run.ts";
 import { Requests } from "../frameworks/services/definitions/samples.ts";
 
-function situation(): Situation {
+function situation(): CurrentDefinitions {
   const requests = new Requests();
   const port = { port: 10_000, name: "default" };
   requests.post({ id: "/web", cmd: "sleep 9", env: { A: "1" }, portDefinitions: [port] });
   requests.post({ id: "/shop/old", cmd: "sleep 9" });
-  return { wanted: requests.wanted, settings: requests.settings };
+  return { wanted: requests.desired, settings: requests.settings };
 }
 
 function item(body: Readonly<Record<string, unknown>>, kind: "app" | "group" = "app") {
@@ -24,7 +24,7 @@ test("reports changed, new, deleted and ignored items", () => {
       "group",
     ),
   ];
-  expect(previewLines(previewOf(items, situation()))).toEqual([
+  expect(previewLines(previewChanges(items, situation()))).toEqual([
     "+ /shop/new will be created: 1 instance of nginx",
     "- /shop/old will be deleted",
     "~ /web will be updated",
@@ -37,7 +37,7 @@ test("reports changed, new, deleted and ignored items", () => {
 test("reports the changed elements of a list whose length is the same", () => {
   const ports = (name: string) => ({ portDefinitions: [{ port: 10_000, name }] });
   const renamed = item({ id: "web", cmd: "sleep 9", env: { A: "1" }, ...ports("http") });
-  expect(previewLines(previewOf([renamed], situation()))).toEqual([
+  expect(previewLines(previewChanges([renamed], situation()))).toEqual([
     "~ /web will be updated",
     "    portDefinitions(0).name: default → http",
   ]);
@@ -45,12 +45,12 @@ test("reports the changed elements of a list whose length is the same", () => {
 
 test("does not report an assigned port as a change", () => {
   const same = item({ id: "web", cmd: "sleep 9", env: { A: "1" } });
-  expect(previewLines(previewOf([same], situation()))).toEqual(["no changes"]);
+  expect(previewLines(previewChanges([same], situation()))).toEqual(["no changes"]);
 });
 
 test("reports all validation errors at once", () => {
   const items = [item({ id: "A B", cmd: "sleep 9", cpus: "1" }), item({ id: "b" })];
-  expect(() => previewOf(items, situation())).toThrow(
+  expect(() => previewChanges(items, situation())).toThrow(
     /f\.json: \/id: contains invalid characters; \/cpus: must be a number\nf\.json: AppDefinition must either/,
   );
 });
@@ -68,7 +68,7 @@ const flags = {
 test("converts flags to a containerized app with a host port mapping", () => {
   const publish = [{ container: 80, protocol: "tcp" as const }];
   expect(
-    appOf("web", [], { ...flags, image: "nginx", instances: 3, publish, healthPath: "/" }),
+    toAppDefinition("web", [], { ...flags, image: "nginx", instances: 3, publish, healthPath: "/" }),
   ).toMatchObject({
     id: "web",
     instances: 3,
@@ -80,7 +80,7 @@ test("converts flags to a containerized app with a host port mapping", () => {
 
 test("without an image, runs on the host with dynamically assigned ports", () => {
   const publish = [{ container: 80, host: 8000, protocol: "tcp" as const }];
-  const app = appOf("web", ["python3", "-m", "http.server"], { ...flags, publish, env: ["A=b=c"] });
+  const app = toAppDefinition("web", ["python3", "-m", "http.server"], { ...flags, publish, env: ["A=b=c"] });
   expect(app).toMatchObject({
     args: ["python3", "-m", "http.server"],
     env: { A: "b=c" },

@@ -16,10 +16,10 @@ const settings: readonly Setting[] = [
   { flags: "--once", description: "" },
   { flags: "--work-dir <path>", description: "" },
   domainSetting,
-  { flags: "--resources <text>", description: "", joint: ";", file: "lines" },
+  { flags: "--resources <text>", description: "", joiner: ";", file: "lines" },
   { flags: "--filter-gpu <boolean>", description: "", choices: ["true", "false"], default: "true" },
   { flags: "--weights <role=weight>", description: "", separator: ",", file: "lines" },
-  { flags: "--roles <names>", description: "", joint: ",", file: "lines", parse: checkedRoles },
+  { flags: "--roles <names>", description: "", joiner: ",", file: "lines", parse: checkedRoles },
 ];
 
 function checkedRoles(text: string): string {
@@ -27,70 +27,76 @@ function checkedRoles(text: string): string {
   return text;
 }
 
-let folder: string;
+let dir: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "settings-"));
+  dir = await mkdtemp(join(tmpdir(), "settings-"));
 });
 
 afterEach(async () => {
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
   for (const name of Object.keys(process.env)) {
     if (name.startsWith("TEPUI_")) delete process.env[name];
   }
 });
 
 async function config(content: unknown): Promise<string> {
-  return saved("config.json", typeof content === "string" ? content : JSON.stringify(content));
+  return writeTempFile("config.json", typeof content === "string" ? content : JSON.stringify(content));
 }
 
-async function saved(name: string, content: string | Uint8Array): Promise<string> {
-  const file = join(folder, name);
+async function writeTempFile(name: string, content: string | Uint8Array): Promise<string> {
+  const file = join(dir, name);
   await writeFile(file, content);
   return file;
 }
 
 /** Returns the settings that a command receives for these arguments. @throws CommanderError */
-async function seen(...words: string[]): Promise<Record<string, unknown>> {
+async function parseSettings(...args: string[]): Promise<Record<string, unknown>> {
   let flags: Record<string, unknown> = {};
   const command = new Command("test").exitOverride().configureOutput({ writeErr: () => undefined });
   withSettings(command, settings).action((given: Record<string, unknown>) => {
     flags = given;
   });
-  await command.parseAsync(words, { from: "user" });
+  await command.parseAsync(args, { from: "user" });
   return flags;
 }
 
 test("a flag overrides the environment, which overrides the file, which overrides the default", async () => {
-  expect(await seen()).toMatchObject({ port: 1, logLevel: "info" });
+  expect(await parseSettings()).toMatchObject({ port: 1, logLevel: "info" });
   const file = await config({ port: 2, "log-level": "warn" });
-  expect(await seen("--config", file)).toMatchObject({ port: 2, logLevel: "warn" });
+  expect(await parseSettings("--config", file)).toMatchObject({ port: 2, logLevel: "warn" });
   process.env.TEPUI_CONFIG = file;
   process.env.TEPUI_PORT = "3";
-  expect(await seen()).toMatchObject({ port: 3, logLevel: "warn" });
-  expect(await seen("--port", "4", "--log-level", "info")).toMatchObject({ port: 4, logLevel: "info" });
+  expect(await parseSettings()).toMatchObject({ port: 3, logLevel: "warn" });
+  expect(await parseSettings("--port", "4", "--log-level", "info")).toMatchObject({
+    port: 4,
+    logLevel: "info",
+  });
 });
 
 test("lists accept repeated flags and separators, and any value replaces the default", async () => {
-  expect(await seen()).toMatchObject({ master: ["127.0.0.1:5050"], member: ["a,1"] });
-  expect(await seen("--master", "a:1,b:2", "--master", "c:3")).toMatchObject({
+  expect(await parseSettings()).toMatchObject({ master: ["127.0.0.1:5050"], member: ["a,1"] });
+  expect(await parseSettings("--master", "a:1,b:2", "--master", "c:3")).toMatchObject({
     master: ["a:1", "b:2", "c:3"],
   });
-  expect(await seen("--member", "a,1", "--member", "b,2;c,3")).toMatchObject({
+  expect(await parseSettings("--member", "a,1", "--member", "b,2;c,3")).toMatchObject({
     member: ["a,1", "b,2", "c,3"],
   });
   process.env.TEPUI_MASTER = "d:4,e:5";
-  expect(await seen()).toMatchObject({ master: ["d:4", "e:5"] });
-  expect(await seen("--master", "f:6")).toMatchObject({ master: ["f:6"] });
+  expect(await parseSettings()).toMatchObject({ master: ["d:4", "e:5"] });
+  expect(await parseSettings("--master", "f:6")).toMatchObject({ master: ["f:6"] });
 });
 
 test("lists in the file can be arrays or strings", async () => {
   const list = await config({ master: ["a:1", "b:2"], member: "a,1;b,2" });
-  expect(await seen("--config", list)).toMatchObject({ master: ["a:1", "b:2"], member: ["a,1", "b,2"] });
+  expect(await parseSettings("--config", list)).toMatchObject({
+    master: ["a:1", "b:2"],
+    member: ["a,1", "b,2"],
+  });
 });
 
 test("boolean settings accept yes and no values in the environment and the file", async () => {
-  expect((await seen()).once).toBeUndefined();
+  expect((await parseSettings()).once).toBeUndefined();
   for (const [text, value] of [
     ["true", true],
     ["1", true],
@@ -101,18 +107,18 @@ test("boolean settings accept yes and no values in the environment and the file"
     ["0", false],
   ] as const) {
     process.env.TEPUI_ONCE = text;
-    expect((await seen()).once, text).toBe(value);
+    expect((await parseSettings()).once, text).toBe(value);
   }
   process.env.TEPUI_WORK_DIR = "/srv/agent\r";
-  await expect(seen()).rejects.toThrow(/TEPUI_WORK_DIR.*Windows line endings/s);
+  await expect(parseSettings()).rejects.toThrow(/TEPUI_WORK_DIR.*Windows line endings/s);
   delete process.env.TEPUI_WORK_DIR;
   process.env.TEPUI_ONCE = "perhaps";
-  await expect(seen()).rejects.toThrow('TEPUI_ONCE "perhaps": It must be true or false');
+  await expect(parseSettings()).rejects.toThrow('TEPUI_ONCE "perhaps": It must be true or false');
   process.env.TEPUI_ONCE = "false";
-  expect((await seen("--once")).once).toBe(true);
+  expect((await parseSettings("--once")).once).toBe(true);
   delete process.env.TEPUI_ONCE;
-  expect((await seen("--config", await config({ once: true }))).once).toBe(true);
-  expect((await seen("--config", await config({ once: false }))).once).toBe(false);
+  expect((await parseSettings("--config", await config({ once: true }))).once).toBe(true);
+  expect((await parseSettings("--config", await config({ once: false }))).once).toBe(false);
 });
 
 const CLEAN = {
@@ -141,9 +147,9 @@ test.each([
   ["in UTF-16 without a mark", utf16(BY_HAND).subarray(2)],
   ["as people write it", Buffer.from(BY_HAND)],
 ])("a file saved %s is parsed like a clean one", async (_, content) => {
-  const expected = { ...(await seen("--config", await config(CLEAN))) };
+  const expected = { ...(await parseSettings("--config", await config(CLEAN))) };
   expect(expected).toMatchObject({ port: 7, master: ["a:1", "[::1]:5050"], workDir: "/srv/zürich" });
-  expect(await seen("--config", await saved("config.json", content))).toEqual(expected);
+  expect(await parseSettings("--config", await writeTempFile("config.json", content))).toEqual(expected);
 });
 
 test("string settings accept booleans, numbers, arrays and objects in the file", async () => {
@@ -156,39 +162,54 @@ test("string settings accept booleans, numbers, arrays and objects in the file",
     resources: cpus,
     roles: ["a", "b"],
   });
-  expect(await seen("--config", file)).toMatchObject({
+  expect(await parseSettings("--config", file)).toMatchObject({
     workDir: "7",
     filterGpu: "false",
     domain: JSON.stringify(domain),
     resources: JSON.stringify(cpus),
     roles: "a,b",
   });
-  expect(await seen("--config", await config({ resources: ["cpus:2", "mem:1"] }))).toMatchObject({
+  expect(await parseSettings("--config", await config({ resources: ["cpus:2", "mem:1"] }))).toMatchObject({
     resources: "cpus:2;mem:1",
   });
 });
 
 test("long values can be read from separate files, as lines or JSON", async () => {
-  const lines = await saved("resources", "# of this rack\r\n\r\n cpus:2; \r\nmem:1024;disk:5 # MB\r\n");
-  const json = await saved("resources.json", '\ufeff// all\n[{"name": "cpus",},]');
-  const weights = await saved("weights", utf16("dev=2\nweb=1,ops=3\n"));
-  const domain = await saved("domain.json", '{"fault_domain": {"region": "eu", "zone": "z",}} // here');
-  const read = await seen("--resources", lines, "--weights", `file://${weights}`, "--domain", domain);
+  const lines = await writeTempFile(
+    "resources",
+    "# of this rack\r\n\r\n cpus:2; \r\nmem:1024;disk:5 # MB\r\n",
+  );
+  const json = await writeTempFile("resources.json", '\ufeff// all\n[{"name": "cpus",},]');
+  const weights = await writeTempFile("weights", utf16("dev=2\nweb=1,ops=3\n"));
+  const domain = await writeTempFile(
+    "domain.json",
+    '{"fault_domain": {"region": "eu", "zone": "z",}} // here',
+  );
+  const read = await parseSettings(
+    "--resources",
+    lines,
+    "--weights",
+    `file://${weights}`,
+    "--domain",
+    domain,
+  );
   expect(read).toMatchObject({
     resources: "cpus:2;mem:1024;disk:5",
     weights: ["dev=2", "web=1", "ops=3"],
     domain: '{"fault_domain":{"region":"eu","zone":"z"}}',
   });
   process.env.TEPUI_RESOURCES = ` file://${json} `;
-  expect(await seen("--weights", "dev=2")).toMatchObject({
+  expect(await parseSettings("--weights", "dev=2")).toMatchObject({
     resources: '[{"name":"cpus"}]',
     weights: ["dev=2"],
   });
-  const empty = await saved("none", "\ufeff\r\n# to come\r\n");
-  await expect(seen("--resources", empty)).rejects.toThrow(/--resources.*none is empty/);
-  const roles = await saved("roles", "eng\n\nops dev\n");
-  await expect(seen("--roles", roles)).rejects.toThrow(/--roles <names>.*roles:3: .*ops dev/);
-  await expect(seen("--domain", "no-such-file")).rejects.toThrow(/--domain.*cannot read the file: ENOENT/);
+  const empty = await writeTempFile("none", "\ufeff\r\n# to come\r\n");
+  await expect(parseSettings("--resources", empty)).rejects.toThrow(/--resources.*none is empty/);
+  const roles = await writeTempFile("roles", "eng\n\nops dev\n");
+  await expect(parseSettings("--roles", roles)).rejects.toThrow(/--roles <names>.*roles:3: .*ops dev/);
+  await expect(parseSettings("--domain", "no-such-file")).rejects.toThrow(
+    /--domain.*cannot read the file: ENOENT/,
+  );
 });
 
 test.each([
@@ -208,16 +229,18 @@ test.each([
   ["a list as the whole", [], /must contain a JSON object/],
   ["no JSON", '{"port": 1\n"once": true}', /config.json:2: invalid JSON: invalid character/],
 ])("rejects a file with %s", async (_, content, message) => {
-  await expect(seen("--config", await config(content))).rejects.toThrow(message);
+  await expect(parseSettings("--config", await config(content))).rejects.toThrow(message);
 });
 
 test("rejects a file in a legacy encoding and reports the line", async () => {
   const latin = Buffer.from('{"port": 1,\n"work-dir": "/srv/zürich"}', "latin1");
-  await expect(seen("--config", await saved("c.json", latin))).rejects.toThrow(/c.json:2: not UTF-8/);
+  await expect(parseSettings("--config", await writeTempFile("c.json", latin))).rejects.toThrow(
+    /c.json:2: not UTF-8/,
+  );
 });
 
 test("rejects a missing file", async () => {
-  await expect(seen("--config", join(folder, "none.json"))).rejects.toThrow(/ENOENT/);
+  await expect(parseSettings("--config", join(dir, "none.json"))).rejects.toThrow(/ENOENT/);
 });
 
 test("parses numbers strictly", () => {

@@ -7,19 +7,19 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { setupCommand } from "../../../src/cli/setup.ts";
 
 test("rejects a host with the same name as the directory that holds the cluster's keys", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-setup-names-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-setup-names-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
   for (const name of ["authority", "admin", "Admin", "machines.json"]) {
-    const words = [join(folder, "trial"), "--masters", "10.0.0.1", "--agents", `${name}=10.0.0.2`];
+    const words = [join(dir, "trial"), "--masters", "10.0.0.1", "--agents", `${name}=10.0.0.2`];
     await expect(setupCommand().parseAsync(words, { from: "user" })).rejects.toThrow(`"${name}"`);
   }
-  expect(await readdir(folder)).toEqual([]);
+  expect(await readdir(dir)).toEqual([]);
 });
 
 test("renews the certificates of all hosts and leaves their other files unchanged", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-setup-renew-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const trial = join(folder, "trial");
+  const dir = await mkdtemp(join(tmpdir(), "tepui-setup-renew-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const trial = join(dir, "trial");
   const setup = (...words: string[]) => setupCommand().parseAsync([trial, ...words], { from: "user" });
   await expect(setup("--renew")).rejects.toThrow("nothing to renew");
   const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);

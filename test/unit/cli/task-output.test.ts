@@ -27,7 +27,7 @@ async function finished(port: number, said: string[]): Promise<string> {
   const output = new TaskOutput("t");
   const [id, agent_id, framework_id] = [{ value: "o" }, { value: "a" }, { value: "f" }];
   const url = { scheme: "http", address: { ip: "::1", port } };
-  output.begin("f", { id, agent_id, framework_id, hostname: "a", url } as Offer);
+  output.start("f", { id, agent_id, framework_id, hostname: "a", url } as Offer);
   await output.finish();
   return said.join("");
 }

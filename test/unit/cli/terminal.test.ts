@@ -4,12 +4,12 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
 import { table } from "../../../src/cli/table.ts";
-import { print, printJson, visible } from "../../../src/cli/terminal.ts";
+import { escapeControls, print, printJson } from "../../../src/cli/terminal.ts";
 
-function printed(say: () => void): string {
+function printed(action: () => void): string {
   const out = vi.spyOn(process.stdout, "write").mockImplementation(() => true);
   try {
-    say();
+    action();
     return out.mock.calls.map(([text]) => String(text)).join("");
   } finally {
     out.mockRestore();
@@ -25,7 +25,7 @@ describe("terminal output", () => {
     ["half \ud800 of a pair", "half \\ud800 of a pair"],
     ["größer 大きい 👩‍👩‍👧 ❤️ 👍🏽", "größer 大きい 👩‍👩‍👧 ❤️ 👍🏽"],
   ])("renders %j as %s", (text, shown) => {
-    expect(visible(text)).toBe(shown);
+    expect(escapeControls(text)).toBe(shown);
   });
 
   it("keeps each line on one line and aligns columns on the escaped text", () => {
@@ -50,12 +50,12 @@ describe("terminal output", () => {
 });
 
 /** Prints the version before anything else is loaded. */
-const BEFORE_ALL = new URL("../../../src/cli/main.ts", import.meta.url);
+const ENTRY_POINT = new URL("../../../src/cli/main.ts", import.meta.url);
 /**
  * Sessions pass escape codes through, like ssh. Task output and store values are copied unchanged to a pipe, and these
  * files escape them for a terminal themselves.
  */
-const OUTPUT_OF_TASKS = [
+const RAW_WRITERS = [
   new URL("../../../src/cli/session.ts", import.meta.url),
   new URL("../../../src/cli/attached-task.ts", import.meta.url),
   new URL("../../../src/cli/copied-file.ts", import.meta.url),
@@ -65,14 +65,12 @@ const OUTPUT_OF_TASKS = [
 ];
 
 it("no other file writes to the terminal directly", () => {
-  const folder = dirname(fileURLToPath(BEFORE_ALL));
+  const dir = dirname(fileURLToPath(ENTRY_POINT));
   const terminal = new URL("../../../src/cli/terminal.ts", import.meta.url);
-  const allowed = [terminal, BEFORE_ALL, ...OUTPUT_OF_TASKS].map((url) => fileURLToPath(url));
-  const others = readdirSync(folder, { recursive: true, encoding: "utf8" }).filter(
-    (file) => file.endsWith(".ts") && !allowed.includes(join(folder, file)),
+  const allowed = [terminal, ENTRY_POINT, ...RAW_WRITERS].map((url) => fileURLToPath(url));
+  const others = readdirSync(dir, { recursive: true, encoding: "utf8" }).filter(
+    (file) => file.endsWith(".ts") && !allowed.includes(join(dir, file)),
   );
-  const writing = others.filter((file) =>
-    /\.write\(|console\./.test(readFileSync(join(folder, file), "utf8")),
-  );
+  const writing = others.filter((file) => /\.write\(|console\./.test(readFileSync(join(dir, file), "utf8")));
   expect(writing).toEqual([]);
 });

@@ -1,10 +1,10 @@
 // No environment variable has two meanings, and no error message contains a credential.
 import type { Command, Option } from "commander";
 import { expect, test } from "vitest";
-import { refusalText } from "../../../src/cli/client/services.ts";
+import { formatValidationError } from "../../../src/cli/client/services.ts";
 import { COMMANDS } from "../../../src/cli/commands.ts";
-import { redacted } from "../../../src/cli/redacted.ts";
-import { variableOf } from "../../../src/cli/setting-variables.ts";
+import { redact } from "../../../src/cli/redacted.ts";
+import { environmentVariable } from "../../../src/cli/setting-variables.ts";
 
 const LOGIN = ["PRINCIPAL", "SECRET", "TOKEN", "CA", "CERT", "KEY", "MASTERS"];
 const OF_TASKS = ["JOB", "RUN", "INDEX", "INSTANCES", "ATTEMPT", "SCHEDULED_AT"];
@@ -36,7 +36,7 @@ test.each([
 ])(
   "a former variable name applies only where it is meant for the flag: %s %s %j",
   (flags, name, environment, expected) => {
-    expect(variableOf(flags, name, environment)).toBe(expected);
+    expect(environmentVariable(flags, name, environment)).toBe(expected);
   },
 );
 
@@ -48,17 +48,17 @@ test.each([
   "option '--join <invitation>' argument 'hunter2' is invalid. It is damaged",
   'TEPUI_X "from-environment": It must be true or false.',
 ])("credentials are masked: %s", (text) => {
-  expect(redacted(text, { TEPUI_TOKEN: "from-environment" })).not.toMatch(/hunter2|from-environment/);
+  expect(redact(text, { TEPUI_TOKEN: "from-environment" })).not.toMatch(/hunter2|from-environment/);
 });
 
 test("addresses and image digests stay readable", () => {
   const text = "'nginx:1@sha256:ab' at http://host:5050/path";
-  expect(redacted(text, {})).toBe(text);
+  expect(redact(text, {})).toBe(text);
 });
 
 test("the hint for a disabled feature names a flag that exists", () => {
   const errors = ["Feature gpu_resources is not enabled. Enable with --enable_features gpu_resources)"];
-  expect(refusalText({ message: "", details: [{ path: "/", errors }] })).toMatch(
+  expect(formatValidationError({ message: "", details: [{ path: "/", errors }] })).toMatch(
     /tepui services --enable-features gpu_resources$/,
   );
 });

@@ -1,6 +1,6 @@
 // The messages of `tepui run` while its task is pending, based on reports from the real allocator.
 import { expect, it } from "vitest";
-import { waitingFor } from "../../../src/cli/waiting-text.ts";
+import { pendingReason } from "../../../src/cli/waiting-text.ts";
 import { type AgentId, asId, asMillis, type FrameworkId } from "../../../src/kernel/ids.ts";
 import type { Readable, WhyReport } from "../../../src/state/why.ts";
 
@@ -60,10 +60,12 @@ it.each<[string, Report]>([
     ),
   ],
 ])("%s", (text, given) => {
-  expect(waitingFor(given)?.text).toBe(text);
+  expect(pendingReason(given)?.text).toBe(text);
 });
 
 it("prints nothing while an offer is in flight", () => {
   const offered: Partial<Agent> = { verdict: { kind: "offered", parts: [] } };
-  expect(waitingFor(report("cpus:1", { lacksFree: "cpus:1", holders: [holder("a")] }, offered))).toBeNull();
+  expect(
+    pendingReason(report("cpus:1", { lacksFree: "cpus:1", holders: [holder("a")] }, offered)),
+  ).toBeNull();
 });

@@ -5,34 +5,34 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { isColoured } from "../../../src/cli/colours.ts";
-import { gathered, inPlace, print } from "../../../src/cli/terminal.ts";
+import { supportsColor } from "../../../src/cli/colours.ts";
+import { captureOutput, print, renderScreen } from "../../../src/cli/terminal.ts";
 
 test("uses color on terminals unless the environment overrides it", () => {
   const terminal = { isTTY: true };
-  expect(isColoured(terminal, { TERM: "xterm" })).toBe(true);
-  expect(isColoured({}, { TERM: "xterm" })).toBe(false);
-  expect(isColoured(terminal, { TERM: "dumb" })).toBe(false);
-  expect(isColoured(terminal, { NO_COLOR: "1" })).toBe(false);
-  expect(isColoured(terminal, { NO_COLOR: "" })).toBe(true);
-  expect(isColoured({}, { FORCE_COLOR: "1", NO_COLOR: "1" })).toBe(true);
-  expect(isColoured(terminal, { FORCE_COLOR: "0" })).toBe(false);
+  expect(supportsColor(terminal, { TERM: "xterm" })).toBe(true);
+  expect(supportsColor({}, { TERM: "xterm" })).toBe(false);
+  expect(supportsColor(terminal, { TERM: "dumb" })).toBe(false);
+  expect(supportsColor(terminal, { NO_COLOR: "1" })).toBe(false);
+  expect(supportsColor(terminal, { NO_COLOR: "" })).toBe(true);
+  expect(supportsColor({}, { FORCE_COLOR: "1", NO_COLOR: "1" })).toBe(true);
+  expect(supportsColor(terminal, { FORCE_COLOR: "0" })).toBe(false);
 });
 
 test("captures only the output of the given action", async () => {
-  const other = gathered(async () => {
+  const other = captureOutput(async () => {
     await Promise.resolve();
     print("other");
   });
-  expect(await gathered(async () => print(["a\u001b[2J", "b"]))).toBe("a\\u001b[2J\nb\n");
+  expect(await captureOutput(async () => print(["a\u001b[2J", "b"]))).toBe("a\\u001b[2J\nb\n");
   expect(await other).toBe("other\n");
 });
 
 test("redraws over the previous output, limited to the terminal's size", () => {
-  expect(inPlace("a\nb\n", 10, 80)).toBe("\u001b[Ha\u001b[K\nb\u001b[K\n\u001b[J");
-  expect(inPlace("a\nb\nc\nd\n", 4, 80)).toContain("a\u001b[K\nb\u001b[K\n… and 2 more lines");
-  expect(inPlace("a\nb\n", 0, 0)).toBe("\u001b[Ha\u001b[K\nb\u001b[K\n\u001b[J");
-  expect(inPlace(`${"x".repeat(25)}\nb\nc\n`, 4, 10)).toContain("… and");
+  expect(renderScreen("a\nb\n", 10, 80)).toBe("\u001b[Ha\u001b[K\nb\u001b[K\n\u001b[J");
+  expect(renderScreen("a\nb\nc\nd\n", 4, 80)).toContain("a\u001b[K\nb\u001b[K\n… and 2 more lines");
+  expect(renderScreen("a\nb\n", 0, 0)).toBe("\u001b[Ha\u001b[K\nb\u001b[K\n\u001b[J");
+  expect(renderScreen(`${"x".repeat(25)}\nb\nc\n`, 4, 10)).toContain("… and");
 });
 
 test("prints a watched list to a pipe again only when it changes", async () => {

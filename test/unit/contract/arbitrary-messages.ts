@@ -33,7 +33,7 @@ export function arbitraryMessage(type: MessageDescriptor, depth = 0): fc.Arbitra
   const others = depth >= DEPTH_MAX ? [] : type.fields.filter((field) => field.label !== "required");
   const chosen = fc.subarray(others, { maxLength: Math.min(others.length, 6) });
   return chosen.chain((fields) => {
-    const present = withoutRivals([...required, ...fields]);
+    const present = onePerOneof([...required, ...fields]);
     return fc.tuple(...present.map((field) => arbitraryField(field, depth))).map((values) => {
       return Object.fromEntries(present.map((field, index) => [field.name, values[index]]));
     });
@@ -41,9 +41,9 @@ export function arbitraryMessage(type: MessageDescriptor, depth = 0): fc.Arbitra
 }
 
 /** At most one field of each oneof. */
-function withoutRivals(fields: readonly FieldDescriptor[]): readonly FieldDescriptor[] {
+function onePerOneof(fields: readonly FieldDescriptor[]): readonly FieldDescriptor[] {
   return fields.filter(
-    (field, index) => !fields.slice(0, index).some((earlier) => field.rivals.includes(earlier.name)),
+    (field, index) => !fields.slice(0, index).some((earlier) => field.oneofSiblings.includes(earlier.name)),
   );
 }
 

@@ -16,7 +16,7 @@ function untyped(type: MessageDescriptor): MessageType<unknown> {
   return type;
 }
 
-type Refusal = readonly [string, MessageDescriptor, unknown, string];
+type Rejection = readonly [string, MessageDescriptor, unknown, string];
 
 const framework = { user: "root", name: "x" };
 
@@ -202,7 +202,7 @@ describe("JSON decoding", () => {
     ],
     ["a double beyond a double", types.ValueScalar, '{"value":1e999}', "Value out of range"],
     ["two missing fields", types.ValueRange, {}, "Missing required fields: begin, end"],
-  ] satisfies readonly Refusal[])("rejects %s", (_name, descriptor, json, reason) => {
+  ] satisfies readonly Rejection[])("rejects %s", (_name, descriptor, json, reason) => {
     const type = untyped(descriptor);
     const name = type.fullName.split(".").at(-1);
     expect(read(type, json)).toBe(`Failed to convert JSON into ${name} protobuf: ${reason}`);

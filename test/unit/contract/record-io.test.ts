@@ -9,7 +9,7 @@ function bytes(text: string): Uint8Array {
   return new Uint8Array(Buffer.from(text, "latin1"));
 }
 
-function pieces(stream: Uint8Array, lengths: readonly number[]): readonly Uint8Array[] {
+function splitIntoChunks(stream: Uint8Array, lengths: readonly number[]): readonly Uint8Array[] {
   const cut: Uint8Array[] = [];
   let at = 0;
   for (const length of [...lengths, stream.length]) {
@@ -38,7 +38,7 @@ describe("RecordDecoder", () => {
         const decoder = new RecordDecoder();
         const stream = new Uint8Array(Buffer.concat(sent.map(encodeRecord)));
         const got: Uint8Array[] = [];
-        for (const piece of pieces(stream, lengths)) {
+        for (const piece of splitIntoChunks(stream, lengths)) {
           const result = decoder.push(piece);
           if (result.ok) got.push(...result.value);
         }

@@ -4,16 +4,16 @@ import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../..
 import { parseJson } from "../../../src/contract/json-parse.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { MessageDescriptor, MessageType } from "../../../src/contract/schema.ts";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Result } from "../../../src/kernel/result.ts";
 import {
   fromBase64,
   jsonText,
   plain,
   type Recorded,
-  recordedAnswers,
   recordedFiles,
   recordedRequests,
+  recordedResponses,
   withoutAgentCheckpoint,
   withoutEmptyLists,
 } from "./recordings.ts";
@@ -48,7 +48,7 @@ const BYTES_WITH_UNDECLARED_FIELD = new Set([
   "pairs/master-response-get-state.json",
 ]);
 
-const ANSWERS_WITH_UNDECLARED_FIELD = [
+const RESPONSES_WITH_UNDECLARED_FIELD = [
   "executor/exchange-protobuf-docker.json step 2 event 0",
   "executor/exchange-protobuf-mesos.json step 2 event 0",
   "operator/protobuf-get-state.json response",
@@ -81,7 +81,7 @@ describe("pairs of the same message in both encodings", () => {
   });
 
   it.each(pairs)("%s", (file, { message, protobuf_base64, json }) => {
-    const type = present(typesByFullName.get(String(message)), "type of the pair", { message });
+    const type = assertDefined(typesByFullName.get(String(message)), "type of the pair", { message });
     const bytes = fromBase64(String(protobuf_base64));
     const fromBytes = decoded({ source: file, type, body: { kind: "protobuf", bytes } });
     const fromText = decoded({ source: file, type, body: { kind: "json", text: jsonText(json ?? null) } });
@@ -94,7 +94,7 @@ describe("pairs of the same message in both encodings", () => {
 });
 
 describe("responses and events", () => {
-  const answers = recordedAnswers();
+  const answers = recordedResponses();
   const json = answers.filter(({ body }) => body.kind === "json");
   const binary = answers.filter(({ body }) => body.kind === "protobuf");
 
@@ -116,7 +116,7 @@ describe("responses and events", () => {
       const again = encodeProtobuf(recorded.type, decoded(recorded));
       return recorded.body.kind === "protobuf" && Buffer.compare(again, recorded.body.bytes) !== 0;
     });
-    expect(changed.map(({ source }) => source)).toEqual(ANSWERS_WITH_UNDECLARED_FIELD);
+    expect(changed.map(({ source }) => source)).toEqual(RESPONSES_WITH_UNDECLARED_FIELD);
   });
 
   it("decode to the same message from both encodings", () => {
@@ -132,23 +132,23 @@ describe("requests", () => {
   const requests = recordedRequests();
 
   it("include accepted and rejected ones", () => {
-    expect(requests.filter(({ refusal }) => refusal !== undefined).length).toBeGreaterThan(15);
-    expect(requests.filter(({ refusal }) => refusal === undefined).length).toBeGreaterThan(200);
+    expect(requests.filter(({ rejection }) => rejection !== undefined).length).toBeGreaterThan(15);
+    expect(requests.filter(({ rejection }) => rejection === undefined).length).toBeGreaterThan(200);
   });
 
   it("are rejected with Mesos' error texts", () => {
-    for (const request of requests.filter(({ refusal }) => refusal !== undefined)) {
-      expect(decode(request), request.source).toEqual({ ok: false, error: request.refusal });
+    for (const request of requests.filter(({ rejection }) => rejection !== undefined)) {
+      expect(decode(request), request.source).toEqual({ ok: false, error: request.rejection });
     }
   });
 
   it("are decoded without loss", () => {
-    const lossy = requests.filter((request) => request.refusal === undefined && losesNames(request));
+    const lossy = requests.filter((request) => request.rejection === undefined && losesNames(request));
     expect(lossy.map(({ source }) => source)).toEqual(REQUESTS_WITH_UNKNOWN_NAME);
   });
 
   it("decode to the same message from both encodings", () => {
-    for (const request of requests.filter(({ refusal }) => refusal === undefined)) {
+    for (const request of requests.filter(({ rejection }) => rejection === undefined)) {
       const message = decoded(request);
       const again = decodeProtobuf(request.type, encodeProtobuf(request.type, message));
       expect(again, request.source).toEqual({ ok: true, value: message });

@@ -21,7 +21,7 @@ export interface Recorded {
 
 /** A request, with Mesos' error text if it was rejected as malformed. */
 export interface RecordedRequest extends Recorded {
-  readonly refusal: string | undefined;
+  readonly rejection: string | undefined;
 }
 
 interface Endpoint {
@@ -52,21 +52,21 @@ export function recordedRequests(): readonly RecordedRequest[] {
     const type = object(request.headers)["Content-Type"];
     const isMessage = type === "application/json" || type === "application/x-protobuf";
     if (!isMessage || (request.method !== "POST" && request.method !== undefined)) return [];
-    const refusal = refusalOf(response);
-    return bodies(`${source} request`, endpoint.call, request).map((body) => ({ ...body, refusal }));
+    const rejection = rejectionOf(response);
+    return bodies(`${source} request`, endpoint.call, request).map((body) => ({ ...body, rejection }));
   });
 }
 
 /** Response bodies and stream events. */
-export function recordedAnswers(): readonly Recorded[] {
-  return exchanges().flatMap(({ source, endpoint, response, whole }) => [
+export function recordedResponses(): readonly Recorded[] {
+  return exchanges().flatMap(({ source, endpoint, response, recording }) => [
     ...(endpoint.response === undefined ? [] : bodies(`${source} response`, endpoint.response, response)),
-    ...(endpoint.event === undefined ? [] : events(source, endpoint.event, response, whole)),
+    ...(endpoint.event === undefined ? [] : events(source, endpoint.event, response, recording)),
     ...events(
       source,
       messageTypes.SchedulerEvent,
       {},
-      { stream_events: whole.scheduler_stream_events ?? [] },
+      { stream_events: recording.scheduler_stream_events ?? [] },
     ),
   ]);
 }
@@ -76,23 +76,23 @@ interface Exchange {
   readonly endpoint: Endpoint;
   readonly request: JsonObject;
   readonly response: JsonObject;
-  readonly whole: JsonObject;
+  readonly recording: JsonObject;
 }
 
 function exchanges(): readonly Exchange[] {
-  return recordedFiles().flatMap(([file, whole]) => {
-    const request = object(whole.request);
+  return recordedFiles().flatMap(([file, recording]) => {
+    const request = object(recording.request);
     const endpoint = endpointOf(file, String(request.path));
     if (endpoint === undefined) return [];
-    const steps = list(whole.sequence).map((step) => object(step));
+    const steps = list(recording.sequence).map((step) => object(step));
     return [
-      { source: file, endpoint, request, response: object(whole.response), whole },
+      { source: file, endpoint, request, response: object(recording.response), recording },
       ...steps.map((step, index) => ({
         source: `${file} step ${index}`,
         endpoint,
         request: object(step.call),
         response: object(step.response),
-        whole: { stream_events: list(step.event), stream_events_base64: list(step.event_base64) },
+        recording: { stream_events: list(step.event), stream_events_base64: list(step.event_base64) },
       })),
     ];
   });
@@ -122,10 +122,10 @@ function events(
   source: string,
   type: MessageDescriptor,
   response: JsonObject,
-  whole: JsonObject,
+  recording: JsonObject,
 ): readonly Recorded[] {
-  const json = [...list(response.records), ...list(whole.stream_events)];
-  const binary = [...list(response.records_base64), ...list(whole.stream_events_base64)];
+  const json = [...list(response.records), ...list(recording.stream_events)];
+  const binary = [...list(response.records_base64), ...list(recording.stream_events_base64)];
   return [
     ...json.map((event) => ({ kind: "json" as const, text: jsonText(event) })),
     ...binary.map((event) => ({ kind: "protobuf" as const, bytes: fromBase64(String(event)) })),
@@ -133,7 +133,7 @@ function events(
 }
 
 /** Returns only errors from decoding the body. */
-function refusalOf(response: JsonObject): string | undefined {
+function rejectionOf(response: JsonObject): string | undefined {
   const text = String(response.body_text ?? "");
   return /^Failed to (parse body|convert JSON) into/.test(text) ? text : undefined;
 }

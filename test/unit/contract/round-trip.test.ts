@@ -9,7 +9,7 @@ import { arbitraryMessage, withJsonDefaults } from "./arbitrary-messages.ts";
 
 type Untyped = MessageType<UntypedMessage>;
 const types: readonly MessageDescriptor[] = Object.values(messageTypes);
-const tops: readonly MessageDescriptor[] = [
+const topLevelTypes: readonly MessageDescriptor[] = [
   messageTypes.SchedulerCall,
   messageTypes.SchedulerEvent,
   messageTypes.ExecutorCall,
@@ -22,7 +22,7 @@ const tops: readonly MessageDescriptor[] = [
   messageTypes.AgentProcessIO,
 ];
 
-const anyType: fc.Arbitrary<Untyped> = fc.oneof(fc.constantFrom(...types), fc.constantFrom(...tops));
+const anyType: fc.Arbitrary<Untyped> = fc.oneof(fc.constantFrom(...types), fc.constantFrom(...topLevelTypes));
 const typed = anyType.chain((type) => arbitraryMessage(type).map((message) => ({ type, message })));
 
 describe("arbitrary messages", () => {

@@ -2,12 +2,12 @@
 import { applyPatches, type Patch } from "immer";
 import { describe, expect, it } from "vitest";
 import { describeEvent } from "../../../src/debugger/describe.ts";
-import { inspect, replay, stateOf } from "../../../src/debugger/replay.ts";
+import { inspect, replay, stateFromSnapshot } from "../../../src/debugger/replay.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { createClusterState, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { Cluster, customExecutor, taskSpec } from "../state/cluster.ts";
 
-function story() {
+function sampleCluster() {
   const cluster = new Cluster();
   const id = cluster.subscribe();
   const agentId = cluster.agent();
@@ -21,29 +21,29 @@ function story() {
   return cluster;
 }
 
-function patched(state: ClusterState, patches: readonly Patch[]): ClusterState {
+function applyPatchList(state: ClusterState, patches: readonly Patch[]): ClusterState {
   return applyPatches(state, [...patches]);
 }
 
 describe("inspect", () => {
   it("yields patches that lead to the next state, and inverse patches that lead back", () => {
     let before = createClusterState();
-    for (const { patches, inverse, state } of inspect(before, story().entries())) {
-      expect(digest(patched(before, patches))).toBe(digest(state));
-      expect(patched(state, inverse)).toEqual(before);
+    for (const { patches, inverse, state } of inspect(before, sampleCluster().entries())) {
+      expect(digest(applyPatchList(before, patches))).toBe(digest(state));
+      expect(applyPatchList(state, inverse)).toEqual(before);
       before = state;
     }
   });
 
   it("patches only the fields that an event changed", () => {
-    const changes = [...inspect(createClusterState(), story().entries())];
+    const changes = [...inspect(createClusterState(), sampleCluster().entries())];
     const acknowledged = changes.find(({ event }) => event.kind === "TaskStatusAcknowledged");
     const roots = new Set(acknowledged?.patches.map(({ path }) => path[0]));
     expect(roots).toEqual(new Set(["frameworks", "agents", "eventCount"]));
   });
 
   it("numbers entries from 0 and yields events in order", () => {
-    const cluster = story();
+    const cluster = sampleCluster();
     const seen = [...inspect(createClusterState(), cluster.entries())];
     expect(seen.map(({ event }) => event.kind)).toEqual(
       cluster.log.flatMap(({ events }) => events.map(({ kind }) => kind)),
@@ -54,7 +54,7 @@ describe("inspect", () => {
 
 describe("replay", () => {
   it("reaches the same state from a snapshot as from the start of the log", () => {
-    const cluster = story();
+    const cluster = sampleCluster();
     const entries = cluster.entries();
     const half = replay(undefined, entries.slice(0, 4));
     if (!half.ok) throw new Error(half.error.message);
@@ -64,13 +64,13 @@ describe("replay", () => {
 
   it("rejects an invalid snapshot", () => {
     expect(replay(new Uint8Array([1]), [])).toMatchObject({ ok: false, error: { kind: "malformed" } });
-    expect(stateOf(undefined).ok).toBe(true);
+    expect(stateFromSnapshot(undefined).ok).toBe(true);
   });
 });
 
 describe("describeEvent", () => {
   it("formats each event as one line", () => {
-    const lines = story().log.flatMap(({ events }) => events.map(describeEvent));
+    const lines = sampleCluster().log.flatMap(({ events }) => events.map(describeEvent));
     expect(lines.slice(0, 8)).toEqual([
       "ClusterFounded cluster c",
       "LeaderElected m1 leads in term 1",

@@ -2,23 +2,23 @@
 import { beforeAll, describe, expect, it } from "vitest";
 import {
   bisect,
+  type DebugLog,
   describeEvent,
-  differencesOf,
-  differenceText,
+  diffSummaries,
   type Expression,
-  findStop,
-  type Past,
-  readExpression,
+  findBreakpointHit,
+  formatDifference,
+  parseExpression,
   replay,
-  sightOf,
+  summarizeState,
 } from "../../../src/debugger/index.ts";
 import type { Entry } from "../../../src/state/codec.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { Cluster, taskSpec } from "../state/cluster.ts";
 
-const namesTask: Past["namesTask"] = (name) => (task) => `name of ${task.id}` === name;
+const matchTaskName: DebugLog["matchTaskName"] = (name) => (task) => `name of ${task.id}` === name;
 let entries: readonly Entry[];
-let past: Past;
+let log: DebugLog;
 
 /**
  * Three tasks run and one fails; then their agent becomes unreachable and reregisters. Many entries in between change
@@ -50,7 +50,7 @@ beforeAll(() => {
     agentId,
   );
   entries = cluster.entries();
-  past = pastOf(entries, 7);
+  log = createDebugLog(entries, 7);
 });
 
 function stateAfter(count: number): ClusterState {
@@ -59,14 +59,14 @@ function stateAfter(count: number): ClusterState {
   return state.value;
 }
 
-function pastOf(all: readonly Entry[], size: number): Past {
+function createDebugLog(all: readonly Entry[], size: number): DebugLog {
   return {
     first: 0,
     last: all.length,
-    namesTask,
+    matchTaskName,
     pause: () => Promise.resolve(),
-    look: (index, read) => Promise.resolve(read(stateAfter(index))),
-    part(index) {
+    readState: (index, parse) => Promise.resolve(parse(stateAfter(index))),
+    segmentAt(index) {
       const begin = Math.floor((index - 1) / size) * size;
       const part = all.slice(begin, begin + size);
       return Promise.resolve({
@@ -79,8 +79,8 @@ function pastOf(all: readonly Entry[], size: number): Past {
   };
 }
 
-function read(text: string): Expression {
-  const expression = readExpression(text, namesTask);
+function parse(text: string): Expression {
+  const expression = parseExpression(text, matchTaskName);
   if (!expression.ok) throw new Error(expression.error);
   return expression.value;
 }
@@ -112,9 +112,9 @@ describe("expressions", () => {
     ["leader ~ M", true],
     [String.raw`"a\n\"`, "a\\n\\"],
   ])("%s", (text, value) => {
-    const expression = readExpression(text, namesTask);
+    const expression = parseExpression(text, matchTaskName);
     if (value === null && !expression.ok) expect(expression.error).toContain("nonsense");
-    else expect(read(text).of(stateAfter(entries.length))).toEqual(value);
+    else expect(parse(text).evaluate(stateAfter(entries.length))).toEqual(value);
   });
 
   it.each([
@@ -136,37 +136,37 @@ describe("expressions", () => {
     ["leader.id", 'after "leader"'],
     ["[1]", "not supported"],
   ])("rejects %s with a helpful message", (text, words) => {
-    const expression = readExpression(text, namesTask);
+    const expression = parseExpression(text, matchTaskName);
     expect(expression.ok ? "" : expression.error).toContain(words);
   });
 });
 
 describe("breakpoints", () => {
-  const failed = { about: [new Set(["b"])], words: ["task_failed"], lineOf: describeEvent };
+  const failed = { about: [new Set(["b"])], words: ["task_failed"], formatEvent: describeEvent };
 
   it("stops at a matching event, forward and backward", async () => {
     const stop = { events: failed, condition: null, watched: null };
-    const there = await findStop(past, 0, 1, [stop]);
-    expect(kindsAt(there?.index ?? 0)).toContain("TaskStatusUpdated");
-    expect(await findStop(past, past.last, -1, [stop])).toEqual(there);
-    expect(await findStop(past, there?.index ?? 0, 1, [stop])).toBeNull();
+    const hit = await findBreakpointHit(log, 0, 1, [stop]);
+    expect(kindsAt(hit?.index ?? 0)).toContain("TaskStatusUpdated");
+    expect(await findBreakpointHit(log, log.last, -1, [stop])).toEqual(hit);
+    expect(await findBreakpointHit(log, hit?.index ?? 0, 1, [stop])).toBeNull();
   });
 
   it("stops when a condition becomes true, but not while it stays true", async () => {
-    const stop = { events: null, condition: read("tasks.running >= 2"), watched: null };
-    const first = await findStop(past, 0, 1, [stop]);
-    expect(read("tasks.running").of(stateAfter(first?.index ?? 0))).toBe(2);
-    expect(await findStop(past, first?.index ?? 0, 1, [stop])).toBeNull();
-    expect(await findStop(past, past.last, -1, [stop])).toEqual(first);
+    const stop = { events: null, condition: parse("tasks.running >= 2"), watched: null };
+    const first = await findBreakpointHit(log, 0, 1, [stop]);
+    expect(parse("tasks.running").evaluate(stateAfter(first?.index ?? 0))).toBe(2);
+    expect(await findBreakpointHit(log, first?.index ?? 0, 1, [stop])).toBeNull();
+    expect(await findBreakpointHit(log, log.last, -1, [stop])).toEqual(first);
   });
 
   it("stops at each change of a watched value", async () => {
-    const stop = { events: null, condition: null, watched: read("tasks.running") };
+    const stop = { events: null, condition: null, watched: parse("tasks.running") };
     const seen: unknown[] = [];
     for (
-      let hit = await findStop(past, 0, 1, [stop]);
+      let hit = await findBreakpointHit(log, 0, 1, [stop]);
       hit !== null;
-      hit = await findStop(past, hit.index, 1, [stop])
+      hit = await findBreakpointHit(log, hit.index, 1, [stop])
     )
       seen.push(hit.change?.to);
     expect(seen).toEqual([1, 2, 3, 2]);
@@ -175,21 +175,21 @@ describe("breakpoints", () => {
 
 describe("bisect", () => {
   it.each(["tasks.failed == 0", "tasks.running >= 3", 'task("b").state == running'])("%s", async (text) => {
-    const broken = await bisect(past, read(text), 0, past.last);
+    const broken = await bisect(log, parse(text), 0, log.last);
     const index = broken?.index ?? 0;
-    expect(Boolean(read(text).of(stateAfter(index)))).toBe(broken?.isTrue);
-    expect(Boolean(read(text).of(stateAfter(index - 1)))).toBe(!broken?.isTrue);
+    expect(Boolean(parse(text).evaluate(stateAfter(index)))).toBe(broken?.isTrue);
+    expect(Boolean(parse(text).evaluate(stateAfter(index - 1)))).toBe(!broken?.isTrue);
     expect(broken?.events[broken.event]?.kind).toBe("TaskStatusUpdated");
   });
 
   it("returns null if the condition never changes", async () => {
-    expect(await bisect(past, read("tasks < 10"), 0, past.last)).toBeNull();
+    expect(await bisect(log, parse("tasks < 10"), 0, log.last)).toBeNull();
   });
 });
 
 it("formats the differences between two states", () => {
   const between = (from: number, to: number) =>
-    differencesOf(sightOf(stateAfter(from)), sightOf(stateAfter(to))).map(differenceText);
+    diffSummaries(summarizeState(stateAfter(from)), summarizeState(stateAfter(to))).map(formatDifference);
   expect(between(0, 1)).toContain("  leader: none → m1");
   const launched = entries.findIndex(({ events }) => events.some(({ kind }) => kind === "TaskLaunched")) + 1;
   expect(between(launched - 1, launched)).toContain("+ task a: state staging, framework pi, agent host:5051");

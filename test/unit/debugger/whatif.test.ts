@@ -1,6 +1,11 @@
 // Tests what-if simulation on a history with two roles, in which the role with the higher weight starves the other.
 import { describe, expect, it } from "vitest";
-import { type OtherPolicy, sharesSvg, type WhatifReport, whatif } from "../../../src/debugger/index.ts";
+import {
+  type PolicyOverride,
+  renderSharesSvg,
+  type WhatifReport,
+  whatif,
+} from "../../../src/debugger/index.ts";
 import { type AgentId, asId, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
 import type { Entry } from "../../../src/state/codec.ts";
 import type { Offer } from "../../../src/state/model.ts";
@@ -8,7 +13,7 @@ import type { Policy } from "../../../src/state/policy.ts";
 import { createClusterState, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { Cluster, scalars, taskSpec } from "../state/cluster.ts";
 
-const SAME: OtherPolicy = { plain: false, settings: {}, weights: [], quotas: [] };
+const SAME: PolicyOverride = { plain: false, settings: {}, weights: [], quotas: [] };
 const RANDOM: Partial<Policy> = { roleSorter: "random", frameworkSorter: "random" };
 const TASK_MS = 4_000;
 const [RICH, POOR] = [asId<RoleName>("rich"), asId<RoleName>("poor")];
@@ -64,7 +69,7 @@ function take(cluster: Cluster, offer: Offer, task: string): void {
   cluster.accept([offer], [taskSpec(task, offer.agentId, { resources })]);
 }
 
-function run({ snapshot, entries }: History, policy: OtherPolicy): WhatifReport {
+function run({ snapshot, entries }: History, policy: PolicyOverride): WhatifReport {
   const work = whatif(snapshot, entries, policy);
   for (;;) {
     const next = work.next();
@@ -82,7 +87,7 @@ function rowOf(report: WhatifReport, arm: "recorded" | "baseline" | "other", rol
 
 describe("whatif", () => {
   const history = record();
-  const equal: OtherPolicy = { ...SAME, weights: [{ role: RICH, weightMillis: 1_000 }] };
+  const equal: PolicyOverride = { ...SAME, weights: [{ role: RICH, weightMillis: 1_000 }] };
 
   it("shifts wait time from the starved role to the other under different weights", () => {
     const report = run(history, equal);
@@ -222,7 +227,7 @@ describe("whatif", () => {
   });
 
   it("plots both runs as well-formed SVG", () => {
-    const svg = sharesSvg(run(history, equal));
+    const svg = renderSharesSvg(run(history, equal));
     expect(svg.match(/<polyline /g)).toHaveLength(12);
     expect(svg).not.toMatch(/NaN|Infinity|undefined/);
     expect(unclosed(svg)).toEqual([]);
@@ -308,7 +313,7 @@ describe("sharesSvg", () => {
     const arms = { recorded: figures, baseline: figures, other: figures };
     const offers = { moments: 0, differing: 0, first: [] };
     const policy = { plain: false, settings: {}, weights: [], quotas: [] };
-    const svg = sharesSvg({ from: 0, until: 1_000, policy, ...arms, offers });
+    const svg = renderSharesSvg({ from: 0, until: 1_000, policy, ...arms, offers });
     expect(svg).toContain("a&lt;b&amp;&quot;c&quot;\ufffd");
     expect(unclosed(svg)).toEqual([]);
   });

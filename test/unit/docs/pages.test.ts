@@ -40,7 +40,7 @@ test("the page of limits has each that a refusal names", async () => {
 
 test("each limit says what it bounds", async () => {
   const silent = (await allLimits()).filter(({ text }) => text === "");
-  expect(silent.map(({ room, name }) => `${room} ${name}`)).toEqual([]);
+  expect(silent.map(({ module: room, name }) => `${room} ${name}`)).toEqual([]);
 });
 
 test.each(pages)("%s links to files that are there", (page) => {

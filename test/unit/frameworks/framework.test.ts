@@ -23,7 +23,7 @@ async function newMaster(): Promise<ScriptedMaster> {
   return master;
 }
 
-function frameworkOf(...addresses: string[]): Framework {
+function createFramework(...addresses: string[]): Framework {
   const framework = new Framework({ masters: addresses, name: "test" });
   frameworks.push(framework);
   return framework;
@@ -31,7 +31,7 @@ function frameworkOf(...addresses: string[]): Framework {
 
 async function subscribed(): Promise<{ master: ScriptedMaster; framework: Framework }> {
   const master = await newMaster();
-  const framework = frameworkOf(master.address);
+  const framework = createFramework(master.address);
   await framework.start();
   return { master, framework };
 }
@@ -49,7 +49,7 @@ const update = JSON.stringify({ type: "UPDATE", update: { status } });
 test("follows a redirect to the leader", async () => {
   const [follower, leader] = [await newMaster(), await newMaster()];
   follower.redirectTo = leader.address;
-  const framework = frameworkOf(follower.address);
+  const framework = createFramework(follower.address);
   await framework.start();
   expect(framework.leader()).toBe(leader.address);
   expect(framework.id()).toBe("f-1");
@@ -60,7 +60,7 @@ test("skips masters that do not respond", async () => {
   const address = gone.address;
   await gone.close();
   const leader = await newMaster();
-  const framework = frameworkOf(address, leader.address);
+  const framework = createFramework(address, leader.address);
   await framework.start();
   expect(framework.leader()).toBe(leader.address);
 });
@@ -69,7 +69,7 @@ test("backs off when two masters redirect to each other", async () => {
   const [one, other] = [await newMaster(), await newMaster()];
   one.redirectTo = other.address;
   other.redirectTo = one.address;
-  const framework = frameworkOf(one.address);
+  const framework = createFramework(one.address);
   const start = framework.start();
   await one.until(() => one.calls.length >= 3);
   one.redirectTo = null;
@@ -81,7 +81,7 @@ test("reports a broken stream and resubscribes with the same framework id", asyn
   const { master, framework } = await subscribed();
   const broken: string[] = [];
   framework.on("disconnected", ({ reason }) => void broken.push(reason));
-  master.cutStream();
+  master.breakStream();
   await master.until(() => master.subscribedAs.length === 2);
   expect(master.subscribedAs).toEqual([undefined, "f-1"]);
   expect(broken).toHaveLength(1);
@@ -90,7 +90,7 @@ test("reports a broken stream and resubscribes with the same framework id", asyn
 test("closes a stream after three missed heartbeats", async () => {
   const master = await newMaster();
   master.heartbeatSeconds = 0.02;
-  const framework = frameworkOf(master.address);
+  const framework = createFramework(master.address);
   const broken: string[] = [];
   framework.on("disconnected", ({ reason }) => void broken.push(reason));
   await framework.start();
@@ -100,16 +100,16 @@ test("closes a stream after three missed heartbeats", async () => {
 
 test("resubscribes after an invalid event", async () => {
   const { master } = await subscribed();
-  master.sayText('{"type": 7}');
+  master.sendRecord('{"type": 7}');
   await master.until(() => master.subscribedAs.length === 2);
-  master.sayText("[");
+  master.sendRecord("[");
   await master.until(() => master.subscribedAs.length === 3);
 });
 
 test("rejects start() and does not retry when the subscription is rejected", async () => {
   const master = await newMaster();
-  master.refuseWith = { status: 403, text: "not you" };
-  const framework = frameworkOf(master.address);
+  master.rejectWith = { status: 403, text: "not you" };
+  const framework = createFramework(master.address);
   await expect(framework.start()).rejects.toMatchObject({ code: "refused", status: 403, message: "not you" });
   await expect(framework.revive()).rejects.toMatchObject({ code: "stopped" });
   expect(master.calls).toHaveLength(1);
@@ -122,14 +122,14 @@ test.each([
 ])("the ERROR event '%s' has the reason %s", async (message, reason) => {
   const { master, framework } = await subscribed();
   const fatal = new Promise((resolve) => framework.on("fatal", resolve).on("error", () => undefined));
-  master.say({ type: "ERROR", error: { message } });
+  master.sendEvent({ type: "ERROR", error: { message } });
   expect(await fatal).toMatchObject({ code: "fatal", reason, message });
 });
 
 test("an ERROR event ends the framework", async () => {
   const { master, framework } = await subscribed();
   const error = new Promise<Error>((resolve) => void framework.on("error", resolve));
-  master.say({ type: "ERROR", error: { message: "Framework failed over" } });
+  master.sendEvent({ type: "ERROR", error: { message: "Framework failed over" } });
   expect(await error).toMatchObject({ code: "fatal", message: "Framework failed over" });
   await expect(framework.revive()).rejects.toMatchObject({ code: "stopped" });
   expect(master.subscribedAs).toHaveLength(1);
@@ -146,14 +146,14 @@ test("acknowledges an update after its handlers finish, and not if one throws", 
     if (fails) throw new Error("not now");
     order.push("handled");
   });
-  master.answer = ({ type }) => {
+  master.respond = ({ type }) => {
     if (type === "ACKNOWLEDGE") order.push("acknowledged");
     return { status: 202 };
   };
-  master.sayText(update);
+  master.sendRecord(update);
   await waitFor(() => errors.length === 1);
   fails = false;
-  master.sayText(update);
+  master.sendRecord(update);
   await master.until(() => master.ofType("ACKNOWLEDGE").length === 1);
   expect(order).toEqual(["handled", "acknowledged"]);
   expect(master.ofType("ACKNOWLEDGE")[0]?.acknowledge).toMatchObject({ task_id: { value: "t" } });
@@ -161,7 +161,7 @@ test("acknowledges an update after its handlers finish, and not if one throws", 
 
 test("declines offers if there is no handler", async () => {
   const { master } = await subscribed();
-  master.sayText(
+  master.sendRecord(
     JSON.stringify({
       type: "OFFERS",
       offers: {
@@ -182,9 +182,9 @@ test("declines offers if there is no handler", async () => {
 
 test("keeps the stream after a rejected call, and resubscribes after a call with an unknown outcome", async () => {
   const { master, framework } = await subscribed();
-  master.answer = () => ({ status: 400, text: "bad" });
+  master.respond = () => ({ status: 400, text: "bad" });
   await expect(framework.revive()).rejects.toMatchObject({ code: "refused", message: "bad" });
-  master.answer = () => ({ status: 501, text: "not supported" });
+  master.respond = () => ({ status: 501, text: "not supported" });
   await expect(framework.revive()).rejects.toMatchObject({ code: "refused" });
   expect(master.subscribedAs).toHaveLength(1);
   const uncertain = [
@@ -194,7 +194,7 @@ test("keeps the stream after a rejected call, and resubscribes after a call with
     { answer: { status: 403, text: "Framework is not subscribed" }, code: "not-connected" },
   ] as const;
   for (const [i, { answer, code }] of uncertain.entries()) {
-    master.answer = () => answer;
+    master.respond = () => answer;
     const again = new Promise<void>((resolve) => void framework.on("subscribed", () => resolve()));
     await expect(framework.revive()).rejects.toMatchObject({ code });
     await again;
@@ -240,7 +240,7 @@ test("instanceof recognizes errors from another copy of the SDK, and distinguish
 
 test("reports a call on a replaced stream as having no effect", async () => {
   const { master, framework } = await subscribed();
-  master.answer = () => ({
+  master.respond = () => ({
     status: 400,
     text: "The stream ID 's0' included in this request didn't match the stream ID currently associated with framework ID f-1",
   });
@@ -249,7 +249,7 @@ test("reports a call on a replaced stream as having no effect", async () => {
 
 test("does not send a call that was still queued when the stream broke", async () => {
   const { master, framework } = await subscribed();
-  master.answer = () => "cut";
+  master.respond = () => "cut";
   const calls = Array.from({ length: CALLS_AT_ONCE_MAX + 1 }, () => framework.reconcile());
   const settled = await Promise.allSettled(calls);
   expect(settled.at(-1)).toMatchObject({ status: "rejected", reason: { code: "not-connected" } });
@@ -263,13 +263,13 @@ test.each([
   "a REVIVE does not overtake the %s before it, and a new subscription waits for neither",
   async (older, call) => {
     const { master, framework } = await subscribed();
-    master.answer = ({ type }) => (type === older ? "silence" : { status: 202 });
+    master.respond = ({ type }) => (type === older ? "silence" : { status: 202 });
     const calls = Promise.allSettled([call(framework), framework.revive()]);
     await framework.reconcile();
     expect(master.ofType(older)).toHaveLength(1);
     expect(master.ofType("REVIVE")).toHaveLength(0);
     const again = new Promise<void>((resolve) => void framework.on("subscribed", () => resolve()));
-    master.cutStream();
+    master.breakStream();
     await again;
     await framework.revive();
     expect(master.ofType("REVIVE")).toHaveLength(1);
@@ -280,8 +280,8 @@ test.each([
 
 test("stop() while no master responds rejects start() and ends the retries", async () => {
   const master = await newMaster();
-  master.refuseWith = { status: 503, text: "No leader elected" };
-  const framework = frameworkOf(master.address);
+  master.rejectWith = { status: 503, text: "No leader elected" };
+  const framework = createFramework(master.address);
   const start = framework.start();
   const failed = expect(start).rejects.toMatchObject({ code: "stopped" });
   await master.until(() => master.calls.length >= 2);
@@ -361,7 +361,7 @@ test("persists the framework id in a file until a teardown", async () => {
 test("repeats a teardown that was lost in a master failover", async () => {
   const { master, framework } = await subscribed();
   let calls = 0;
-  master.answer = ({ type }) => (type === "TEARDOWN" && ++calls === 1 ? "cut" : { status: 202 });
+  master.respond = ({ type }) => (type === "TEARDOWN" && ++calls === 1 ? "cut" : { status: 202 });
   await framework.stop({ teardown: true });
   expect(calls).toBe(2);
   expect(master.subscribedAs).toHaveLength(2);
@@ -371,8 +371,9 @@ test("does not report the framework's removal as an error during its own teardow
   const { master, framework } = await subscribed();
   const errors: Error[] = [];
   framework.on("error", (error) => void errors.push(error));
-  master.answer = ({ type }) => {
-    if (type === "TEARDOWN") master.say({ type: "ERROR", error: { message: "Framework has been removed" } });
+  master.respond = ({ type }) => {
+    if (type === "TEARDOWN")
+      master.sendEvent({ type: "ERROR", error: { message: "Framework has been removed" } });
     return { status: 202 };
   };
   await framework.stop({ teardown: true });

@@ -7,21 +7,21 @@ import {
   runTasks,
   Store,
   type Transport,
-  type TransportAnswer,
   type TransportRequest,
+  type TransportResponse,
 } from "../../../src/frameworks/sdk/index.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
 
 /** An in-memory master that sends nothing on the first subscription, and offers one agent on the next. */
-class MasterInMemory implements Transport {
+class InMemoryMaster implements Transport {
   readonly calls: SchedulerCall[] = [];
   #reader: BodyReader | undefined;
 
-  request({ body = "" }: TransportRequest): Promise<TransportAnswer> {
+  request({ body = "" }: TransportRequest): Promise<TransportResponse> {
     const call = JSON.parse(body) as SchedulerCall;
     this.calls.push(call);
     return Promise.resolve(
-      call.type === "SUBSCRIBE" ? this.#answer(200, (reader) => this.#subscribe(reader)) : this.#take(call),
+      call.type === "SUBSCRIBE" ? this.#response(200, (reader) => this.#subscribe(reader)) : this.#take(call),
     );
   }
 
@@ -33,7 +33,7 @@ class MasterInMemory implements Transport {
     return this.calls.filter((call) => call.type === type).length;
   }
 
-  #answer(status: number, read: TransportAnswer["read"]): TransportAnswer {
+  #response(status: number, read: TransportResponse["read"]): TransportResponse {
     return { status, header: () => "stream", read, close: () => undefined };
   }
 
@@ -43,7 +43,7 @@ class MasterInMemory implements Transport {
     this.#say({ type: "SUBSCRIBED", subscribed });
   }
 
-  #take(call: SchedulerCall): TransportAnswer {
+  #take(call: SchedulerCall): TransportResponse {
     const [launch] = call.accept?.operations ?? [];
     const [task] = launch?.launch?.task_infos ?? [];
     if (call.type === "REVIVE" && this.count("SUBSCRIBE") > 1) this.#offer();
@@ -51,7 +51,7 @@ class MasterInMemory implements Transport {
       const status = { task_id: task.task_id, state: "TASK_FINISHED" } as const;
       this.#say({ type: "UPDATE", update: { status } });
     }
-    return this.#answer(202, (reader) => reader.onEnd(undefined));
+    return this.#response(202, (reader) => reader.onEnd(undefined));
   }
 
   #offer(): void {
@@ -75,7 +75,7 @@ class MasterInMemory implements Transport {
 
 test("a scheduler uses the injected clock and transport", async () => {
   const clock = new VirtualClock();
-  const master = new MasterInMemory();
+  const master = new InMemoryMaster();
   const platform = { clock, random: { uint32: () => 0 }, connect: () => master };
   const framework = new Framework({ masters: "nowhere:1", name: "virtual", platform });
   await framework.start();
@@ -94,14 +94,14 @@ test("a scheduler uses the injected clock and transport", async () => {
 
 test("a store retries when the master stalls in the middle of a response", async () => {
   const clock = new VirtualClock();
-  let asked = 0;
-  const answer = (text: string, isWhole: boolean): TransportAnswer => {
+  let requests = 0;
+  const response = (text: string, isWhole: boolean): TransportResponse => {
     let reader: BodyReader | undefined;
     return {
       status: 200,
       header: () => undefined,
-      read(given) {
-        reader = given;
+      read(bodyReader) {
+        reader = bodyReader;
         reader.onBytes(Buffer.from(text));
         if (isWhole) reader.onEnd(undefined);
       },
@@ -110,12 +110,12 @@ test("a store retries when the master stalls in the middle of a response", async
   };
   const master: Transport = {
     request: async () =>
-      asked++ === 0 ? answer('{"revision":', false) : answer('{"revision":7,"entries":[]}', true),
+      requests++ === 0 ? response('{"revision":', false) : response('{"revision":7,"entries":[]}', true),
     close: () => undefined,
   };
   const platform = { clock, random: { uint32: () => 0 }, connect: () => master };
   const listing = new Store({ masters: "nowhere:1", name: "mine", platform }).list();
   await clock.advance(60_000);
-  expect(asked).toBe(2);
+  expect(requests).toBe(2);
   expect(await listing).toEqual({ revision: 7, entries: [] });
 });

@@ -18,12 +18,12 @@ function offer(id: string, cpus: number): Offer {
 }
 
 const task = (id: string, cpus: number) => ({ request: { id, cpus, mem: 1, command: "true" } });
-const idsOf = (placements: ReturnType<typeof place>) =>
+const placedIds = (placements: ReturnType<typeof place>) =>
   placements.map(({ tasks }) => tasks.map(({ request }) => request.id));
 
 test("places tasks round-robin, each offer taking the first task that fits", () => {
   const waiting = [task("a", 1), task("big", 3), task("b", 1), task("huge", 9), task("c", 1)];
-  expect(idsOf(place(waiting, [offer("x", 2), offer("y", 4)]))).toEqual([
+  expect(placedIds(place(waiting, [offer("x", 2), offer("y", 4)]))).toEqual([
     ["a", "b"],
     ["big", "c"],
   ]);
@@ -33,8 +33,8 @@ test("places tasks round-robin, each offer taking the first task that fits", () 
 test("limits the tasks per call, and leaves the rest of the offer for the remaining tasks", () => {
   const waiting = Array.from({ length: TASKS_PER_ACCEPT_MAX + 5 }, (_, i) => task(`t${i}`, 0.001));
   const [first] = place(waiting, [offer("x", 100)]);
-  expect(first).toMatchObject({ isCut: true });
+  expect(first).toMatchObject({ isTruncated: true });
   expect(first?.tasks).toHaveLength(TASKS_PER_ACCEPT_MAX);
   expect(waiting).toHaveLength(5);
-  expect(place(waiting, [offer("x", 100)])).toMatchObject([{ isCut: false }]);
+  expect(place(waiting, [offer("x", 100)])).toMatchObject([{ isTruncated: false }]);
 });

@@ -1,6 +1,6 @@
 // The SDK's task groups pass the master's validation.
 import { expect, test } from "vitest";
-import { groupOf } from "../../../src/api/convert/groups.ts";
+import { toLaunchGroup } from "../../../src/api/convert/groups.ts";
 import type { Offer } from "../../../src/contract/types.ts";
 import { launchGroup, taskInfo } from "../../../src/frameworks/sdk/index.ts";
 
@@ -18,7 +18,7 @@ test("a pod of two tasks has a valid default executor", () => {
   const context = { operationId: null, role: null, framework: undefined, encoded: null };
   const ids = pods.map(({ launch_group: group }) => {
     if (group === undefined) throw new Error("no group");
-    expect(groupOf(group, context)).toMatchObject({
+    expect(toLaunchGroup(group, context)).toMatchObject({
       invalid: null,
       tasks: [{ taskId: "web" }, { taskId: "log" }],
     });

@@ -16,12 +16,12 @@ const offer: Offer = {
     { name: "ports", type: "RANGES", ranges: { range: [{ begin: 31_000, end: 31_002 }] } },
   ],
 };
-const request = (id: string, more: Partial<TaskRequest>): TaskRequest => ({
+const request = (id: string, overrides: Partial<TaskRequest>): TaskRequest => ({
   id,
   cpus: 1,
   mem: 32,
   command: "true",
-  ...more,
+  ...overrides,
 });
 
 test("uses a requested host port if it is offered, and any free port otherwise", () => {
@@ -49,8 +49,8 @@ test("places only as many tasks as the offer has ports, and gives each its own",
 });
 
 test("defaults to the bridge network with published ports, and to the host network without", () => {
-  const networks = (more: Partial<TaskRequest>) =>
-    taskInfo("t", request("t", more), offer).container?.network_infos;
+  const networks = (overrides: Partial<TaskRequest>) =>
+    taskInfo("t", request("t", overrides), offer).container?.network_infos;
   expect(networks({})).toBeUndefined();
   expect(networks({ image: "web" })).toBeUndefined();
   expect(networks({ network: "none" })).toEqual([{ name: "none" }]);

@@ -7,7 +7,7 @@ import { ScriptedMaster } from "./scripted-master.ts";
 let master: ScriptedMaster;
 let framework: Framework;
 
-async function begin(): Promise<void> {
+async function setUp(): Promise<void> {
   master = await new ScriptedMaster().start();
   framework = new Framework({ masters: [master.address], name: "test" });
   await framework.start();
@@ -26,7 +26,7 @@ let offers = 0;
 
 function offer(cpus: number): void {
   const scalar = (name: string, value: number) => ({ name, type: "SCALAR", scalar: { value } });
-  master.sayText(
+  master.sendRecord(
     JSON.stringify({
       type: "OFFERS",
       offers: {
@@ -44,8 +44,10 @@ function offer(cpus: number): void {
   );
 }
 
-function say(id: string, state: string): void {
-  master.sayText(JSON.stringify({ type: "UPDATE", update: { status: { task_id: { value: id }, state } } }));
+function sendUpdate(id: string, state: string): void {
+  master.sendRecord(
+    JSON.stringify({ type: "UPDATE", update: { status: { task_id: { value: id }, state } } }),
+  );
 }
 
 function launched(call: SchedulerCall): string[] {
@@ -65,14 +67,14 @@ function reconciled(): (string | undefined)[] {
 }
 
 test("launches a small task ahead of a large one that does not fit", async () => {
-  await begin();
+  await setUp();
   const outcome = runTasks(framework, [task("large", 8), task("small", 1)]);
   offer(2);
   await master.until(() => accepts().length === 1);
   offer(8);
   await master.until(() => accepts().length === 2);
   expect(accepts()).toEqual([["small"], ["large"]]);
-  for (const id of ["small", "large"]) say(id, "TASK_FINISHED");
+  for (const id of ["small", "large"]) sendUpdate(id, "TASK_FINISHED");
   expect((await outcome).map(({ taskId, attempts }) => [taskId, attempts])).toEqual([
     ["large", 1],
     ["small", 1],
@@ -80,90 +82,90 @@ test("launches a small task ahead of a large one that does not fit", async () =>
 });
 
 test("retries a failed task under a new id, up to the attempt limit", async () => {
-  await begin();
+  await setUp();
   const outcome = runTasks(framework, [task("t")], { attemptsMax: 2 });
   offer(1);
   await master.until(() => accepts().length === 1);
-  say("t", "TASK_FAILED");
+  sendUpdate("t", "TASK_FAILED");
   await master.until(() => master.ofType("REVIVE").length === 2);
   offer(1);
   await master.until(() => accepts().length === 2);
-  say("t.2", "TASK_FAILED");
+  sendUpdate("t.2", "TASK_FAILED");
   expect(await outcome).toMatchObject([{ taskId: "t.2", attempts: 2, status: { state: "TASK_FAILED" } }]);
 });
 
 test("reconciles a launch whose response was lost instead of repeating it", async () => {
-  await begin();
+  await setUp();
   const outcome = runTasks(framework, [task("t")]);
-  master.answer = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
+  master.respond = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
   offer(1);
   await master.until(() => reconciled().length > 0);
   expect(master.subscribedAs).toHaveLength(2);
   expect(reconciled()[0]).toBe("t");
-  say("t", "TASK_RUNNING");
-  say("t", "TASK_FINISHED");
+  sendUpdate("t", "TASK_RUNNING");
+  sendUpdate("t", "TASK_FINISHED");
   expect(await outcome).toMatchObject([{ taskId: "t", attempts: 1 }]);
   expect(accepts()).toEqual([["t"]]);
 });
 
 test("repeats a lost launch under a new id", async () => {
-  await begin();
+  await setUp();
   const outcome = runTasks(framework, [task("t")]);
-  master.answer = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
+  master.respond = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
   offer(1);
   await master.until(() => reconciled().length > 0);
-  master.answer = () => ({ status: 202 });
-  say("t", "TASK_UNKNOWN");
+  master.respond = () => ({ status: 202 });
+  sendUpdate("t", "TASK_UNKNOWN");
   await master.until(() => master.ofType("REVIVE").length === 2);
   offer(1);
   await master.until(() => accepts().length === 2);
-  say("t.2", "TASK_FINISHED");
+  sendUpdate("t.2", "TASK_FINISHED");
   expect(await outcome).toMatchObject([{ taskId: "t.2", attempts: 1 }]);
 });
 
 test("reconciles every active task after a broken stream until an update arrives", async () => {
-  await begin();
+  await setUp();
   const outcome = runTasks(framework, [task("a"), task("b")]);
   offer(2);
   await master.until(() => accepts().length === 1);
-  master.cutStream();
+  master.breakStream();
   await master.until(() => reconciled().length >= 2);
   expect(new Set(reconciled())).toEqual(new Set(["a", "b"]));
-  say("a", "TASK_FINISHED");
+  sendUpdate("a", "TASK_FINISHED");
   await master.until(() => reconciled().length >= 3);
   expect(reconciled().slice(2)).toEqual(["b"]);
-  say("b", "TASK_FINISHED");
+  sendUpdate("b", "TASK_FINISHED");
   expect(await outcome).toHaveLength(2);
 });
 
 test("repeats a lost REVIVE after the next subscription", async () => {
-  await begin();
-  master.answer = ({ type }) => (type === "REVIVE" ? "cut" : { status: 202 });
+  await setUp();
+  master.respond = ({ type }) => (type === "REVIVE" ? "cut" : { status: 202 });
   const outcome = runTasks(framework, [task("t")]);
   await master.until(() => master.ofType("REVIVE").length === 1);
-  master.answer = () => ({ status: 202 });
+  master.respond = () => ({ status: 202 });
   await master.until(() => master.ofType("REVIVE").length === 2);
   expect(master.subscribedAs).toHaveLength(2);
   offer(1);
   await master.until(() => accepts().length === 1);
-  say("t", "TASK_FINISHED");
+  sendUpdate("t", "TASK_FINISHED");
   expect(await outcome).toHaveLength(1);
 });
 
 test("ignores a second terminal update of a task", async () => {
-  await begin();
+  await setUp();
   let updates = 0;
   const outcome = runTasks(framework, [task("a"), task("b")], { onUpdate: () => void updates++ });
   offer(2);
   await master.until(() => accepts().length === 1);
-  for (const id of ["a", "a", "b"]) say(id, "TASK_FINISHED");
+  for (const id of ["a", "a", "b"]) sendUpdate(id, "TASK_FINISHED");
   await outcome;
   expect(updates).toBe(2);
 });
 
 test("fails the run after repeated rejected launches", async () => {
-  await begin();
-  master.answer = ({ type }) => (type === "ACCEPT" ? { status: 400, text: "bad task" } : { status: 202 });
+  await setUp();
+  master.respond = ({ type }) => (type === "ACCEPT" ? { status: 400, text: "bad task" } : { status: 202 });
   const outcome = expect(runTasks(framework, [task("t")])).rejects.toMatchObject({ message: "bad task" });
   for (let i = 1; i <= 3; i++) {
     offer(1);
@@ -173,7 +175,7 @@ test("fails the run after repeated rejected launches", async () => {
 });
 
 test("a callback that throws fails the run instead of losing its tasks", async () => {
-  await begin();
+  await setUp();
   const run = runTasks(framework, [task("t")], {
     onLaunch: () => {
       throw new Error("no room for notes");
@@ -185,20 +187,20 @@ test("a callback that throws fails the run instead of losing its tasks", async (
 });
 
 test("fails the run when the framework ends", async () => {
-  await begin();
+  await setUp();
   const stopped = expect(runTasks(framework, [task("t")])).rejects.toMatchObject({ code: "stopped" });
   await framework.stop();
   await stopped;
 });
 
 test("resolves at once without tasks, and rejects duplicate ids", async () => {
-  await begin();
+  await setUp();
   expect(await runTasks(framework, [])).toEqual([]);
   await expect(runTasks(framework, [task("t"), task("t")])).rejects.toThrow("same id");
 });
 
 test("does not count launches lost in a failover as attempts, and sends one REVIVE for all", async () => {
-  await begin();
+  await setUp();
   const ids = Array.from({ length: 30 }, (_, i) => `t${i}`);
   const outcome = runTasks(
     framework,
@@ -208,19 +210,19 @@ test("does not count launches lost in a failover as attempts, and sends one REVI
   offer(1);
   await master.until(() => accepts().length === 1);
   const before = master.ofType("REVIVE").length;
-  for (const id of ids) say(id, "TASK_UNKNOWN");
+  for (const id of ids) sendUpdate(id, "TASK_UNKNOWN");
   await master.until(() => master.ofType("REVIVE").length > before);
   offer(1);
   await master.until(() => accepts().length === 2);
   expect(master.ofType("REVIVE")).toHaveLength(before + 1);
-  for (const id of accepts()[1] ?? []) say(id, "TASK_FINISHED");
+  for (const id of accepts()[1] ?? []) sendUpdate(id, "TASK_FINISHED");
   expect((await outcome).map(({ status, attempts }) => [status.state, attempts])).toEqual(
     ids.map(() => ["TASK_FINISHED", 1]),
   );
 });
 
 test("declines offers that fit no task with a long filter, and reports the reason", async () => {
-  await begin();
+  await setUp();
   const told = new Promise<string>((resolve) => {
     void runTasks(framework, [task("big", 64)], {
       onWaiting: ({ id }, reason) => resolve(`${id}: ${reason}`),

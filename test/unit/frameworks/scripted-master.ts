@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import type { SchedulerCall, SchedulerEvent } from "../../../src/contract/types.ts";
 
 /** The response to a call other than SUBSCRIBE: a status, a closed connection, or no response. */
-export type Answer = { readonly status: number; readonly text?: string } | "cut" | "silence";
+export type ScriptedResponse = { readonly status: number; readonly text?: string } | "cut" | "silence";
 
 export class ScriptedMaster {
   readonly calls: SchedulerCall[] = [];
@@ -12,10 +12,10 @@ export class ScriptedMaster {
   readonly subscribedAs: (string | undefined)[] = [];
   /** If set, SUBSCRIBE is redirected or rejected. */
   redirectTo: string | null = null;
-  refuseWith: { readonly status: number; readonly text: string } | null = null;
+  rejectWith: { readonly status: number; readonly text: string } | null = null;
   /** Sent in SUBSCRIBED. Seconds. */
   heartbeatSeconds = 15;
-  answer: (call: SchedulerCall) => Answer = () => ({ status: 202 });
+  respond: (call: SchedulerCall) => ScriptedResponse = () => ({ status: 202 });
   private readonly server: Server;
   private streams: ServerResponse[] = [];
   private waiters: (() => void)[] = [];
@@ -40,15 +40,15 @@ export class ScriptedMaster {
   }
 
   /** Sends an event on the newest stream. */
-  say(event: SchedulerEvent): void {
-    this.sayText(JSON.stringify(event));
+  sendEvent(event: SchedulerEvent): void {
+    this.sendRecord(JSON.stringify(event));
   }
 
-  sayText(text: string): void {
+  sendRecord(text: string): void {
     this.streams.at(-1)?.write(`${Buffer.byteLength(text)}\n${text}`);
   }
 
-  cutStream(): void {
+  breakStream(): void {
     this.streams.at(-1)?.destroy();
   }
 
@@ -67,7 +67,7 @@ export class ScriptedMaster {
     const call = JSON.parse(Buffer.concat(parts).toString("utf8")) as SchedulerCall;
     this.calls.push(call);
     if (call.type === "SUBSCRIBE") this.subscribe(call, response);
-    else this.reply(response, this.answer(call));
+    else this.reply(response, this.respond(call));
     const waiters = this.waiters;
     this.waiters = [];
     for (const wake of waiters) wake();
@@ -78,8 +78,8 @@ export class ScriptedMaster {
       response.writeHead(307, { Location: `//${this.redirectTo}/api/v1/scheduler` }).end();
       return;
     }
-    if (this.refuseWith !== null) {
-      response.writeHead(this.refuseWith.status).end(this.refuseWith.text);
+    if (this.rejectWith !== null) {
+      response.writeHead(this.rejectWith.status).end(this.rejectWith.text);
       return;
     }
     this.subscribedAs.push(call.framework_id?.value);
@@ -88,7 +88,7 @@ export class ScriptedMaster {
       "Mesos-Stream-Id": `s${this.streams.length}`,
     });
     this.streams.push(response);
-    this.say({
+    this.sendEvent({
       type: "SUBSCRIBED",
       subscribed: {
         framework_id: { value: call.framework_id?.value ?? "f-1" },
@@ -97,8 +97,8 @@ export class ScriptedMaster {
     });
   }
 
-  private reply(response: ServerResponse, answer: Answer): void {
-    if (answer === "cut") response.destroy();
-    else if (answer !== "silence") response.writeHead(answer.status).end(answer.text ?? "");
+  private reply(response: ServerResponse, scripted: ScriptedResponse): void {
+    if (scripted === "cut") response.destroy();
+    else if (scripted !== "silence") response.writeHead(scripted.status).end(scripted.text ?? "");
   }
 }

@@ -1,13 +1,13 @@
 import { setImmediate as tick } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { Turns } from "../../../src/frameworks/sdk/turns.ts";
+import { Semaphore } from "../../../src/frameworks/sdk/turns.ts";
 
 test("limits concurrency, serves waiters in order, and releases the permit after a failure", async () => {
-  const turns = new Turns(2);
+  const semaphore = new Semaphore(2);
   const begun: number[] = [];
   const ends: (() => void)[] = [];
   const all = [0, 1, 2, 3, 4].map((number) =>
-    turns.take(async () => {
+    semaphore.run(async () => {
       begun.push(number);
       await new Promise<void>((resolve) => ends.push(resolve));
       if (number === 0) throw new Error("zero");
@@ -32,5 +32,5 @@ test("limits concurrency, serves waiters in order, and releases the permit after
     3,
     4,
   ]);
-  expect(await turns.take(() => Promise.resolve("free again"))).toBe("free again");
+  expect(await semaphore.run(() => Promise.resolve("free again"))).toBe("free again");
 });

@@ -24,9 +24,9 @@ async function started(options: Partial<FrameworkOptions>) {
 }
 
 /** Breaks the stream and returns the next SUBSCRIBE. */
-async function again(master: ScriptedMaster) {
+async function resubscribe(master: ScriptedMaster) {
   const before = master.ofType("SUBSCRIBE").length;
-  master.cutStream();
+  master.breakStream();
   await master.until(() => master.ofType("SUBSCRIBE").length > before);
   return master.ofType("SUBSCRIBE").at(-1)?.subscribe;
 }
@@ -98,7 +98,7 @@ test("keeps suppressed roles suppressed, and revived roles revived, after a resu
   await framework.revive(["b"]);
   expect(master.ofType("SUPPRESS")[0]?.suppress).toEqual({ roles: ["a", "b"] });
   expect(master.ofType("REVIVE")[0]?.revive).toEqual({ roles: ["b"] });
-  expect((await again(master))?.suppressed_roles).toEqual(["a"]);
+  expect((await resubscribe(master))?.suppressed_roles).toEqual(["a"]);
 });
 
 test("keeps updated preferences, and ignores a rejected update", async () => {
@@ -108,9 +108,9 @@ test("keeps updated preferences, and ignores a rejected update", async () => {
   expect(update?.framework_info).toMatchObject({ id: { value: "f-1" }, roles: ["a"] });
   expect(update?.framework_info.offer_filters?.a).toBeDefined();
   expect(update?.offer_constraints?.role_constraints?.a?.groups).toHaveLength(1);
-  master.answer = () => ({ status: 400, text: "not these" });
+  master.respond = () => ({ status: 400, text: "not these" });
   await expect(framework.updatePreferences({ roles: ["b"] })).rejects.toMatchObject({ code: "refused" });
-  const subscribe = await again(master);
+  const subscribe = await resubscribe(master);
   expect(subscribe?.framework_info.roles).toEqual(["a"]);
   expect(subscribe?.offer_constraints?.role_constraints?.a?.groups).toHaveLength(1);
 });
@@ -144,17 +144,17 @@ test("a real master accepts the preferences and filters offers by them", async (
   await framework.start();
   await first;
   expect(offered).toEqual(["h2 a"]);
-  const shown = async (): Promise<Json> =>
+  const frameworkState = async (): Promise<Json> =>
     JSON.parse((await call(port, "/api/v1", { type: "GET_FRAMEWORKS" })).text).get_frameworks.frameworks[0];
-  expect((await shown()).framework_info.offer_filters.a).toBeDefined();
+  expect((await frameworkState()).framework_info.offer_filters.a).toBeDefined();
   const second = next();
   await framework.revive(["b"]);
   master.allocate();
   await second;
   expect(offered).toContain("h1 b");
   await framework.updatePreferences({ offerConstraints: {}, minimumOffers: {}, regionAware: true });
-  expect((await shown()).offer_constraints).toEqual({});
-  expect((await shown()).framework_info.capabilities).toContainEqual({ type: "REGION_AWARE" });
+  expect((await frameworkState()).offer_constraints).toEqual({});
+  expect((await frameworkState()).framework_info.capabilities).toContainEqual({ type: "REGION_AWARE" });
   await framework.stop();
 });
 

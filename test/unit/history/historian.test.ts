@@ -4,26 +4,31 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { replay } from "../../../src/debugger/index.ts";
-import { answer, Follower, Historian, Shelf } from "../../../src/history/index.ts";
+import {
+  HistoryReader,
+  handleHistoryRequest,
+  LogFollower,
+  SegmentCache,
+} from "../../../src/history/index.ts";
 import { compressors } from "../../../src/host/compression.ts";
 import { createNodeDisk } from "../../../src/host/node-disk.ts";
-import { present } from "../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Entry } from "../../../src/state/codec.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { createClusterState, digest } from "../../../src/state/snapshot.ts";
 import { Cluster, taskSpec } from "../state/cluster.ts";
 
-let folder: string;
+let dir: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-history-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-history-"));
 });
 
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 /** A log in which tasks start and finish and an agent is lost. */
-function story(): readonly Entry[] {
+function sampleLog(): readonly Entry[] {
   const cluster = new Cluster();
   const id = cluster.subscribe();
   const agentId = cluster.agent();
@@ -38,67 +43,68 @@ function story(): readonly Entry[] {
   return cluster.entries();
 }
 
-async function historianOf(entries: readonly Entry[], cutEvery: number): Promise<Historian> {
-  const shelf = await Shelf.open(createNodeDisk(folder), compressors());
-  const follower = new Follower(createClusterState(), 0).keep();
+async function createHistoryReader(entries: readonly Entry[], cutEvery: number): Promise<HistoryReader> {
+  const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
+  const follower = new LogFollower(createClusterState(), 0).startCollecting();
   for (const [i, entry] of entries.entries()) {
-    follower.take({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
+    follower.apply({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
     if ((i + 1) % cutEvery !== 0) continue;
-    const { stretch, marks, ...place } = follower.cut();
-    await shelf.add(stretch, place, marks);
+    const { segment, marks, ...place } = follower.cut();
+    await cache.add(segment, place, marks);
   }
-  return new Historian(shelf, [follower]);
+  return new HistoryReader(cache, [follower]);
 }
 
 test.each([1, 4, 1_000])(
   "matches a full replay with segments of %i entries, in any query order",
   async (cutEvery) => {
-    const entries = story();
-    const historian = await historianOf(entries, cutEvery);
+    const entries = sampleLog();
+    const historyReader = await createHistoryReader(entries, cutEvery);
     const indexes = entries.map((_, i) => i + 1);
     for (const index of [...indexes, ...indexes.toReversed(), 3, 9, 4]) {
       const expected = replay(undefined, entries.slice(0, index));
       if (!expected.ok) throw new Error(expected.error.message);
-      const found = await historian.look({ kind: "index", index }, ({ state }) => digest(state));
+      const found = await historyReader.readState({ kind: "index", index }, ({ state }) => digest(state));
       expect(found, `after entry ${index}`).toBe(digest(expected.value));
     }
   },
 );
 
 test("resolves a time to the last entry at or before it, even if the clock was set back", async () => {
-  const entries = story().map((entry, i) => ({
+  const entries = sampleLog().map((entry, i) => ({
     ...entry,
     wall: (i < 10 ? 5_000 + i : 4_000 + i) as Entry["wall"],
   }));
-  const historian = await historianOf(entries, 4);
-  const at = (ms: number) => historian.look({ kind: "wall", ms }, ({ index }) => index);
+  const historyReader = await createHistoryReader(entries, 4);
+  const at = (ms: number) => historyReader.readState({ kind: "wall", ms }, ({ index }) => index);
   expect(await at(4_012)).toBe(13);
   expect(await at(5_003)).toBe(entries.length);
   expect(await at(3_999)).toBeNull();
 });
 
 test("finds entries appended to a segment after it was queried, also once it is cached", async () => {
-  const shelf = await Shelf.open(createNodeDisk(folder), compressors());
-  const follower = new Follower(createClusterState(), 0).keep();
-  const historian = new Historian(shelf, [follower]);
-  const indexAt = (index: number) => historian.look({ kind: "index", index }, (sight) => sight.index);
-  for (const [i, entry] of story().entries()) {
-    follower.take({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
+  const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
+  const follower = new LogFollower(createClusterState(), 0).startCollecting();
+  const historyReader = new HistoryReader(cache, [follower]);
+  const indexAt = (index: number) =>
+    historyReader.readState({ kind: "index", index }, (sight) => sight.index);
+  for (const [i, entry] of sampleLog().entries()) {
+    follower.apply({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
     if (i === 4) expect(await indexAt(3)).toBe(3);
   }
-  const { stretch, marks, ...place } = follower.cut();
-  const shelved = shelf.add(stretch, place, marks);
+  const { segment, marks, ...place } = follower.cut();
+  const cached = cache.add(segment, place, marks);
   expect(await indexAt(9)).toBe(9);
-  await shelved;
+  await cached;
   expect(await indexAt(8)).toBe(8);
-  expect((await historian.stretchWith(8))?.stretch.entries).toHaveLength(follower.index);
+  expect((await historyReader.segmentAt(8))?.segment.entries).toHaveLength(follower.index);
 });
 
 test("reads only the requested part of a long log", async () => {
-  const entries = story();
-  const historian = await historianOf(entries, 2);
-  const read = vi.spyOn(Shelf.prototype, "read");
-  const part = await historian.part({ kind: "index", index: 1 }, 4);
+  const entries = sampleLog();
+  const historyReader = await createHistoryReader(entries, 2);
+  const read = vi.spyOn(SegmentCache.prototype, "read");
+  const part = await historyReader.slice({ kind: "index", index: 1 }, 4);
   const count = read.mock.calls.length;
   read.mockRestore();
   expect(count).toBeLessThan(entries.length / 4);
@@ -112,71 +118,72 @@ test("reads only the requested part of a long log", async () => {
 });
 
 test("reloads cached segments, and skips corrupt ones", async () => {
-  const entries = story();
-  await historianOf(entries, 4);
-  const names = (await readdir(folder)).filter((name) => !name.endsWith(".marks"));
-  await writeFile(join(folder, names[1] ?? ""), "no stretch");
-  const shelf = await Shelf.open(createNodeDisk(folder), compressors());
+  const entries = sampleLog();
+  await createHistoryReader(entries, 4);
+  const names = (await readdir(dir)).filter((name) => !name.endsWith(".marks"));
+  await writeFile(join(dir, names[1] ?? ""), "no stretch");
+  const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
   const state = replay(undefined, entries);
   if (!state.ok) throw new Error(state.error.message);
-  const historian = new Historian(shelf, [new Follower(state.value, entries.length).keep()]);
-  expect(await historian.look({ kind: "index", index: 2 }, ({ index }) => index)).toBe(2);
-  expect(await historian.look({ kind: "index", index: 6 }, ({ index }) => index)).toBeNull();
+  const historyReader = new HistoryReader(cache, [
+    new LogFollower(state.value, entries.length).startCollecting(),
+  ]);
+  expect(await historyReader.readState({ kind: "index", index: 2 }, ({ index }) => index)).toBe(2);
+  expect(await historyReader.readState({ kind: "index", index: 6 }, ({ index }) => index)).toBeNull();
 });
 
 test("removes temporary files and other versions' segments, but not unrelated files", async () => {
-  await writeFile(join(folder, "1-2.stretch.gz.draft"), "half");
-  await writeFile(join(folder, "notes.txt"), "mine");
+  await writeFile(join(dir, "1-2.stretch.gz.draft"), "half");
+  await writeFile(join(dir, "notes.txt"), "mine");
   const ofAnotherVersion = `${"0".repeat(14)}-${"1".repeat(14)}-${"0".repeat(12)}-${"1".repeat(12)}.stretch.zst`;
-  for (const name of [ofAnotherVersion, `${ofAnotherVersion}.marks`])
-    await writeFile(join(folder, name), "old");
-  await Shelf.open(createNodeDisk(folder), compressors());
-  expect(await readdir(folder)).toEqual(["notes.txt"]);
+  for (const name of [ofAnotherVersion, `${ofAnotherVersion}.marks`]) await writeFile(join(dir, name), "old");
+  await SegmentCache.open(createNodeDisk(dir), compressors());
+  expect(await readdir(dir)).toEqual(["notes.txt"]);
 });
 
 test("drops the segments after a gap", async () => {
-  await historianOf(story(), 4);
-  const before = await Shelf.open(createNodeDisk(folder), compressors());
+  await createHistoryReader(sampleLog(), 4);
+  const before = await SegmentCache.open(createNodeDisk(dir), compressors());
   const [, second] = before.list();
-  await before.remove(present(second, "there are several"));
-  const after = await Shelf.open(createNodeDisk(folder), compressors());
+  await before.remove(assertDefined(second, "there are several"));
+  const after = await SegmentCache.open(createNodeDisk(dir), compressors());
   expect(after.list().map(({ first }) => first)).toEqual([1]);
-  expect((await readdir(folder)).filter((name) => !name.endsWith(".marks"))).toHaveLength(1);
+  expect((await readdir(dir)).filter((name) => !name.endsWith(".marks"))).toHaveLength(1);
 });
 
 test("routes requests to views by path", async () => {
-  const historian = await historianOf(story(), 5);
-  const ask = async (path: string, query = {}) =>
-    await answer(
-      historian,
+  const historyReader = await createHistoryReader(sampleLog(), 5);
+  const request = async (path: string, query = {}) =>
+    await handleHistoryRequest(
+      historyReader,
       { path, query },
       {
-        namesTask:
+        matchTaskName:
           (name) =>
           ({ id }) =>
             id === name,
-        whyText: () => [],
-        whyAgentText: () => "",
+        formatWhy: () => [],
+        formatAgentVerdict: () => "",
         inflate: (packed) => packed,
-        rest: async () => undefined,
-        readTime: Date.parse,
+        yieldToEventLoop: async () => undefined,
+        parseTime: Date.parse,
       },
     );
-  expect((await ask("tasks", { search: "T3", limit: "1" })).value).toMatchObject({
+  expect((await request("tasks", { search: "T3", limit: "1" })).value).toMatchObject({
     total: 1,
     rows: [{ id: "t3" }],
   });
   expect(
-    (await ask("tasks", { state: "TASK_FINISHED", sort: "id", desc: "true", limit: "2" })).value,
+    (await request("tasks", { state: "TASK_FINISHED", sort: "id", desc: "true", limit: "2" })).value,
   ).toMatchObject({
     total: 6,
     rows: [{ id: "t5" }, { id: "t4" }],
   });
-  expect((await ask("events", { about: "t2", limit: "1" })).value).toMatchObject({
+  expect((await request("events", { about: "t2", limit: "1" })).value).toMatchObject({
     events: [{ kind: "TaskStatusAcknowledged" }],
   });
   const kinds = async (query: object) => {
-    const { events } = (await ask("events", query)).value as { events: { kind: string }[] };
+    const { events } = (await request("events", query)).value as { events: { kind: string }[] };
     return events.map(({ kind }) => kind);
   };
   expect(await kinds({})).toContain("OffersMade");
@@ -185,11 +192,11 @@ test("routes requests to views by path", async () => {
   expect(heard).not.toContain("OffersMade");
   // The short agent ID from the web UI, pasted with surrounding spaces.
   expect(await kinds({ about: " S0 " })).toContain("AgentUnreachable");
-  expect(await ask("tasks/%/x")).toMatchObject({ status: 400 });
-  expect((await ask("marks")).value).toMatchObject({
+  expect(await request("tasks/%/x")).toMatchObject({ status: 400 });
+  expect((await request("marks")).value).toMatchObject({
     marks: expect.arrayContaining([expect.objectContaining({ kind: "agent" })]),
   });
-  expect(await ask("tasks", { at: "nonsense" })).toMatchObject({ status: 400 });
-  expect(await ask("nothing")).toMatchObject({ status: 404 });
-  expect(await ask("why", { subject: "nobody" })).toMatchObject({ status: 404 });
+  expect(await request("tasks", { at: "nonsense" })).toMatchObject({ status: 400 });
+  expect(await request("nothing")).toMatchObject({ status: 404 });
+  expect(await request("why", { subject: "nobody" })).toMatchObject({ status: 404 });
 });

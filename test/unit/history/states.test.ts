@@ -2,20 +2,20 @@
 // every event kind.
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { contentOf, evolveBy } from "../../../src/debugger/index.ts";
+import { applyEntry, decodeLogEntry } from "../../../src/debugger/index.ts";
 import { decodeAnchor, encodeAnchor } from "../../../src/history/anchor.ts";
 import { copyState } from "../../../src/history/copy-state.ts";
 import { effectiveEntries } from "../../../src/host/log-folder.ts";
 import type { Entry } from "../../../src/state/codec.ts";
 import { createClusterState, digest } from "../../../src/state/snapshot.ts";
 
-const PLACES = 12;
+const SAMPLE_POINTS = 12;
 
 async function recorded(): Promise<readonly Entry[]> {
   const entries: Entry[] = [];
   for await (const record of effectiveEntries(join(import.meta.dirname, "../../histories/v6"))) {
     if (record.kind === "damage") throw new Error(record.why);
-    const content = contentOf(record.entry);
+    const content = decodeLogEntry(record.entry);
     if (content !== null) entries.push(content);
   }
   return entries;
@@ -28,16 +28,16 @@ test.each([
   const entries = await recorded();
   const state = createClusterState();
   let begun = 0;
-  for (let place = 1; place <= PLACES; place++) {
-    const end = Math.floor((entries.length * place) / PLACES);
+  for (let place = 1; place <= SAMPLE_POINTS; place++) {
+    const end = Math.floor((entries.length * place) / SAMPLE_POINTS);
     const before = digest(state);
     const other = again(state);
     expect(digest(other)).toBe(before);
     const untouched = structuredClone(state);
-    for (const entry of entries.slice(begun)) evolveBy(other, entry);
+    for (const entry of entries.slice(begun)) applyEntry(other, entry);
     expect(state, `before entry ${begun}`).toEqual(untouched);
-    for (const entry of entries.slice(begun, end)) evolveBy(state, entry);
+    for (const entry of entries.slice(begun, end)) applyEntry(state, entry);
     begun = end;
-    if (place === PLACES) expect(digest(other)).toBe(digest(state));
+    if (place === SAMPLE_POINTS) expect(digest(other)).toBe(digest(state));
   }
 });

@@ -1,6 +1,6 @@
 // Tests that records survive a round trip through the columnar encoding.
 import { expect, test } from "vitest";
-import { recordsOf, tableOf } from "../../../src/history/table.ts";
+import { decodeTable, encodeTable } from "../../../src/history/table.ts";
 
 test("round-trips records of several shapes, with nested and empty arrays", () => {
   const records = [
@@ -9,8 +9,8 @@ test("round-trips records of several shapes, with nested and empty arrays", () =
     { id: "b", other: true },
     { id: "c", parts: [{ at: 3, why: "w" }], pairs: [["y", 2]], all: [new Map()], note: null },
   ];
-  const table = tableOf(records);
-  expect(recordsOf(table)).toEqual(records);
+  const table = encodeTable(records);
+  expect(decodeTable(table)).toEqual(records);
   const [shape] = table.shapes;
   expect(shape?.columns.map(({ kind }) => kind)).toEqual(["few", "lists", "any", "any", "few"]);
 });

@@ -4,10 +4,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { deflateRawSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { answer, Follower, Historian, NewsDesk, Shelf } from "../../../src/history/index.ts";
-import { listed } from "../../../src/history/views/rows.ts";
+import {
+  ChangeTracker,
+  HistoryReader,
+  handleHistoryRequest,
+  LogFollower,
+  SegmentCache,
+} from "../../../src/history/index.ts";
+import { paginate } from "../../../src/history/views/rows.ts";
 import { compressors } from "../../../src/host/compression.ts";
-import { historyWords } from "../../../src/host/history-words.ts";
+import { historyQueryHelpers } from "../../../src/host/history-words.ts";
 import { createNodeDisk } from "../../../src/host/node-disk.ts";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
@@ -16,32 +22,34 @@ import { createClusterState } from "../../../src/state/snapshot.ts";
 import { Cluster, scalars, taskSpec } from "../state/cluster.ts";
 
 /** Dedicated to the segment cache, which removes files that it does not recognize. */
-let folder: string;
+let dir: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-history-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-history-"));
 });
 
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 /** Follows the log as a master's history reader does. */
-async function followed(cluster: Cluster) {
-  const follower = new Follower(createClusterState(), 0).keep();
-  const news = new NewsDesk(follower);
+async function followCluster(cluster: Cluster) {
+  const follower = new LogFollower(createClusterState(), 0).startCollecting();
+  const tracker = new ChangeTracker(follower);
   // The first entry of a log is internal to Raft.
   const take = (): void => {
     for (const [i, entry] of cluster.entries().entries())
       if (i + 2 > follower.index)
-        follower.take({ index: i + 2, payload: encodeEntry(entry, FORMAT_VERSION) });
+        follower.apply({ index: i + 2, payload: encodeEntry(entry, FORMAT_VERSION) });
   };
   take();
-  const historian = new Historian(await Shelf.open(createNodeDisk(folder), compressors()), [follower]);
-  const ask = async (path: string, query = {}) =>
-    (await answer(historian, { path, query }, historyWords)).value;
-  return { news, ask, take };
+  const historyReader = new HistoryReader(await SegmentCache.open(createNodeDisk(dir), compressors()), [
+    follower,
+  ]);
+  const request = async (path: string, query = {}) =>
+    (await handleHistoryRequest(historyReader, { path, query }, historyQueryHelpers)).value;
+  return { news: tracker, ask: request, take };
 }
 
-function keep(cluster: Cluster, name: string, values: Readonly<Record<string, unknown>>): void {
+function putRecords(cluster: Cluster, name: string, values: Readonly<Record<string, unknown>>): void {
   cluster.do({
     kind: "change-store",
     store: { owner: "", name },
@@ -56,13 +64,13 @@ test("reports a request that is larger than any agent", async () => {
   cluster.agent(scalars({ cpus: 2, mem: 4096 }));
   const minimum = [{ cpus: 1_000_000, mem: 32_000 }];
   const id = cluster.subscribe({ name: "run big", minimums: [{ role: asId("dev"), minimum }] });
-  const { ask } = await followed(cluster);
+  const { ask: request } = await followCluster(cluster);
   const room = { kind: "too-large", name: "cpus", wanted: 1_000, largest: 2 };
-  expect(await ask("waiting")).toMatchObject({
+  expect(await request("waiting")).toMatchObject({
     total: 1,
     rows: [{ name: "big", frameworkId: id, needs: { cpus: 1_000, mem: 32 }, room }],
   });
-  expect(await ask("why", { subject: id, brief: "true" })).toMatchObject([
+  expect(await request("why", { subject: id, brief: "true" })).toMatchObject([
     { needs: { cpus: 1_000 }, room, agents: [{ host: "host:5051", total: { cpus: 2 } }] },
   ]);
 });
@@ -76,11 +84,11 @@ test("distinguishes full agents from free agents that are blocked for another re
     [taskSpec("t", agentId, { cpus: 1.5, resources: scalars({ cpus: 1.5 }) })],
   );
   cluster.do({ kind: "suppress", frameworkId: busy, roles: [asId("dev")] });
-  const { ask } = await followed(cluster);
-  const roomFor = async (needs: string) =>
-    ((await ask("why", { subject: busy, needs, brief: "true" })) as { room: object }[])[0]?.room;
-  expect(await roomFor("cpus:1")).toEqual({ kind: "full", agents: 1 });
-  expect(await roomFor("cpus:0.5")).toEqual({ kind: "free", agents: 1 });
+  const { ask: request } = await followCluster(cluster);
+  const fitFor = async (needs: string) =>
+    ((await request("why", { subject: busy, needs, brief: "true" })) as { room: object }[])[0]?.room;
+  expect(await fitFor("cpus:1")).toEqual({ kind: "full", agents: 1 });
+  expect(await fitFor("cpus:0.5")).toEqual({ kind: "free", agents: 1 });
 });
 
 test("reads services and jobs from their stores, compressed or not", async () => {
@@ -101,7 +109,7 @@ test("reads services and jobs from their stores, compressed or not", async () =>
     step: 0,
     startedAt: 5,
   };
-  keep(cluster, "marathon", {
+  putRecords(cluster, "marathon", {
     "spec//web@v2": { kind: "app", definition },
     "wanted//web": "v2",
     "instance/web.instance-1": {
@@ -111,28 +119,30 @@ test("reads services and jobs from their stores, compressed or not", async () =>
     "deployment/d1": { deflated: deflateRawSync(JSON.stringify(deployment)).toString("base64") },
   });
   const run = { cmd: "true", cpus: 1, mem: 32, instances: 1 };
-  keep(cluster, "jobs", {
+  putRecords(cluster, "jobs", {
     "job/nightly": { id: "nightly", dependencies: [], schedules: [], run },
     "job/report": { id: "report", dependencies: [{ id: "nightly" }, { id: "other" }], schedules: [], run },
     "run/r1": { id: "r1", jobId: "nightly", work: run, createdAt: 1, cause: { kind: "request" } },
   });
-  const { ask } = await followed(cluster);
-  expect(await ask("services")).toMatchObject({
+  const { ask: request } = await followCluster(cluster);
+  expect(await request("services")).toMatchObject({
     rows: [{ id: "/web", state: "waiting", wanted: 2, running: 0 }],
   });
-  expect(await ask("services/%2Fweb")).toMatchObject({
+  expect(await request("services/%2Fweb")).toMatchObject({
     deployments: [{ id: "d1", step: 1, steps: 1 }],
     instances: [{ state: "scheduled", host: null }],
     versions: [{ version: "v2" }],
   });
-  expect(await ask("jobs/nightly")).toMatchObject({
+  expect(await request("jobs/nightly")).toMatchObject({
     state: "waiting",
     history: [{ id: "r1", state: "waiting" }],
   });
-  expect(await ask("jobs/report")).toMatchObject({ when: "after nightly, other" });
-  expect(await ask("waiting")).toMatchObject({ rows: [{ kind: "service", name: "/web" }, { kind: "job" }] });
-  expect(await ask("marks")).toMatchObject({ marks: [{}, { kind: "deployment" }] });
-  expect(await ask("find", { search: "WE" })).toMatchObject({ found: [{ kind: "service", id: "/web" }] });
+  expect(await request("jobs/report")).toMatchObject({ when: "after nightly, other" });
+  expect(await request("waiting")).toMatchObject({
+    rows: [{ kind: "service", name: "/web" }, { kind: "job" }],
+  });
+  expect(await request("marks")).toMatchObject({ marks: [{}, { kind: "deployment" }] });
+  expect(await request("find", { search: "WE" })).toMatchObject({ found: [{ kind: "service", id: "/web" }] });
 });
 
 test("lists the failing instances of a very large service first", async () => {
@@ -141,16 +151,16 @@ test("lists the failing instances of a very large service first", async () => {
   const instance = (id: string, condition: string) => ({
     [`instance/${id}`]: { id, specId: "/web", specVersion: "1", tasks: {}, condition, goal: "Running" },
   });
-  keep(cluster, "marathon", {
+  putRecords(cluster, "marathon", {
     "spec//web@1": { kind: "app", definition: { id: "/web", version: "1", instances: 601, role: "*" } },
     "wanted//web": "1",
     ...Object.assign({}, ...Array.from({ length: 600 }, (_, i) => instance(`i${i}`, "Running"))),
     ...instance("late", "Staging"),
   });
-  const { ask } = await followed(cluster);
-  const shown = (await ask("services/%2Fweb")) as { notShown: number; instances: { id: string }[] };
-  expect([shown.instances[0]?.id, shown.instances.length + shown.notShown]).toEqual(["late", 601]);
-  expect(shown.notShown).toBeGreaterThan(0);
+  const { ask: request } = await followCluster(cluster);
+  const view = (await request("services/%2Fweb")) as { notShown: number; instances: { id: string }[] };
+  expect([view.instances[0]?.id, view.instances.length + view.notShown]).toEqual(["late", 601]);
+  expect(view.notShown).toBeGreaterThan(0);
 });
 
 test("ignores unrelated values in stores named like those of services and jobs", async () => {
@@ -158,9 +168,14 @@ test("ignores unrelated values in stores named like those of services and jobs",
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const put = ["job/a", "run/b", "task/b/0"].map((key) => ({ key, value: "done" }));
   cluster.do({ kind: "change-store", store: { owner: "", name: "jobs" }, expect: [], put, deleted: [] });
-  keep(cluster, "marathon", { "spec//a@1": 1, "wanted//a": "1", "instance/a": null, "deployment/a": {} });
-  const { ask } = await followed(cluster);
-  for (const path of ["waiting", "services", "jobs"]) expect(await ask(path)).toMatchObject({ total: 0 });
+  putRecords(cluster, "marathon", {
+    "spec//a@1": 1,
+    "wanted//a": "1",
+    "instance/a": null,
+    "deployment/a": {},
+  });
+  const { ask: request } = await followCluster(cluster);
+  for (const path of ["waiting", "services", "jobs"]) expect(await request(path)).toMatchObject({ total: 0 });
 });
 
 test("lists roles with their dominant share and quota usage", async () => {
@@ -169,8 +184,8 @@ test("lists roles with their dominant share and quota usage", async () => {
   cluster.subscribe();
   cluster.accept([cluster.offer()], [taskSpec("t", agentId, { resources: scalars({ cpus: 1, mem: 32 }) })]);
   cluster.do({ kind: "update-weights", weights: [{ role: asId("dev"), weightMillis: 2_000 }] });
-  const { ask } = await followed(cluster);
-  expect(await ask("roles")).toMatchObject({
+  const { ask: request } = await followCluster(cluster);
+  expect(await request("roles")).toMatchObject({
     rows: [{ name: "dev", weight: 2, share: 0.25, weightedShare: 0.125, resource: "cpus", cpus: 1 }],
   });
 });
@@ -178,8 +193,8 @@ test("lists roles with their dominant share and quota usage", async () => {
 test("marks a leader change with the name of the previous leader", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
-  const { ask } = await followed(cluster);
-  const { marks } = (await ask("marks")) as { marks: { text: string }[] };
+  const { ask: request } = await followCluster(cluster);
+  const { marks } = (await request("marks")) as { marks: { text: string }[] };
   expect(marks.at(-1)?.text).toContain("m2 was elected leader, replacing m1");
 });
 
@@ -188,14 +203,14 @@ test.each([
   [true, [2, 1, null]],
 ])("sorts null values last (descending: %s)", (isDescending, expected) => {
   const all = [null, 2, 1].map((at) => ({ at }));
-  expect(listed(all, { sort: "at", isDescending }).rows.map(({ at }) => at)).toEqual(expected);
+  expect(paginate(all, { sort: "at", isDescending }).rows.map(({ at }) => at)).toEqual(expected);
 });
 
 test("returns the first rows of a long list in natural order", () => {
   const all = Array.from({ length: 5_000 }, (_, i) => ({ name: `host-${(i * 7) % 5_000}`, group: i % 2 }));
-  const { total, rows } = listed(all, { sort: "name", offset: 9, limit: 3 });
+  const { total, rows } = paginate(all, { sort: "name", offset: 9, limit: 3 });
   expect([total, rows.map(({ name }) => name)]).toEqual([5_000, ["host-9", "host-10", "host-11"]]);
-  const last = listed(all, {
+  const last = paginate(all, {
     sort: "name",
     isDescending: true,
     limit: 1,
@@ -204,7 +219,7 @@ test("returns the first rows of a long list in natural order", () => {
   });
   expect(last).toMatchObject({ total: 2_500, rows: [{ group: 1 }] });
   // The sort is stable.
-  expect(listed(all, { sort: "group", limit: 2 }).rows).toEqual([all[0], all[2]]);
+  expect(paginate(all, { sort: "group", limit: 2 }).rows).toEqual([all[0], all[2]]);
 });
 
 test("filters and sorts tasks by their row fields", async () => {
@@ -213,14 +228,17 @@ test("filters and sorts tasks by their row fields", async () => {
   const id = cluster.subscribe();
   for (const name of ["t-10", "t-9"]) cluster.launch(name);
   cluster.status(id, "t-9", "TASK_RUNNING");
-  const { ask } = await followed(cluster);
-  expect(await ask("tasks", { sort: "id" })).toMatchObject({
+  const { ask: request } = await followCluster(cluster);
+  expect(await request("tasks", { sort: "id" })).toMatchObject({
     total: 2,
     rows: [{ id: "t-9" }, { id: "t-10" }],
   });
-  expect(await ask("tasks", { state: "TASK_RUNNING" })).toMatchObject({ total: 1, rows: [{ id: "t-9" }] });
-  expect(await ask("tasks", { search: "T-1" })).toMatchObject({ total: 1, rows: [{ id: "t-10" }] });
-  expect(await ask("tasks", { toString: "x" })).toMatchObject({ total: 0 });
+  expect(await request("tasks", { state: "TASK_RUNNING" })).toMatchObject({
+    total: 1,
+    rows: [{ id: "t-9" }],
+  });
+  expect(await request("tasks", { search: "T-1" })).toMatchObject({ total: 1, rows: [{ id: "t-10" }] });
+  expect(await request("tasks", { toString: "x" })).toMatchObject({ total: 0 });
 });
 
 test("marks operator actions, but not their effects or file reads", async () => {
@@ -232,8 +250,8 @@ test("marks operator actions, but not their effects or file reads", async () => 
   const ticket = { id: "t", principal: "kim", role: null, hash: "h", onlyAt: agentId };
   cluster.do({ kind: "create-token", token: ticket, lifeMs: 1_000, askedBy: "kim" });
   cluster.do({ kind: "deactivate-agent", agentId, askedBy: "kim" });
-  const { ask } = await followed(cluster);
-  const { marks } = (await ask("marks")) as { marks: { kind: string; text: string }[] };
+  const { ask: request } = await followCluster(cluster);
+  const { marks } = (await request("marks")) as { marks: { kind: string; text: string }[] };
   const orders = marks.filter(({ kind }) => kind === "order");
   expect(orders.map(({ text }) => text.split(" ")[0])).toEqual(["AgentDeactivated"]);
 });
@@ -241,9 +259,9 @@ test("marks operator actions, but not their effects or file reads", async () => 
 test("reports each change once, with the affected parts", async () => {
   const cluster = new Cluster();
   cluster.agent();
-  const { news } = await followed(cluster);
-  expect(news.take(0).touched).toEqual(["cluster", "marks", "agents"]);
-  expect(news.take(0).touched).toEqual([]);
+  const { news: tracker } = await followCluster(cluster);
+  expect(tracker.take(0).touched).toEqual(["cluster", "marks", "agents"]);
+  expect(tracker.take(0).touched).toEqual([]);
 });
 
 test("limits a constantly changing part to one notification per second, without delaying other parts", async () => {
@@ -251,14 +269,14 @@ test("limits a constantly changing part to one notification per second, without 
   const id = cluster.subscribe();
   cluster.agent();
   cluster.launch("t");
-  const { news, take } = await followed(cluster);
-  news.take(0);
+  const { news: tracker, take } = await followCluster(cluster);
+  tracker.take(0);
   const touchedAt = (ms: number, weightMillis?: number): readonly string[] => {
     cluster.status(id, "t", "TASK_RUNNING");
     if (weightMillis !== undefined)
       cluster.do({ kind: "update-weights", weights: [{ role: asId("dev"), weightMillis }] });
     take();
-    return news.take(ms).touched;
+    return tracker.take(ms).touched;
   };
   expect([touchedAt(100), touchedAt(200), touchedAt(300)]).toEqual([["tasks"], ["tasks"], []]);
   expect(touchedAt(400, 2_000)).toEqual(["roles"]);
@@ -271,14 +289,14 @@ test("counts the resources of tasks as used, but not those of offers", async () 
   const id = cluster.subscribe();
   cluster.accept([cluster.offer()], [taskSpec("t", agentId, { resources: scalars({ cpus: 1, mem: 32 }) })]);
   cluster.offer();
-  const { ask } = await followed(cluster);
-  expect(await ask("overview")).toMatchObject({
+  const { ask: request } = await followCluster(cluster);
+  expect(await request("overview")).toMatchObject({
     total: { cpus: 4 },
     used: { cpus: 1, mem: 32 },
     offered: { cpus: 3 },
   });
-  expect(await ask("agents")).toMatchObject({ rows: [{ cpusUsed: 1, memUsed: 32 }] });
-  expect(await ask(`frameworks/${id}`)).toMatchObject({ cpus: 1, mem: 32, cpusOffered: 3 });
+  expect(await request("agents")).toMatchObject({ rows: [{ cpusUsed: 1, memUsed: 32 }] });
+  expect(await request(`frameworks/${id}`)).toMatchObject({ cpus: 1, mem: 32, cpusOffered: 3 });
 });
 
 test("simulates the log with another weight, and rejects invalid policies", async () => {
@@ -289,13 +307,13 @@ test("simulates the log with another weight, and rejects invalid policies", asyn
   cluster.status(id, "t", "TASK_FINISHED");
   cluster.wait(1_000);
   cluster.allocate();
-  const { ask } = await followed(cluster);
-  expect(await ask("whatif", { weights: "dev:3", quotas: "dev cpus:/1" })).toMatchObject({
+  const { ask: request } = await followCluster(cluster);
+  expect(await request("whatif", { weights: "dev:3", quotas: "dev cpus:/1" })).toMatchObject({
     roles: [{ role: "dev", before: { started: 1 }, after: { started: 1 } }],
   });
-  expect(await ask("whatif", { weights: "dev" })).toContain("role:2");
-  expect(await ask("whatif", { quotas: "dev cpus:3/1" })).toContain("cpus:2/8");
-  expect(await ask("whatif", { weights: "nobody:2" })).toContain("no framework has the role");
+  expect(await request("whatif", { weights: "dev" })).toContain("role:2");
+  expect(await request("whatif", { quotas: "dev cpus:3/1" })).toContain("cpus:2/8");
+  expect(await request("whatif", { weights: "nobody:2" })).toContain("no framework has the role");
 });
 
 const step = (action: string, specId = "/web") => [{ action, specId }];
@@ -347,13 +365,13 @@ test.each([
   const instances = there.map(([specVersion, condition], i) => {
     return [`instance/${i}`, { specId: "/web", specVersion, condition, goal: "Running", tasks: {} }];
   });
-  keep(cluster, "marathon", {
+  putRecords(cluster, "marathon", {
     "spec//web@v2": { kind: "app", definition },
     "wanted//web": "v2",
     "deployment/d1": { id: "d1", steps, step: 0 },
     ...Object.fromEntries(instances),
   });
-  const { ask } = await followed(cluster);
-  expect(await ask("services")).toMatchObject({ rows: [{ waiting, runs: "httpd -f" }] });
-  expect(await ask("waiting")).toMatchObject({ total: Math.min(1, waiting) });
+  const { ask: request } = await followCluster(cluster);
+  expect(await request("services")).toMatchObject({ rows: [{ waiting, runs: "httpd -f" }] });
+  expect(await request("waiting")).toMatchObject({ total: Math.min(1, waiting) });
 });

@@ -5,29 +5,29 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { openAgentAccess } from "../../../src/host/agent-access.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 
 test("an executor token is valid after an agent restart, and not on other agents", async () => {
-  const folders = await Promise.all([0, 1].map(() => mkdtemp(join(tmpdir(), "tepui-token-key-"))));
+  const dirs = await Promise.all([0, 1].map(() => mkdtemp(join(tmpdir(), "tepui-token-key-"))));
   onTestFinished(async () => {
-    for (const folder of folders) await rm(folder, { recursive: true });
+    for (const dir of dirs) await rm(dir, { recursive: true });
   });
   const asks = { readonly: true, readwrite: true, executor: true };
   const masters = { addresses: [], leader: () => null, agentId: () => null, trust: () => null };
-  const open = (folder = "") => openAgentAccess({ paths: {}, asks }, masters, folder, silentTracer);
+  const open = (dir = "") => openAgentAccess({ paths: {}, asks }, masters, dir, silentLogger);
   const container = { frameworkId: "f", executorId: "e", containerId: "c" };
-  const token = await (await open(folders[0])).tokenOf(container as never);
+  const token = await (await open(dirs[0])).tokenOf(container as never);
 
-  const shown = { kind: "bearer", token } as const;
-  const again = await (await open(folders[0])).access?.admit(shown, true);
-  expect(again).toMatchObject({ isAdmitted: true, caller: { executor: container } });
+  const presented = { kind: "bearer", token } as const;
+  const again = await (await open(dirs[0])).access?.admit(presented, true);
+  expect(again).toMatchObject({ isAccepted: true, principal: { executor: container } });
   // It falls back to the masters, and none are configured.
-  await expect((await open(folders[1])).access?.admit(shown, true)).rejects.toThrow("no masters");
-  expect((await stat(join(folders[0] ?? "", "executor-token-key"))).mode & 0o077).toBe(0);
+  await expect((await open(dirs[1])).access?.admit(presented, true)).rejects.toThrow("no masters");
+  expect((await stat(join(dirs[0] ?? "", "executor-token-key"))).mode & 0o077).toBe(0);
 });
 
 test("a busy master does not make authentication fail, and the leader is asked first", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-agent-asks-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-agent-asks-"));
   const answers = [
     [429, "Too many calls"],
     [200, '{"name":"kim","role":"viewer"}'],
@@ -39,7 +39,7 @@ test("a busy master does not make authentication fail, and the leader is asked f
   for (const server of servers) await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
   onTestFinished(async () => {
     for (const server of servers) server.close();
-    await rm(folder, { recursive: true });
+    await rm(dir, { recursive: true });
   });
   const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
   const asks = { readonly: true, readwrite: true, executor: true };
@@ -47,13 +47,15 @@ test("a busy master does not make authentication fail, and the leader is asked f
     openAgentAccess(
       { paths: {}, asks },
       { addresses: masters, leader: () => leader, agentId: () => null, trust: () => null },
-      folder,
-      silentTracer,
+      dir,
+      silentLogger,
     );
-  const shown = { kind: "basic", principal: "kim", secret: "kim" } as const;
-  expect(await (await open(addresses)).access?.admit(shown, true)).toMatchObject({ caller: { name: "kim" } });
-  await expect((await open(addresses.slice(0, 1))).access?.admit(shown, true)).rejects.toThrow("429");
+  const presented = { kind: "basic", principal: "kim", secret: "kim" } as const;
+  expect(await (await open(addresses)).access?.admit(presented, true)).toMatchObject({
+    principal: { name: "kim" },
+  });
+  await expect((await open(addresses.slice(0, 1))).access?.admit(presented, true)).rejects.toThrow("429");
   const [, leader = "", follower = ""] = addresses;
-  const found = await (await open([follower, leader], leader)).access?.admit(shown, true);
-  expect(found).toMatchObject({ caller: { name: "kim" } });
+  const found = await (await open([follower, leader], leader)).access?.admit(presented, true);
+  expect(found).toMatchObject({ principal: { name: "kim" } });
 });

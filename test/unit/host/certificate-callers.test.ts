@@ -1,16 +1,16 @@
 // The principal of a client certificate.
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { shownBy } from "../../../src/contract/shown-proof.ts";
-import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { requestCredential } from "../../../src/contract/shown-proof.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
 
 test("uses the common name as the principal, even if it contains a comma", async () => {
-  const authority = await createAuthority("trial", Date.now());
+  const authority = await createCa("trial", Date.now());
   for (const name of ["kim", "Smith, Kim", "a+b", "kim\nOU=admin"]) {
-    const { cert } = await issue(authority, { name, role: "viewer", hosts: [] }, Date.now());
+    const { cert } = await issueCertificate(authority, { name, role: "viewer", hosts: [] }, Date.now());
     const certificate = new X509Certificate(cert);
     const socket = { encrypted: true, authorized: true, getPeerX509Certificate: () => certificate };
-    const shown = shownBy({ headers: {}, socket } as never);
+    const shown = requestCredential({ headers: {}, socket } as never);
     expect(shown).toMatchObject({ kind: "certificate", name, role: "viewer" });
   }
 });

@@ -5,22 +5,22 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { copyTree } from "../../../src/host/copy-tree.ts";
 
-let folder = "";
+let dir = "";
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-copy-"));
-  await mkdir(join(folder, "log/archive"), { recursive: true });
-  for (const name of ["1.log", "1.snap", "archive/2.zst"]) await writeFile(join(folder, "log", name), name);
+  dir = await mkdtemp(join(tmpdir(), "tepui-copy-"));
+  await mkdir(join(dir, "log/archive"), { recursive: true });
+  for (const name of ["1.log", "1.snap", "archive/2.zst"]) await writeFile(join(dir, "log", name), name);
 });
 
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 async function inodes(name: string): Promise<readonly number[]> {
-  return Promise.all(["log", "copy"].map(async (root) => (await stat(join(folder, root, name))).ino));
+  return Promise.all(["log", "copy"].map(async (root) => (await stat(join(dir, root, name))).ino));
 }
 
 it("links immutable files and copies mutable ones", async () => {
-  await copyTree(join(folder, "log"), join(folder, "copy"));
+  await copyTree(join(dir, "log"), join(dir, "copy"));
   for (const name of ["1.snap", "archive/2.zst"]) {
     const [from, to] = await inodes(name);
     expect(to).toBe(from);
@@ -32,8 +32,8 @@ it("links immutable files and copies mutable ones", async () => {
 it("copies files across devices or if hard links are unsupported", async () => {
   for (const code of ["EXDEV", "EPERM", "EMLINK"]) {
     const refuses: typeof link = () => Promise.reject(Object.assign(new Error(code), { code }));
-    const to = join(folder, `copy-${code}`);
-    await copyTree(join(folder, "log"), to, refuses);
+    const to = join(dir, `copy-${code}`);
+    await copyTree(join(dir, "log"), to, refuses);
     for (const name of ["1.log", "1.snap", "archive/2.zst"]) {
       expect(await readFile(join(to, name), "utf8")).toBe(name);
     }
@@ -42,5 +42,5 @@ it("copies files across devices or if hard links are unsupported", async () => {
 
 it("fails on any other link error", async () => {
   const refuses: typeof link = () => Promise.reject(Object.assign(new Error("full"), { code: "ENOSPC" }));
-  await expect(copyTree(join(folder, "log"), join(folder, "copy"), refuses)).rejects.toThrow("full");
+  await expect(copyTree(join(dir, "log"), join(dir, "copy"), refuses)).rejects.toThrow("full");
 });

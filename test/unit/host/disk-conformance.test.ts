@@ -15,16 +15,16 @@ interface Subject {
   readonly run: <Value>(promise: Promise<Value>) => Promise<Value>;
 }
 
-const folders: string[] = [];
+const dirs: string[] = [];
 
 afterEach(async () => {
-  for (const folder of folders.splice(0)) await rm(folder, { recursive: true });
+  for (const dir of dirs.splice(0)) await rm(dir, { recursive: true });
 });
 
 async function realDisk(): Promise<Subject> {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-disk-"));
-  folders.push(folder);
-  return { disk: createNodeDisk(folder), run: (promise) => promise };
+  const dir = await mkdtemp(join(tmpdir(), "tepui-disk-"));
+  dirs.push(dir);
+  return { disk: createNodeDisk(dir), run: (promise) => promise };
 }
 
 async function virtualDisk(): Promise<Subject> {

@@ -1,6 +1,6 @@
 // The --domain of masters and agents.
 import { describe, expect, it } from "vitest";
-import { domainInfo, readDomain } from "../../../src/host/domain.ts";
+import { domainInfo, parseDomain } from "../../../src/host/domain.ts";
 
 const DOMAIN = { region: "eu", zone: "eu-1" };
 const JSON_TEXT = JSON.stringify(domainInfo(DOMAIN));
@@ -8,7 +8,7 @@ describe("--domain", () => {
   it("accepts Mesos' JSON format and the shorthand from its documentation", () => {
     const short = '{"fault_domain": {"region": "eu", "zone": "eu-1"}}';
     for (const text of [JSON_TEXT, short]) {
-      expect(readDomain(text), text).toEqual(DOMAIN);
+      expect(parseDomain(text), text).toEqual(DOMAIN);
     }
   });
 
@@ -19,6 +19,6 @@ describe("--domain", () => {
     ['{"fault_domain":{"region":{"name":""},"zone":{"name":"z"}}}', "the region must be a name"],
     [`{"fault_domain":{"region":"${"x".repeat(257)}","zone":"z"}}`, "1 to 256 characters"],
   ])("rejects %s with a helpful error", (text, words) => {
-    expect(() => readDomain(text)).toThrow(words);
+    expect(() => parseDomain(text)).toThrow(words);
   });
 });

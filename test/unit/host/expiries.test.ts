@@ -3,9 +3,9 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { expiriesOfCallers } from "../../../src/api/expiries.ts";
+import { credentialExpiries } from "../../../src/api/expiries.ts";
 import { certificateFiles, watchExpiries } from "../../../src/host/expiries.ts";
-import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
 import { asWallMillis } from "../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { Cluster } from "../state/cluster.ts";
@@ -14,16 +14,16 @@ const DAY_MS = 86_400_000;
 const SILENT = { debug: () => undefined, info: () => undefined, error: () => undefined };
 
 test("logs only the certificate files that expire soon", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-expiries-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const authority = await createAuthority("trial", Date.now());
-  const old = await issue(authority, { name: "m1", hosts: [] }, Date.now() - 345 * DAY_MS);
-  const [cert, ca] = [join(folder, "tls.pem"), join(folder, "ca.pem")];
+  const dir = await mkdtemp(join(tmpdir(), "tepui-expiries-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const authority = await createCa("trial", Date.now());
+  const old = await issueCertificate(authority, { name: "m1", hosts: [] }, Date.now() - 345 * DAY_MS);
+  const [cert, ca] = [join(dir, "tls.pem"), join(dir, "ca.pem")];
   await writeFile(cert, old.cert);
   await writeFile(ca, authority.cert);
   const warned: unknown[] = [];
-  const tracer = { ...SILENT, warn: (event: string, facts?: object) => void warned.push([event, facts]) };
-  const watch = await watchExpiries(certificateFiles({ cert, ca }, "tls"), () => [], tracer);
+  const logger = { ...SILENT, warn: (event: string, facts?: object) => void warned.push([event, facts]) };
+  const watch = await watchExpiries(certificateFiles({ cert, ca }, "tls"), () => [], logger);
   watch.stop();
   expect(warned).toMatchObject([["expires soon", { what: "--tls-cert", name: cert }]]);
   expect(watch.soon()).toMatchObject([{ what: "--tls-cert" }]);
@@ -51,7 +51,7 @@ test("reports long-lived tokens and each principal's newest certificate", () => 
   token("login", 20);
   // Some CAs issue one-day certificates, which their holders renew in time.
   certificate("short", "agent:short", 1);
-  const found = expiriesOfCallers(cluster.state, cluster.now, cluster.now);
+  const found = credentialExpiries(cluster.state, cluster.now, cluster.now);
   expect(found.map(({ what, name }) => `${what} ${name}`)).toEqual([
     "token ci (lasting)",
     "certificate agent:lone",

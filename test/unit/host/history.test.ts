@@ -3,30 +3,30 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { historyReader } from "../../../src/host/history.ts";
+import { createReadReplica } from "../../../src/host/history.ts";
 import { nodeClock } from "../../../src/host/node-clock.ts";
 import { asIndex } from "../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { eventually } from "../../support/cluster.ts";
 import { LocalMaster } from "../api/support/local-master.ts";
 
 const ADVERTISED = { id: "m", host: "127.0.0.1", port: 5050, version: "0" };
-const ASKED = {
-  question: { kind: "state" },
+const REQUEST = {
+  query: { kind: "state" },
   asOf: asIndex(0),
-  own: { advertised: ADVERTISED, startedAt: 0, flags: {} },
-  eyes: null,
+  self: { advertised: ADVERTISED, startedAt: 0, flags: {} },
+  filter: null,
   leader: null,
-  isPacked: false,
+  wantsCompressed: false,
 } as const;
 
 test("falls back to the main thread if there is no log to read", async () => {
   const dataDirectory = await mkdtemp(join(tmpdir(), "tepui-reader-"));
-  const faults: string[] = [];
-  const tracer = { ...silentTracer, error: (event: string) => void faults.push(event) };
+  const errors: string[] = [];
+  const logger = { ...silentLogger, error: (event: string) => void errors.push(event) };
   const logging = { level: "silent", name: "test", pretty: false } as const;
-  const reader = historyReader({ dataDirectory, logging }, new LocalMaster(nodeClock), tracer);
-  expect(await reader.list(ASKED)).toBeNull();
+  const reader = createReadReplica({ dataDirectory, logging }, new LocalMaster(nodeClock), logger);
+  expect(await reader.list(REQUEST)).toBeNull();
   let isTold = false;
   reader.follow(
     () => undefined,
@@ -34,10 +34,10 @@ test("falls back to the main thread if there is no log to read", async () => {
       isTold = true;
     },
   );
-  await eventually("the thread to end", () => faults.length > 0);
+  await eventually("the thread to end", () => errors.length > 0);
   expect(isTold).toBe(true);
-  expect(faults).toEqual(["read-replica.exited"]);
-  expect(await reader.list(ASKED)).toBeNull();
+  expect(errors).toEqual(["read-replica.exited"]);
+  expect(await reader.list(REQUEST)).toBeNull();
   await reader.stop();
   await rm(dataDirectory, { recursive: true });
 });

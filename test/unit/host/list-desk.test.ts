@@ -1,16 +1,16 @@
 // Identical queued requests share one response, which is always built after they arrived.
 import { gunzipSync } from "node:zlib";
 import { expect, test, vi } from "vitest";
-import { TakingOver } from "../../../src/api/answers/handed-over.ts";
-import { PAGES_KEPT_MS } from "../../../src/api/limits.ts";
-import type { AskedList } from "../../../src/api/types.ts";
-import type { Pieces } from "../../../src/contract/composed.ts";
-import { gzipOf, packedPiece } from "../../../src/contract/packed-pieces.ts";
-import { Follower } from "../../../src/history/index.ts";
+import { PageReceiver } from "../../../src/api/answers/handed-over.ts";
+import { PAGE_CACHE_TTL_MS } from "../../../src/api/limits.ts";
+import type { ListRequest } from "../../../src/api/types.ts";
+import type { Chunks } from "../../../src/contract/composed.ts";
+import { assembleGzip, deflateChunk } from "../../../src/contract/packed-pieces.ts";
+import { LogFollower } from "../../../src/history/index.ts";
 import type { FromThread } from "../../../src/host/history.ts";
-import { ListDesk } from "../../../src/host/list-desk.ts";
+import { ListHandler } from "../../../src/host/list-desk.ts";
 import { asIndex } from "../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
@@ -23,25 +23,25 @@ const OWN = {
   flags: {},
 };
 
-function asking(kind: "state" | "summary", eyes: AskedList["eyes"] = null): AskedList {
-  return { question: { kind }, asOf: asIndex(0), own: OWN, eyes, leader: null, isPacked: false };
+function listRequest(kind: "state" | "summary", eyes: ListRequest["filter"] = null): ListRequest {
+  return { query: { kind }, asOf: asIndex(0), self: OWN, filter: eyes, leader: null, wantsCompressed: false };
 }
 
 test("identical requests share a response, and a restricted principal gets a separate one", async () => {
-  const follower = new Follower(createClusterState(), 0);
-  const told: (readonly [ids: string, frameworks: number])[] = [];
-  const taking = new TakingOver();
+  const follower = new LogFollower(createClusterState(), 0);
+  const posted: (readonly [ids: string, frameworks: number])[] = [];
+  const taking = new PageReceiver();
   const take = (message: FromThread): void => {
     if (message.kind !== "list" || message.answer === null) return;
     const text = Buffer.concat(taking.unpack(message.series, message.answer)).toString();
-    told.push([message.ids.join(), JSON.parse(text).frameworks.length]);
+    posted.push([message.ids.join(), JSON.parse(text).frameworks.length]);
   };
-  const desk = new ListDesk(follower, OWN, take, silentTracer);
-  for (const id of [1, 2]) desk.ask(id, asking("state"));
-  desk.ask(3, asking("summary"));
-  desk.ask(4, asking("state", { caller: { name: "web", role: "framework" }, acls: null }));
-  await eventually("the first answers", () => told.length === 3);
-  expect(told.toSorted()).toEqual([
+  const handler = new ListHandler(follower, OWN, take, silentLogger);
+  for (const id of [1, 2]) handler.ask(id, listRequest("state"));
+  handler.ask(3, listRequest("summary"));
+  handler.ask(4, listRequest("state", { principal: { name: "web", role: "framework" }, acls: null }));
+  await eventually("the first answers", () => posted.length === 3);
+  expect(posted.toSorted()).toEqual([
     ["1,2", 0],
     ["3", 0],
     ["4", 0],
@@ -50,11 +50,11 @@ test("identical requests share a response, and a restricted principal gets a sep
   const cluster = new Cluster();
   cluster.subscribe();
   for (const [i, entry] of cluster.entries().entries())
-    follower.take({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
-  desk.ask(5, asking("state"));
-  desk.ask(6, asking("state", { caller: { name: "web", role: "framework" }, acls: null }));
-  await eventually("the next answers", () => told.length === 5);
-  expect(told.slice(3).toSorted()).toEqual([
+    follower.apply({ index: i + 1, payload: encodeEntry(entry, FORMAT_VERSION) });
+  handler.ask(5, listRequest("state"));
+  handler.ask(6, listRequest("state", { principal: { name: "web", role: "framework" }, acls: null }));
+  await eventually("the next answers", () => posted.length === 5);
+  expect(posted.slice(3).toSorted()).toEqual([
     ["5", 1],
     ["6", 0],
   ]);
@@ -62,41 +62,41 @@ test("identical requests share a response, and a restricted principal gets a sep
 
 test("compresses responses on the replica, once per state", async () => {
   const flags = Object.fromEntries(Array.from({ length: 1_000 }, (_, i) => [`flag_${i}`, "some value"]));
-  const follower = new Follower(createClusterState(), 0);
-  const taking = new TakingOver();
-  const told: { readonly sent: number; readonly pieces: Pieces }[] = [];
+  const follower = new LogFollower(createClusterState(), 0);
+  const taking = new PageReceiver();
+  const posted: { readonly sent: number; readonly pieces: Chunks }[] = [];
   const take = (message: FromThread): void => {
     if (message.kind !== "list" || message.answer === null) return;
-    const { pages, packed } = message.answer;
-    told.push({ sent: pages.size + packed.size, pieces: taking.unpack(message.series, message.answer) });
+    const { pages, compressed: packed } = message.answer;
+    posted.push({ sent: pages.size + packed.size, pieces: taking.unpack(message.series, message.answer) });
   };
-  const desk = new ListDesk(follower, { ...OWN, flags }, take, silentTracer);
+  const handler = new ListHandler(follower, { ...OWN, flags }, take, silentLogger);
   for (const id of [1, 2]) {
-    desk.ask(id, { ...asking("state"), isPacked: true });
-    await eventually("the answer", () => told.length === id);
+    handler.ask(id, { ...listRequest("state"), wantsCompressed: true });
+    await eventually("the answer", () => posted.length === id);
   }
-  expect(told.map(({ sent }) => sent)).toEqual([2, 0]);
-  for (const { pieces } of told) {
-    const parts = pieces.map((piece) => taking.packed(piece) ?? packedPiece(piece));
-    expect(pieces.some((piece) => taking.packed(piece) !== undefined)).toBe(true);
-    expect(gunzipSync(Buffer.concat(gzipOf(parts)))).toEqual(Buffer.concat(pieces));
+  expect(posted.map(({ sent }) => sent)).toEqual([2, 0]);
+  for (const { pieces } of posted) {
+    const parts = pieces.map((piece) => taking.compressed(piece) ?? deflateChunk(piece));
+    expect(pieces.some((piece) => taking.compressed(piece) !== undefined)).toBe(true);
+    expect(gunzipSync(Buffer.concat(assembleGzip(parts)))).toEqual(Buffer.concat(pieces));
   }
 });
 
 test("expires cached responses that only restricted principals requested", async () => {
   vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
   try {
-    const told: FromThread[] = [];
-    const desk = new ListDesk(
-      new Follower(createClusterState(), 0),
+    const posted: FromThread[] = [];
+    const handler = new ListHandler(
+      new LogFollower(createClusterState(), 0),
       OWN,
-      (message) => told.push(message),
-      silentTracer,
+      (message) => posted.push(message),
+      silentLogger,
     );
-    desk.ask(1, asking("state", { caller: { name: "kim" }, acls: null }));
-    while (told.length === 0) await vi.advanceTimersByTimeAsync(1);
-    await vi.advanceTimersByTimeAsync(PAGES_KEPT_MS);
-    expect(told.map(({ kind }) => kind)).toEqual(["list", "forget"]);
+    handler.ask(1, listRequest("state", { principal: { name: "kim" }, acls: null }));
+    while (posted.length === 0) await vi.advanceTimersByTimeAsync(1);
+    await vi.advanceTimersByTimeAsync(PAGE_CACHE_TTL_MS);
+    expect(posted.map(({ kind }) => kind)).toEqual(["list", "forget"]);
   } finally {
     vi.useRealTimers();
   }

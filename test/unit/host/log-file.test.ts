@@ -6,19 +6,19 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { EXIT, exitCodeOf, Interrupted } from "../../../src/host/exit-codes.ts";
 import { exportLog, importLog } from "../../../src/host/log-file.ts";
 
-let folder = "";
+let dir = "";
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-export-"));
-  await cp(join(import.meta.dirname, "../../histories/v3"), join(folder, "data"), { recursive: true });
+  dir = await mkdtemp(join(tmpdir(), "tepui-export-"));
+  await cp(join(import.meta.dirname, "../../histories/v3"), join(dir, "data"), { recursive: true });
 });
 
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 it("an export can be imported and leaves no temporary files", async () => {
-  const exported = await exportLog(join(folder, "data"), join(folder, "out"));
-  expect((await readdir(folder)).sort()).toEqual(["data", "out"]);
-  expect(await importLog(join(folder, "out"), join(folder, "new"))).toEqual(exported);
+  const exported = await exportLog(join(dir, "data"), join(dir, "out"));
+  expect((await readdir(dir)).sort()).toEqual(["data", "out"]);
+  expect(await importLog(join(dir, "out"), join(dir, "new"))).toEqual(exported);
 });
 
 it("an aborted export leaves no file", async () => {
@@ -31,24 +31,22 @@ it("an aborted export leaves no file", async () => {
         if (left === 0) throw new Interrupted();
       },
     });
-    const exporting = exportLog(join(folder, "data"), join(folder, "out"), signal);
+    const exporting = exportLog(join(dir, "data"), join(dir, "out"), signal);
     await expect(exporting).rejects.toBeInstanceOf(Interrupted);
-    expect(await readdir(folder)).toEqual(["data"]);
+    expect(await readdir(dir)).toEqual(["data"]);
   }
   expect(exitCodeOf(new Interrupted())).toBe(EXIT.interrupted);
 });
 
 it("a failed export leaves no file, and an existing file is never overwritten", async () => {
-  await writeFile(join(folder, "out"), "mine");
-  await expect(exportLog(join(folder, "data"), join(folder, "out"))).rejects.toThrow("already exists");
-  expect((await readdir(folder)).sort()).toEqual(["data", "out"]);
+  await writeFile(join(dir, "out"), "mine");
+  await expect(exportLog(join(dir, "data"), join(dir, "out"))).rejects.toThrow("already exists");
+  expect((await readdir(dir)).sort()).toEqual(["data", "out"]);
 });
 
 it("an aborted import leaves nothing behind", async () => {
-  await exportLog(join(folder, "data"), join(folder, "out"));
+  await exportLog(join(dir, "data"), join(dir, "out"));
   const signal = AbortSignal.abort(new Interrupted());
-  await expect(importLog(join(folder, "out"), join(folder, "new"), signal)).rejects.toBeInstanceOf(
-    Interrupted,
-  );
-  expect(await readdir(join(folder, "new"))).toEqual([]);
+  await expect(importLog(join(dir, "out"), join(dir, "new"), signal)).rejects.toBeInstanceOf(Interrupted);
+  expect(await readdir(join(dir, "new"))).toEqual([]);
 });

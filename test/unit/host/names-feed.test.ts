@@ -1,11 +1,11 @@
 // The feed from a master's state to the DNS zone.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { textOf } from "../../../src/frameworks/services/keeper/entries.ts";
-import { startNamesFeed } from "../../../src/host/names-feed.ts";
-import { ServicesHealth } from "../../../src/host/names-health.ts";
+import { encodeValue } from "../../../src/frameworks/services/keeper/entries.ts";
+import { startDnsFeed } from "../../../src/host/names-feed.ts";
+import { HealthFeed } from "../../../src/host/names-health.ts";
 import type { Master } from "../../../src/master/types.ts";
-import { Names } from "../../../src/names/names.ts";
+import { ClusterZone } from "../../../src/names/names.ts";
 import type { Event } from "../../../src/state/events.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 
@@ -51,8 +51,8 @@ test("the zone follows state changes and state replacement", async () => {
     },
   );
   const tell = (event: object): void => before(event as Event);
-  const names = new Names({ ipSources: ["host"], lookup: async () => [] });
-  const feed = startNamesFeed(master, async (changes) => {
+  const names = new ClusterZone({ ipSources: ["host"], lookup: async () => [] });
+  const feed = startDnsFeed(master, async (changes) => {
     for (const change of changes) names.apply(change);
   });
   const count = (name: string) => names.find(name).records.length;
@@ -67,13 +67,13 @@ test("the zone follows state changes and state replacement", async () => {
   // In the services framework's store format.
   const store = { owner: "", name: "marathon" };
   const spec = { kind: "app", definition: { healthChecks: [{ protocol: "HTTP" }] } };
-  const checked = textOf({ kind: "spec", id: "/api", version: "1", value: spec as never });
+  const checked = encodeValue({ kind: "spec", id: "/api", version: "1", value: spec as never });
   state.stores.all.set("/marathon", { ...store, entries: new Map([["spec//api@1", { value: checked }]]) });
   const judge = (isHealthy?: boolean): void => {
     const health = isHealthy === undefined ? {} : { health: { isHealthy, consecutiveFailures: 1 } };
     const tasks = { _app: { id: "api", hostPorts: [], ipAddresses: [], ...health } };
     const value = { id: "i", specId: "/api", specVersion: "1", condition: "Running", tasks } as never;
-    const put = [{ key: "instance/i", value: textOf({ kind: "instance", id: "i", value }) }];
+    const put = [{ key: "instance/i", value: encodeValue({ kind: "instance", id: "i", value }) }];
     tell({ kind: "StoreChanged", store, put, deleted: [] });
   };
   judge(false);
@@ -97,7 +97,7 @@ test("yields to the event loop while it scans a store without unhealthy instance
     for (; read < count; read++) yield { key: `instance/${read}`, value: '{"isHealthy":true}' };
   }
   state.stores.all.set("/marathon", { owner: "", name: "marathon", entries: { values: healthy } });
-  const feed = startNamesFeed(
+  const feed = startDnsFeed(
     masterOf(
       () => state,
       () => undefined,
@@ -119,16 +119,18 @@ test("instance health follows its store when the store is adopted or removed", (
   };
   const all = new Map([["/marathon", store]]);
   const state = { stores: { all } } as unknown as ClusterState;
-  const health = new ServicesHealth();
-  expect([...health.whole(state)]).toMatchObject([{ owner: "", instance: value }]);
+  const health = new HealthFeed();
+  expect([...health.fullSync(state)]).toMatchObject([{ owner: "", instance: value }]);
   const web = { owner: "web", name: "marathon" };
-  expect(health.take({ kind: "StoreAdopted", store: web }, state)).toBe(true);
-  expect(health.news()).toMatchObject([
+  expect(health.apply({ kind: "StoreAdopted", store: web }, state)).toBe(true);
+  expect(health.takeChanges()).toMatchObject([
     { owner: "", place: "/marathon/instance/i", instance: null },
     { owner: "web", place: "web/marathon/instance/i", instance: value },
   ]);
   all.delete("/marathon");
   all.set("web/marathon", { ...store, ...web });
-  expect(health.take({ kind: "StoreRemoved", store: web }, state)).toBe(true);
-  expect(health.news()).toMatchObject([{ owner: "web", place: "web/marathon/instance/i", instance: null }]);
+  expect(health.apply({ kind: "StoreRemoved", store: web }, state)).toBe(true);
+  expect(health.takeChanges()).toMatchObject([
+    { owner: "web", place: "web/marathon/instance/i", instance: null },
+  ]);
 });

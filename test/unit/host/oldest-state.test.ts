@@ -9,11 +9,11 @@ const LOG = join(import.meta.dirname, "../../histories/v3");
 
 test("is the start of the log while that is archived, and then the oldest snapshot", async () => {
   expect(await oldestKnownState(LOG)).toBe(0);
-  const folder = await mkdtemp(join(tmpdir(), "tepui-oldest-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  await cp(LOG, folder, { recursive: true });
-  await rm(join(folder, "log", "archive"), { recursive: true });
-  const oldest = await oldestKnownState(folder);
-  expect((await stateBefore(folder, oldest + 1)).frameworks.size).toBeGreaterThan(0);
-  await expect(stateBefore(folder, oldest)).rejects.toThrow("no longer retained");
+  const dir = await mkdtemp(join(tmpdir(), "tepui-oldest-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  await cp(LOG, dir, { recursive: true });
+  await rm(join(dir, "log", "archive"), { recursive: true });
+  const oldest = await oldestKnownState(dir);
+  expect((await stateBefore(dir, oldest + 1)).frameworks.size).toBeGreaterThan(0);
+  await expect(stateBefore(dir, oldest)).rejects.toThrow("no longer retained");
 });

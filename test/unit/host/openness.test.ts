@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { opennessOf } from "../../../src/host/openness.ts";
+import { insecureWarning } from "../../../src/host/openness.ts";
 
 const open = { readonly: false, readwrite: false };
 
@@ -12,7 +12,7 @@ test.each([
   ["::1", open, null],
   ["localhost", open, null],
 ])("a server on %s that requires authentication for %j", (listenHost, asks, words) => {
-  const said = opennessOf({ what: "master", listenHost, asks, closing: "--credentials" });
+  const said = insecureWarning({ daemon: "master", listenHost, asks, authFlag: "--credentials" });
   if (words === null) expect(said).toBeNull();
   else expect(said).toContain(words);
 });

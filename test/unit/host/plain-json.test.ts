@@ -2,27 +2,27 @@
 import { expect, it } from "vitest";
 import { encodeStatus } from "../../../src/contract/encoded-status.ts";
 import { plainJson } from "../../../src/host/plain-json.ts";
-import { encodedOf } from "../../../src/kernel/encoded.ts";
+import { toEncodedMessage } from "../../../src/kernel/encoded.ts";
 
 const { bytes } = encodeStatus({ task_id: { value: "t" }, state: "TASK_RUNNING", message: "é" });
 const unreadable = new Uint8Array(10).fill(9);
 
-function shown(wire: unknown): unknown {
+function render(wire: unknown): unknown {
   return JSON.parse(JSON.stringify({ state: "TASK_RUNNING", uuid: "00", at: 1, wire }, plainJson));
 }
 
 it.each([
   ["in bytes", (of: Uint8Array) => of],
-  ["as a text", encodedOf],
+  ["as a text", toEncodedMessage],
 ])("decodes a status %s, and shows a malformed one as base64", (_, form) => {
-  expect(shown(form(bytes))).toMatchObject({
+  expect(render(form(bytes))).toMatchObject({
     wire: { task_id: { value: "t" }, state: "TASK_RUNNING", message: "é" },
   });
-  expect(shown(form(unreadable))).toMatchObject({ wire: Buffer.from(unreadable).toString("base64") });
+  expect(render(form(unreadable))).toMatchObject({ wire: Buffer.from(unreadable).toString("base64") });
 });
 
 it("shows a malformed TaskInfo as base64", () => {
-  const task = { role: "a", wire: encodedOf(unreadable) };
+  const task = { role: "a", wire: toEncodedMessage(unreadable) };
   expect(JSON.parse(JSON.stringify(task, plainJson))).toEqual({
     role: "a",
     wire: Buffer.from(unreadable).toString("base64"),

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { createNodeDisk } from "../../../src/host/node-disk.ts";
-import { recoverAlone, surveySurvivor } from "../../../src/host/recover-log.ts";
+import { inspectSurvivor, recoverAsSoleVoter } from "../../../src/host/recover-log.ts";
 import { verifyLog } from "../../../src/host/verify-log.ts";
 import { asId, type MemberId } from "../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
@@ -14,14 +14,14 @@ import { decodeMembershipEntry } from "../../../src/raft/index.ts";
 
 const self = asId<MemberId>("m1");
 const contact = { raftAddress: "h:1", apiAddress: "h:2" };
-let folder = "";
+let dir = "";
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-recover-"));
-  await cp(join(import.meta.dirname, "../../histories/v3"), folder, { recursive: true });
+  dir = await mkdtemp(join(tmpdir(), "tepui-recover-"));
+  await cp(join(import.meta.dirname, "../../histories/v3"), dir, { recursive: true });
 });
 
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 async function contentOf(directory: string): Promise<Record<string, string>> {
   const all: Record<string, string> = {};
@@ -40,7 +40,7 @@ function prefixed(name: string, all: Record<string, string>): Record<string, str
 /** Opens the log as the master's next start would. */
 async function reopened() {
   const { log, hardState, entries, snapshot } = await openLog({
-    disk: createNodeDisk(folder),
+    disk: createNodeDisk(dir),
     directory: "log",
   });
   await log.close();
@@ -54,20 +54,25 @@ async function reopened() {
 }
 
 it("reports the log's content without changing it", async () => {
-  const before = await contentOf(join(folder, "log"));
-  const survivor = await surveySurvivor(folder);
+  const before = await contentOf(join(dir, "log"));
+  const survivor = await inspectSurvivor(dir);
   expect(survivor).toMatchObject({ lastIndex: 913, lastTerm: 3, damage: [] });
   expect(survivor.committedIndex).toBeGreaterThanOrEqual(151);
   expect(survivor.membership?.voters).toEqual(["m1", "m2"]);
   expect(survivor.frameworks).toBeGreaterThan(0);
   expect(survivor.agents).toBeGreaterThan(0);
-  expect(await contentOf(join(folder, "log"))).toEqual(before);
+  expect(await contentOf(join(dir, "log"))).toEqual(before);
 });
 
 it("makes the member the only voter in a higher term, after a backup", async () => {
-  const before = await contentOf(join(folder, "log"));
-  const old = (await surveySurvivor(folder)).membership?.groupId;
-  const { index, term, groupId, backup } = await recoverAlone(folder, self, contact, seededRandom("recover"));
+  const before = await contentOf(join(dir, "log"));
+  const old = (await inspectSurvivor(dir)).membership?.groupId;
+  const { index, term, groupId, backup } = await recoverAsSoleVoter(
+    dir,
+    self,
+    contact,
+    seededRandom("recover"),
+  );
   expect([index, term]).toEqual([914, 4]);
   expect(await contentOf(backup)).toEqual(before);
   const { hardState, last, membership } = await reopened();
@@ -77,44 +82,44 @@ it("makes the member the only voter in a higher term, after a backup", async () 
   expect(membership).toEqual({ voters: [self], ...nobody, contacts: { [self]: contact }, groupId });
   expect(groupId).toMatch(/^[0-9a-f]{32}$/);
   expect(groupId).not.toBe(old);
-  expect((await verifyLog(folder)).problems).toEqual([]);
+  expect((await verifyLog(dir)).problems).toEqual([]);
   expect(await contentOf(backup)).toEqual(before);
 });
 
 it("reports corruption and recovers the entries before it", async () => {
-  const name = (await readdir(join(folder, "log"))).find((each) => each.endsWith(".log")) as string;
-  const path = join(folder, "log", name);
+  const name = (await readdir(join(dir, "log"))).find((each) => each.endsWith(".log")) as string;
+  const path = join(dir, "log", name);
   const bytes = await readFile(path);
   bytes[60_000] = (bytes[60_000] as number) ^ 1;
   await writeFile(path, bytes);
-  const survivor = await surveySurvivor(folder);
+  const survivor = await inspectSurvivor(dir);
   expect(survivor.damage).toEqual([expect.stringContaining(name)]);
   expect(survivor.lastIndex).toBeLessThan(913);
-  const { index, backup } = await recoverAlone(folder, self, contact, seededRandom("recover"));
+  const { index, backup } = await recoverAsSoleVoter(dir, self, contact, seededRandom("recover"));
   expect(index).toBe(survivor.lastIndex + 1);
   expect(Buffer.compare(await readFile(join(backup, name)), bytes)).toBe(0);
   expect(await reopened()).toMatchObject({ hardState: { healing: false }, membership: { voters: [self] } });
 });
 
 it("falls back to the previous snapshot if the newest is corrupt", async () => {
-  const before = await surveySurvivor(folder);
+  const before = await inspectSurvivor(dir);
   const damaged = "0000000000000391-0000000000000003.snap";
-  await writeFile(join(folder, "log", damaged), "no snapshot");
-  const survivor = await surveySurvivor(folder);
+  await writeFile(join(dir, "log", damaged), "no snapshot");
+  const survivor = await inspectSurvivor(dir);
   expect(survivor).toEqual({ ...before, damage: [expect.stringContaining(damaged)] });
-  expect((await recoverAlone(folder, self, contact, seededRandom("recover"))).index).toBe(
+  expect((await recoverAsSoleVoter(dir, self, contact, seededRandom("recover"))).index).toBe(
     before.lastIndex + 1,
   );
   expect((await reopened()).snapshot?.index).toBe(151);
 });
 
 it("fails if no intact snapshot precedes the entries, since all would be dropped", async () => {
-  const only = (await readdir(join(folder, "log"))).find((each) => each.endsWith(".snap")) as string;
-  await writeFile(join(folder, "log", only), "no snapshot");
-  await expect(surveySurvivor(folder)).rejects.toThrow(only);
+  const only = (await readdir(join(dir, "log"))).find((each) => each.endsWith(".snap")) as string;
+  await writeFile(join(dir, "log", only), "no snapshot");
+  await expect(inspectSurvivor(dir)).rejects.toThrow(only);
 });
 
 it("fails if there is no log", async () => {
-  await rm(join(folder, "log"), { recursive: true });
-  await expect(surveySurvivor(folder)).rejects.toThrow("not a log directory");
+  await rm(join(dir, "log"), { recursive: true });
+  await expect(inspectSurvivor(dir)).rejects.toThrow("not a log directory");
 });

@@ -1,8 +1,8 @@
 // The conflicts that prevent a restarted agent from recovering its tasks.
 import { describe, expect, it } from "vitest";
-import type { RunningWork } from "../../../src/agents/running-work.ts";
+import type { RunningWorkload } from "../../../src/agents/running-work.ts";
 import type { Resource } from "../../../src/contract/types.ts";
-import { objectionTo } from "../../../src/host/restart-check.ts";
+import { findRestartConflict } from "../../../src/host/restart-check.ts";
 
 const cpus = (value: number, more: Partial<Resource> = {}): Resource => ({
   name: "cpus",
@@ -16,13 +16,24 @@ const ports = (begin: number, end: number): Resource => ({
   ranges: { range: [{ begin, end }] },
 });
 
-function work(name: string, resources: readonly Resource[], more: Partial<RunningWork> = {}): RunningWork {
+function work(
+  name: string,
+  resources: readonly Resource[],
+  more: Partial<RunningWorkload> = {},
+): RunningWorkload {
   const sandbox = { launched: "/work/s", now: "/work/s" };
-  return { name: `task "${name}"`, resources, sandbox, agentEndpoint: null, isWithinReach: true, ...more };
+  return {
+    name: `task "${name}"`,
+    resources,
+    sandbox,
+    agentEndpoint: null,
+    isManagedByRuntime: true,
+    ...more,
+  };
 }
 
-const check = (resources: readonly Resource[], ...all: readonly RunningWork[]) =>
-  objectionTo(all, { resources, port: 5051 });
+const check = (resources: readonly Resource[], ...all: readonly RunningWorkload[]) =>
+  findRestartConflict(all, { resources, port: 5051 });
 
 describe("an agent", () => {
   it("recovers tasks that fit, regardless of dynamic reservations and volumes", async () => {
@@ -46,7 +57,7 @@ describe("an agent", () => {
   });
 
   it("does not start if it cannot reach a container, or an executor cannot reach it", async () => {
-    expect(await check([cpus(4)], work("a", [], { isWithinReach: false }))).toContain("--runtime");
+    expect(await check([cpus(4)], work("a", [], { isManagedByRuntime: false }))).toContain("--runtime");
     expect(await check([cpus(4)], work("a", [], { agentEndpoint: "10.0.0.1:5061" }))).toContain(
       "--port 5061",
     );

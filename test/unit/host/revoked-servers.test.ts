@@ -6,12 +6,12 @@ import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { expect, test } from "vitest";
 import { certificateId } from "../../../src/contract/certificate-facts.ts";
-import { createAuthority, issue } from "../../../src/host/tls/authority.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
 import { createUpgradeDialer } from "../../../src/host/upgrade-network.ts";
 
 test("an agent disconnects from a master whose certificate is revoked", async () => {
-  const authority = await createAuthority("trial", Date.now());
-  const { cert, key } = await issue(authority, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
+  const authority = await createCa("trial", Date.now());
+  const { cert, key } = await issueCertificate(authority, { name: "m1", hosts: ["127.0.0.1"] }, Date.now());
   const heard: (string | undefined)[] = [];
   const server = createServer({ cert, key }, ({ headers }, response) => {
     heard.push(headers.authorization);

@@ -5,18 +5,27 @@ import { isIP } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createAuthority, issue, type KeyPair, requestCertificate } from "../../../src/host/tls/authority.ts";
+import {
+  createCa,
+  issueCertificate,
+  type KeyPair,
+  requestCertificate,
+} from "../../../src/host/tls/authority.ts";
 import { openSigner } from "../../../src/host/tls/signer.ts";
 
 const NOW = Date.now();
 const MASTERS = ["m1.example", "fd00::1", "10.0.0.1"];
 
 async function signer(key?: string) {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-signer-"));
-  onTestFinished(() => rm(folder, { recursive: true }));
-  const authority = await createAuthority("trial", NOW);
-  const own = await issue(authority, { name: "m1", hosts: ["alias.example", "localhost", "127.0.0.1"] }, NOW);
-  await writeFile(join(folder, "ca.key"), key ?? authority.key);
+  const dir = await mkdtemp(join(tmpdir(), "tepui-signer-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const authority = await createCa("trial", NOW);
+  const own = await issueCertificate(
+    authority,
+    { name: "m1", hosts: ["alias.example", "localhost", "127.0.0.1"] },
+    NOW,
+  );
+  await writeFile(join(dir, "ca.key"), key ?? authority.key);
   const now = { ca: authority.cert };
   const files = {
     current: () => ({
@@ -27,10 +36,10 @@ async function signer(key?: string) {
   };
   // A fake resolver: both names belong to one machine.
   const addressesOf = async (host: string) => (isIP(host) === 0 ? ["10.0.0.1"] : [host]);
-  const opened = await openSigner(join(folder, "ca.key"), files, () => MASTERS, addressesOf);
+  const opened = await openSigner(join(dir, "ca.key"), files, () => MASTERS, addressesOf);
   const renew = async ({ cert, key: newKey }: KeyPair): Promise<void> => {
     now.ca = cert;
-    await writeFile(join(folder, "ca.key"), newKey);
+    await writeFile(join(dir, "ca.key"), newKey);
   };
   return { ...opened, renew };
 }
@@ -62,7 +71,7 @@ test("rejects a master's name or address in any spelling", async () => {
 
 test("signs with the new CA after it is renewed", async () => {
   const { sign, authority, renew } = await signer();
-  const next = await createAuthority("next", NOW);
+  const next = await createCa("next", NOW);
   await renew(next);
   expect(authority()).toBe(next.cert);
   const { request } = await requestCertificate("a1");
@@ -73,6 +82,6 @@ test("signs with the new CA after it is renewed", async () => {
 });
 
 test("rejects another CA's key at startup", async () => {
-  const other = await createAuthority("other", NOW);
+  const other = await createCa("other", NOW);
   await expect(signer(other.key)).rejects.toThrow("is not the key of --tls-ca");
 });

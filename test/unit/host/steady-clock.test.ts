@@ -6,15 +6,15 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { openSteadyClock } from "../../../src/host/steady-clock.ts";
 
 const HOUR_MS = 3_600_000;
-let folder: string;
+let dir: string;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-steady-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-steady-"));
 });
 
 afterEach(async () => {
   vi.restoreAllMocks();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 function setWallClock(aheadMs: number): void {
@@ -23,10 +23,10 @@ function setWallClock(aheadMs: number): void {
 }
 
 test("starts at the wall time and continues in the next process, even if the wall clock was changed", async () => {
-  const first = await openSteadyClock(folder, "boot 1");
+  const first = await openSteadyClock(dir, "boot 1");
   expect(Math.abs(first() - Date.now())).toBeLessThan(HOUR_MS);
   setWallClock(10 * HOUR_MS);
-  const second = await openSteadyClock(folder, "boot 1");
+  const second = await openSteadyClock(dir, "boot 1");
   expect(Math.abs(second() - first())).toBeLessThan(HOUR_MS);
 });
 
@@ -34,14 +34,14 @@ test.each([
   ["after a boot", "boot 2"],
   ["where the machine does not say which boot it is", null],
 ])("is reset %s", async (_when, bootId) => {
-  const first = await openSteadyClock(folder, "boot 1");
+  const first = await openSteadyClock(dir, "boot 1");
   setWallClock(10 * HOUR_MS);
-  const second = await openSteadyClock(folder, bootId);
+  const second = await openSteadyClock(dir, bootId);
   expect(second() - first()).toBeGreaterThan(9 * HOUR_MS);
 });
 
 test("treats an unreadable file as missing", async () => {
-  await writeFile(join(folder, "steady-clock.json"), "{");
-  const clock = await openSteadyClock(folder, "boot 1");
+  await writeFile(join(dir, "steady-clock.json"), "{");
+  const clock = await openSteadyClock(dir, "boot 1");
   expect(Math.abs(clock() - Date.now())).toBeLessThan(HOUR_MS);
 });

@@ -1,7 +1,7 @@
 // Frames over real sockets, independent of how the bytes are chunked.
 import { createConnection, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
-import { frameReader } from "../../../src/api/agents/frames.ts";
+import { createFrameReader } from "../../../src/api/agents/frames.ts";
 import { parseAddress, tcpNetwork } from "../../../src/host/tcp-network.ts";
 import type { Connection } from "../../../src/kernel/ports.ts";
 import { fc } from "../../support/seeded.ts";
@@ -20,7 +20,7 @@ test("any chunking gives the same frames, including empty ones", () => {
     fc.property(frames, fc.array(fc.nat({ max: 400 }), { maxLength: 60 }), (sent, pieces) => {
       const bytes = Buffer.concat(sent.map(framed));
       const received: Uint8Array[] = [];
-      const read = frameReader(FRAME_BYTES_MAX, (frame) => void received.push(Uint8Array.from(frame)));
+      const read = createFrameReader(FRAME_BYTES_MAX, (frame) => void received.push(Uint8Array.from(frame)));
       let at = 0;
       for (const piece of [...pieces, bytes.length]) {
         expect(read(bytes.subarray(at, at + piece))).toBe(true);
@@ -35,7 +35,7 @@ test("rejects an oversized frame at its length prefix, after delivering the fram
   fc.assert(
     fc.property(fc.integer({ min: FRAME_BYTES_MAX + 1, max: 2 ** 32 - 1 }), (length) => {
       const received: Uint8Array[] = [];
-      const read = frameReader(FRAME_BYTES_MAX, (frame) => void received.push(frame));
+      const read = createFrameReader(FRAME_BYTES_MAX, (frame) => void received.push(frame));
       const head = Buffer.alloc(4);
       head.writeUInt32BE(length);
       expect(read(Buffer.concat([framed(new Uint8Array([7])), head]))).toBe(false);

@@ -5,19 +5,19 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type Whitelist, watchWhitelist } from "../../../src/host/whitelist.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 
-let folder = "";
+let dir = "";
 let file = "";
 let whitelist: Whitelist | null = null;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-whitelist-"));
-  file = join(folder, "hosts");
+  dir = await mkdtemp(join(tmpdir(), "tepui-whitelist-"));
+  file = join(dir, "hosts");
 });
 afterEach(async () => {
   whitelist?.stop();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 test("reads one host per line, ignoring whitespace and empty lines", async () => {
@@ -28,7 +28,7 @@ test("reads one host per line, ignoring whitespace and empty lines", async () =>
     Buffer.from(`\ufeff${text}`, "utf16le"),
   ]) {
     await writeFile(file, content);
-    whitelist = await watchWhitelist(pathToFileURL(file).href, silentTracer);
+    whitelist = await watchWhitelist(pathToFileURL(file).href, silentLogger);
     whitelist.stop();
     expect(whitelist.hosts()).toEqual(new Set(["h1", "h2", "h3", "h4", "::1"]));
   }
@@ -37,8 +37,8 @@ test("reads one host per line, ignoring whitespace and empty lines", async () =>
 test("reloads the file, and keeps the list while it is unreadable", async () => {
   await writeFile(file, "h1");
   const warned: string[] = [];
-  const tracer = { ...silentTracer, warn: (event: string) => void warned.push(event) };
-  const list = await watchWhitelist(file, tracer, 5);
+  const logger = { ...silentLogger, warn: (event: string) => void warned.push(event) };
+  const list = await watchWhitelist(file, logger, 5);
   whitelist = list;
   await writeFile(file, "h2\n");
   await vi.waitFor(() => expect(list.hosts()).toEqual(new Set(["h2"])));
@@ -48,6 +48,6 @@ test("reloads the file, and keeps the list while it is unreadable", async () => 
 });
 
 test("allows all hosts without a file, and fails at startup if the file is missing", async () => {
-  expect((await watchWhitelist(null, silentTracer)).hosts()).toBeNull();
-  await expect(watchWhitelist(file, silentTracer)).rejects.toThrow("ENOENT");
+  expect((await watchWhitelist(null, silentLogger)).hosts()).toBeNull();
+  await expect(watchWhitelist(file, silentLogger)).rejects.toThrow("ENOENT");
 });

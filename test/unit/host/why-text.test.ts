@@ -1,10 +1,10 @@
 // The text of `tepui why` when a framework declines free resources.
 import { expect, test } from "vitest";
-import { whyText } from "../../../src/host/why-text.ts";
+import { formatWhyReport } from "../../../src/host/why-text.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import type { Readable, WhyReport } from "../../../src/state/why.ts";
 
-function refusing(wanted: string): Readable<WhyReport> {
+function reportWithFilter(wanted: string): Readable<WhyReport> {
   const filter = { resources: "cpus:1", until: asMillis(5_000), blocks: true };
   return {
     at: asMillis(0),
@@ -30,8 +30,8 @@ function refusing(wanted: string): Readable<WhyReport> {
 }
 
 test("suggests --needs unless it was given", () => {
-  expect(whyText(refusing("")).at(-1)).toContain("--needs");
-  expect(whyText(refusing("cpus:1")).join("\n")).not.toContain("--needs");
+  expect(formatWhyReport(reportWithFilter("")).at(-1)).toContain("--needs");
+  expect(formatWhyReport(reportWithFilter("cpus:1")).join("\n")).not.toContain("--needs");
 });
 
 test("explains no offers for a running task", () => {
@@ -46,11 +46,11 @@ test("explains no offers for a running task", () => {
     killAsked: false,
     unacknowledged: null,
   };
-  expect(whyText({ ...refusing("cpus:1"), task })).toEqual([
+  expect(formatWhyReport({ ...reportWithFilter("cpus:1"), task })).toEqual([
     expect.stringContaining("is connected"),
     expect.stringContaining("Task t is TASK_RUNNING on h"),
   ]);
-  expect(whyText({ ...refusing("cpus:1"), task: { ...task, state: "TASK_STAGING" } }).length).toBeGreaterThan(
-    2,
-  );
+  expect(
+    formatWhyReport({ ...reportWithFilter("cpus:1"), task: { ...task, state: "TASK_STAGING" } }).length,
+  ).toBeGreaterThan(2);
 });

@@ -2,17 +2,17 @@
 
 import { describe, expect, it } from "vitest";
 import {
-  addressAsShown,
-  addressText,
+  formatAddress,
   ipVersionOf,
-  readAddress,
-  readHost,
+  normalizeAddress,
+  parseAddress,
+  parseHost,
 } from "../../../src/kernel/address.ts";
 import { fc } from "../../support/seeded.ts";
 
-function read(text: string, defaultPort: number | null = 5_050): string {
-  const address = readAddress(text, defaultPort);
-  return address.ok ? addressText(address.value) : `refused: ${address.error}`;
+function parse(text: string, defaultPort: number | null = 5_050): string {
+  const address = parseAddress(text, defaultPort);
+  return address.ok ? formatAddress(address.value) : `refused: ${address.error}`;
 }
 
 describe("an address", () => {
@@ -34,7 +34,7 @@ describe("an address", () => {
     ["[fd00::8:8000]", "[fd00::8:8000]:5050"],
     ["[::]:0", "[::]:0"],
   ])("%j parses as %s", (text, address) => {
-    expect(read(text)).toBe(address);
+    expect(parse(text)).toBe(address);
   });
 
   it.each([
@@ -56,33 +56,38 @@ describe("an address", () => {
     ["1::2::3", '"1::2:" is not a valid hostname'],
     ["fe80::1%eth0", "one network interface"],
   ])("%j is rejected: %s", (text, why) => {
-    expect(read(text)).toMatch(/^refused: ".*" is not an address of the form host:port: /);
-    expect(read(text)).toContain(why);
+    expect(parse(text)).toMatch(/^refused: ".*" is not an address of the form host:port: /);
+    expect(parse(text)).toContain(why);
   });
 
   it("requires a port if there is no default", () => {
-    expect(read("host", null)).toContain("it has no port");
-    expect(read("::1:5052", null)).toBe("[::1]:5052");
+    expect(parse("host", null)).toContain("it has no port");
+    expect(parse("::1:5052", null)).toBe("[::1]:5052");
   });
 
   it("formats IPv6 in the same canonical form as URLs", () => {
     fc.assert(
       fc.property(fc.ipV6(), fc.integer({ min: 1, max: 65_535 }), (ip, port) => {
         const { host } = new URL(`ws://[${ip}]:${port === 80 ? 81 : port}`);
-        expect(read(`[${ip}]:${port === 80 ? 81 : port}`)).toBe(host);
-        expect(readHost(ip)).toEqual(readHost(`[${ip.toUpperCase()}]`));
+        expect(parse(`[${ip}]:${port === 80 ? 81 : port}`)).toBe(host);
+        expect(parseHost(ip)).toEqual(parseHost(`[${ip.toUpperCase()}]`));
       }),
     );
   });
 });
 
 it("normalizes a stored address", () => {
-  expect(["::1:5052", "Host:1", "", "a:b"].map(addressAsShown)).toEqual(["[::1]:5052", "host:1", "", "a:b"]);
+  expect(["::1:5052", "Host:1", "", "a:b"].map(normalizeAddress)).toEqual([
+    "[::1]:5052",
+    "host:1",
+    "",
+    "a:b",
+  ]);
 });
 
 it("rejects a host with a port", () => {
   for (const text of ["0.0.0.0:5050", "[::]:5050"])
-    expect(readHost(text)).toEqual({ ok: false, error: `"${text}" must not include a port` });
+    expect(parseHost(text)).toEqual({ ok: false, error: `"${text}" must not include a port` });
 });
 
 it("classifies a host as IPv4, IPv6 or a hostname", () => {

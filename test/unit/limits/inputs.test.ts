@@ -1,13 +1,13 @@
 // Limits on a single input: each parser accepts a value at the limit, and rejects one above it with an error that names
 // the limit.
 import { expect, test } from "vitest";
-import { limitNamed } from "../../../scripts/limits.ts";
+import { findLimit } from "../../../scripts/limits.ts";
 import { DEFAULT_REGEX_LIMITS } from "../../../src/allocator/constraints/regex.ts";
-import { parse } from "../../../src/allocator/resource-text.ts";
+import { parseResources } from "../../../src/allocator/resource-text.ts";
 import { constraintsFromWire } from "../../../src/api/convert/constraints.ts";
-import { problemOfCall } from "../../../src/api/scheduler/validate.ts";
-import { changeIn } from "../../../src/api/store/request.ts";
-import { readJob } from "../../../src/frameworks/jobs/definitions/read.ts";
+import { validateSchedulerCall } from "../../../src/api/scheduler/validate.ts";
+import { parseStoreChange } from "../../../src/api/store/request.ts";
+import { parseJob } from "../../../src/frameworks/jobs/definitions/read.ts";
 import { Cluster, scalars } from "../state/cluster.ts";
 
 const RESERVED = { name: "", type: "SCALAR", reservations: [{ type: "DYNAMIC", role: "dev" }] };
@@ -43,10 +43,10 @@ function reserve(resourceCount: number, metaCharacters: number) {
 }
 
 const CASES: readonly [name: string, module: string, read: (amount: number) => unknown, sign?: string][] = [
-  ["NAME_CHARACTERS_MAX", "allocator", (count) => parse(`${"n".repeat(count)}:1`)],
-  ["TEXT_CHARACTERS_MAX", "allocator", (count) => parse("cpus:1".padEnd(count))],
-  ["RANGE_END_MAX", "allocator", (end) => parse(`ports:[1-${end}]`)],
-  ["SET_ITEMS_COUNT_MAX", "allocator", (count) => parse(`s:{${times(count, (i) => `i${i}`)}}`)],
+  ["NAME_CHARACTERS_MAX", "allocator", (count) => parseResources(`${"n".repeat(count)}:1`)],
+  ["TEXT_CHARACTERS_MAX", "allocator", (count) => parseResources("cpus:1".padEnd(count))],
+  ["RANGE_END_MAX", "allocator", (end) => parseResources(`ports:[1-${end}]`)],
+  ["SET_ITEMS_COUNT_MAX", "allocator", (count) => parseResources(`s:{${times(count, (i) => `i${i}`)}}`)],
   ["CONSTRAINTS_COUNT_MAX", "allocator/constraints", (count) => constraints(count, { exists: {} })],
   // The message is RE2's, as in Mesos.
   [
@@ -58,14 +58,14 @@ const CASES: readonly [name: string, module: string, read: (amount: number) => u
   [
     "STORE_KEY_CHARACTERS_MAX",
     "state",
-    (count) => changeIn(JSON.stringify({ put: { ["k".repeat(count)]: "" } })),
+    (count) => parseStoreChange(JSON.stringify({ put: { ["k".repeat(count)]: "" } })),
   ],
   [
     "RECONCILED_OPERATIONS_MAX",
     "state",
     (count) => {
       const operations = times(count, (i) => ({ operation_id: { value: `o${i}` } }));
-      return problemOfCall({
+      return validateSchedulerCall({
         type: "RECONCILE_OPERATIONS",
         framework_id: { value: "f" },
         reconcile_operations: { operations },
@@ -75,7 +75,7 @@ const CASES: readonly [name: string, module: string, read: (amount: number) => u
   [
     "RUN_TASKS_MAX",
     "frameworks/jobs/core",
-    (instances) => readJob({ id: "j", run: { cmd: "true", cpus: 1, mem: 32, disk: 0, instances } }),
+    (instances) => parseJob({ id: "j", run: { cmd: "true", cpus: 1, mem: 32, disk: 0, instances } }),
     "/instances",
   ],
   ["META_CHARACTERS_MAX", "state", (count) => reserve(1, count)],
@@ -83,7 +83,7 @@ const CASES: readonly [name: string, module: string, read: (amount: number) => u
 ];
 
 test.each(CASES)("%s", async (name, module, read, sign = `(${name})`) => {
-  const limit = await limitNamed(module, name);
+  const limit = await findLimit(module, name);
   const atLimit = (read(limit) ?? {}) as { ok?: boolean; kind?: string };
   expect([atLimit.ok, atLimit.kind]).not.toContain(false);
   expect(atLimit.kind).not.toBe("rejected");

@@ -6,7 +6,7 @@ import { sweepSandboxes } from "../../../src/agents/supervisor.ts";
 import { Rig } from "../agents/rig/rig.ts";
 
 test("SANDBOXES_KEPT_MAX", async () => {
-  const core = (await new Rig().startAgent()).facts as Core;
+  const core = (await new Rig().startAgent()).state as Core;
   const add = (path: string, ageMs: number) =>
     core.sandboxes.set(path, { path, endedMs: core.now.steadyMs - ageMs });
   for (let age = 1; age <= SANDBOXES_KEPT_MAX; age++) add(`aged-${age}`, age);

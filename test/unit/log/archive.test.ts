@@ -2,9 +2,9 @@
 import zlib from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
-import { silentTracer, type Tracer } from "../../../src/kernel/ports.ts";
+import { type Logger, silentLogger } from "../../../src/kernel/ports.ts";
 import type { Compressor, Log, LogRecord } from "../../../src/log/index.ts";
-import { LogDamage, openLog, openSnapshot, readLog } from "../../../src/log/index.ts";
+import { LogCorruptionError, openLog, openSnapshot, readLog } from "../../../src/log/index.ts";
 import { directory, entry, Machine, plain, point, smallLimits, stateAt } from "./fixture.ts";
 
 /** Synchronous, so that virtual time does not advance during compression. */
@@ -23,20 +23,20 @@ interface Bounds {
 async function open(
   machine: Machine,
   { bytesMax = 1e9, ageMsMax = 1e9 }: Bounds = {},
-  tracer: Tracer = silentTracer,
+  logger: Logger = silentLogger,
 ): Promise<Log> {
   const archive = { bytesMax, ageMsMax, compressor: gzip, clock: machine.clock };
-  const opening = openLog({ disk: machine.sim.mount(), directory, limits: smallLimits, archive, tracer });
+  const opening = openLog({ disk: machine.sim.mount(), directory, limits: smallLimits, archive, logger });
   return (await machine.run(opening)).log;
 }
 
 /** Records the archive's log events. */
-function recording(): { readonly tracer: Tracer; readonly said: string[] } {
-  const said: string[] = [];
+function recording(): { readonly logger: Logger; readonly events: string[] } {
+  const events: string[] = [];
   const note = (event: string): void => {
-    if (/^log\.archive(Failed|Recovered)$/.test(event)) said.push(event);
+    if (/^log\.archive(Failed|Recovered)$/.test(event)) events.push(event);
   };
-  return { said, tracer: { debug: note, info: note, warn: note, error: note } };
+  return { events, logger: { debug: note, info: note, warn: note, error: note } };
 }
 
 function pause(machine: Machine, ms: number): Promise<void> {
@@ -51,7 +51,7 @@ async function work(machine: Machine, log: Log, first: number, last: number): Pr
     await machine.run(log.writeSnapshot(point(index), [stateAt(point(index))]));
     await machine.run(log.compact(asIndex(index + 1)));
   }
-  await machine.run(log.archived());
+  await machine.run(log.waitForArchive());
 }
 
 async function records(machine: Machine, from = 0): Promise<LogRecord[]> {
@@ -150,12 +150,12 @@ describe("the archive", () => {
       const doing = log
         .writeSnapshot(point(40), [stateAt(point(40))])
         .then(() => log.compact(asIndex(41)))
-        .then(() => log.archived());
+        .then(() => log.waitForArchive());
       doing.catch(() => undefined);
       for (let step = 0; step < steps; step++) await machine.clock.step();
       machine.sim.crash();
       const again = await open(machine);
-      await machine.run(again.archived());
+      await machine.run(again.waitForArchive());
       expect(indexes(await records(machine)), `after ${steps} steps`).toEqual(upTo(40));
       expect(archived(machine).filter((path) => !path.endsWith(".gz"))).toEqual([]);
     }
@@ -184,19 +184,19 @@ describe("the archive", () => {
 
   it("retains files while compression fails, and compresses them on a retry", async () => {
     const machine = new Machine();
-    const { said, tracer } = recording();
-    const log = await open(machine, {}, tracer);
+    const { events, logger } = recording();
+    const log = await open(machine, {}, logger);
     await work(machine, log, 1, 20);
     expect(log.archiveHealth).toEqual({ kind: "working" });
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", ".gz.tmp");
     await work(machine, log, 21, 60);
     expect(log.archiveHealth).toMatchObject({ kind: "failing", why: expect.stringContaining("EIO") });
     expect(archived(machine).filter((path) => !path.endsWith(".gz")).length).toBeGreaterThan(2);
-    machine.sim.failNoMore();
+    machine.sim.clearFailures();
     await pause(machine, 600_000);
-    await machine.run(log.archived());
+    await machine.run(log.waitForArchive());
     expect(log.archiveHealth).toEqual({ kind: "working" });
-    expect(said).toEqual(["log.archiveFailed", "log.archiveRecovered"]);
+    expect(events).toEqual(["log.archiveFailed", "log.archiveRecovered"]);
     expect(archived(machine).filter((path) => !path.endsWith(".gz"))).toEqual([]);
     expect(indexes(await records(machine))).toEqual(upTo(60));
   });
@@ -224,20 +224,20 @@ describe("the archive", () => {
 
   it("accepts no files while the disk is full", async () => {
     const machine = new Machine();
-    const { said, tracer } = recording();
-    const log = await open(machine, {}, tracer);
+    const { events, logger } = recording();
+    const log = await open(machine, {}, logger);
     await work(machine, log, 1, 20);
     for (let i = 0; i < 1000; i++) machine.sim.failNext("write", "/archive/", "ENOSPC");
     await work(machine, log, 21, 40);
     const kept = archived(machine).length;
     await work(machine, log, 41, 90);
     expect(archived(machine).length).toBe(kept);
-    machine.sim.failNoMore();
+    machine.sim.clearFailures();
     await pause(machine, 600_000);
-    await machine.run(log.archived());
+    await machine.run(log.waitForArchive());
     await work(machine, log, 91, 120);
     expect(archived(machine).length).toBeGreaterThan(kept);
-    expect(said).toEqual(["log.archiveFailed", "log.archiveRecovered"]);
+    expect(events).toEqual(["log.archiveFailed", "log.archiveRecovered"]);
     expect(indexes(await records(machine)).at(-1)).toBe(120);
   });
 
@@ -258,16 +258,16 @@ describe("the archive", () => {
 
   it("retries with backoff, and stops retrying when the log is closed", async () => {
     const machine = new Machine();
-    const { said, tracer } = recording();
-    const log = await open(machine, {}, tracer);
+    const { events, logger } = recording();
+    const log = await open(machine, {}, logger);
     for (let i = 0; i < 10_000; i++) machine.sim.failNext("write", "/archive/");
     await work(machine, log, 1, 20);
     await pause(machine, 3_600_000);
-    await machine.run(log.archived());
+    await machine.run(log.waitForArchive());
     const { tries } = log.archiveHealth as { tries: number };
     expect(tries).toBeGreaterThan(10);
     expect(tries).toBeLessThan(25);
-    expect(said).toEqual(["log.archiveFailed"]);
+    expect(events).toEqual(["log.archiveFailed"]);
     await machine.run(log.close());
     await pause(machine, 3_600_000);
     expect(log.archiveHealth).toMatchObject({ tries });
@@ -279,7 +279,7 @@ describe("the archive", () => {
     await work(machine, log, 1, 60);
     for (let i = 0; i < 8; i++) machine.sim.failNext("rename", "/archive/");
     await work(machine, log, 61, 120);
-    machine.sim.failNoMore();
+    machine.sim.clearFailures();
     await machine.run(log.close());
     await work(machine, await open(machine), 121, 180);
     const found = await records(machine);
@@ -303,7 +303,7 @@ describe("the archive", () => {
     machine.sim.corrupt(snapshot as string, 100, 1);
     const disk = machine.sim.mount();
     await expect(machine.run(openSnapshot({ disk, directory, compressors }, point(10)))).rejects.toThrow(
-      LogDamage,
+      LogCorruptionError,
     );
   });
 });

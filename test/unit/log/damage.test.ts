@@ -2,7 +2,7 @@
 // truncated.
 import { describe, expect, it } from "vitest";
 import type { OpenedLog } from "../../../src/log/index.ts";
-import { LogDamage, readLog } from "../../../src/log/index.ts";
+import { LogCorruptionError, readLog } from "../../../src/log/index.ts";
 import { directory, entries, entry, Machine, plain, point, stateAt, vote } from "./fixture.ts";
 
 /** Writes three segments of synced batches, with several batches in the newest. */
@@ -16,11 +16,11 @@ async function filled(seed = "filled"): Promise<Machine> {
   return machine;
 }
 
-async function opened(machine: Machine): Promise<OpenedLog | LogDamage> {
+async function opened(machine: Machine): Promise<OpenedLog | LogCorruptionError> {
   try {
     return await machine.open();
   } catch (error) {
-    if (error instanceof LogDamage) return error;
+    if (error instanceof LogCorruptionError) return error;
     throw error;
   }
 }
@@ -36,7 +36,7 @@ describe("a flipped bit", () => {
         const mask = 1 << (at % 8);
         machine.sim.corrupt(path, at, mask);
         const result = await opened(machine);
-        expect(result, `${path} byte ${at}`).toBeInstanceOf(LogDamage);
+        expect(result, `${path} byte ${at}`).toBeInstanceOf(LogCorruptionError);
         machine.sim.corrupt(path, at, mask);
       }
     }
@@ -52,7 +52,7 @@ describe("a flipped bit", () => {
     const path = machine.segments()[0] as string;
     const { length } = machine.bytesOf(path);
     machine.sim.corrupt(path, length - 700, 4);
-    expect(await opened(machine)).toBeInstanceOf(LogDamage);
+    expect(await opened(machine)).toBeInstanceOf(LogCorruptionError);
   });
 
   it("is reported with the file, offset, reason and advice", async () => {
@@ -61,7 +61,7 @@ describe("a flipped bit", () => {
     machine.sim.corrupt(path, 1100, 1);
     const damage = await opened(machine);
     expect(damage).toMatchObject({ name: "LogCorruptionError", file: path, offset: 1024 });
-    expect((damage as LogDamage).message).toMatch(/durable|later segment.*tepui recover/);
+    expect((damage as LogCorruptionError).message).toMatch(/durable|later segment.*tepui recover/);
   });
 });
 
@@ -124,7 +124,7 @@ describe("a torn tail", () => {
     await machine.run(log.close());
     const file = await machine.run(machine.sim.mount().open(path));
     await machine.run(file.write(length - 512, new Uint8Array(512)));
-    expect(await opened(machine)).toBeInstanceOf(LogDamage);
+    expect(await opened(machine)).toBeInstanceOf(LogCorruptionError);
   });
 
   it("counts as corruption if it starts before the recorded durable end", async () => {
@@ -153,7 +153,7 @@ describe("missing files", () => {
   it("are an error in the middle of the log", async () => {
     const machine = await filled();
     await machine.run(machine.sim.mount().remove(machine.segments()[1] as string));
-    expect(await opened(machine)).toBeInstanceOf(LogDamage);
+    expect(await opened(machine)).toBeInstanceOf(LogCorruptionError);
   });
 
   it("are an error at the start of the log, unless a snapshot covers them", async () => {

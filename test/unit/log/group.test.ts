@@ -1,6 +1,6 @@
 // The group file, which survives corruption or loss of the log.
 import { describe, expect, it } from "vitest";
-import { LogDamage } from "../../../src/log/index.ts";
+import { LogCorruptionError } from "../../../src/log/index.ts";
 import { entries, Machine, vote } from "./fixture.ts";
 
 const ONE = "1".repeat(32);
@@ -52,7 +52,7 @@ describe("the group id of a log", () => {
     const disk = machine.sim.mount();
     for (const path of machine.sim.paths().filter((each) => !each.endsWith("/group")))
       await machine.run(disk.remove(path));
-    await expect(machine.open("cut")).rejects.toThrow(LogDamage);
+    await expect(machine.open("cut")).rejects.toThrow(LogCorruptionError);
     await expect(machine.open()).rejects.toThrow(/belongs to group 1111/);
   });
 

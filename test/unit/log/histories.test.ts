@@ -4,7 +4,7 @@ import { cp, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { contentOf, effectiveEntries, stateBefore } from "../../../src/host/log-folder.ts";
+import { decodeLogEntry, effectiveEntries, stateBefore } from "../../../src/host/log-folder.ts";
 import { createNodeDisk } from "../../../src/host/node-disk.ts";
 import { verifyLog } from "../../../src/host/verify-log.ts";
 import { asIndex } from "../../../src/kernel/ids.ts";
@@ -13,8 +13,8 @@ import { EVENT_KINDS } from "../../../src/state/event-kinds/index.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../../src/state/migrations/index.ts";
 import { digest } from "../../../src/state/snapshot.ts";
 
-const folder = join(import.meta.dirname, "../../histories");
-const versions = (await readdir(folder)).filter((name) => /^v\d+$/.test(name)).sort();
+const dir = join(import.meta.dirname, "../../histories");
+const versions = (await readdir(dir)).filter((name) => /^v\d+$/.test(name)).sort();
 
 interface Expected {
   readonly logFormat: number;
@@ -29,14 +29,14 @@ interface Expected {
 }
 
 async function expectedOf(version: string): Promise<Expected> {
-  return JSON.parse(await readFile(join(folder, version, "expected.json"), "utf8")) as Expected;
+  return JSON.parse(await readFile(join(dir, version, "expected.json"), "utf8")) as Expected;
 }
 
 /** Works on a copy, because opening a log writes to it. */
 async function withCopy(version: string, action: (copy: string) => Promise<void>): Promise<void> {
   const copy = await mkdtemp(join(tmpdir(), "tepui-history-"));
   try {
-    await cp(join(folder, version), copy, { recursive: true });
+    await cp(join(dir, version), copy, { recursive: true });
     await action(copy);
   } finally {
     await rm(copy, { recursive: true });
@@ -66,24 +66,22 @@ describe.each(versions)("the history %s", (version) => {
     const expected = await expectedOf(version);
     const kinds = new Set<string>();
     let last = { index: 0, term: 0 };
-    for await (const record of effectiveEntries(join(folder, version))) {
+    for await (const record of effectiveEntries(join(dir, version))) {
       if (record.kind === "damage") throw new Error(`${record.file}: ${record.why}`);
       last = { index: record.entry.index, term: record.entry.term };
-      for (const event of contentOf(record.entry)?.events ?? []) kinds.add(event.kind);
+      for (const event of decodeLogEntry(record.entry)?.events ?? []) kinds.add(event.kind);
     }
     expect([...kinds].sort()).toEqual(expected.kinds);
     expect(last).toEqual({ index: expected.lastIndex, term: expected.lastTerm });
     const pins = Object.entries(Object.values(expected.digests).at(-1) ?? {});
     expect(pins.length).toBeGreaterThan(2);
     for (const [index, pinned] of pins)
-      expect(digest(await stateBefore(join(folder, version), Number(index) + 1)), `after ${index}`).toBe(
-        pinned,
-      );
+      expect(digest(await stateBefore(join(dir, version), Number(index) + 1)), `after ${index}`).toBe(pinned);
   });
 
   it("passes every check", async () => {
     const expected = await expectedOf(version);
-    const found = await verifyLog(join(folder, version));
+    const found = await verifyLog(join(dir, version));
     expect(found.problems).toEqual([]);
     expect(found).toMatchObject({ firstIndex: 1, lastIndex: expected.lastIndex, statesCompared: 1 });
     expect(found.digestsCompared).toBe(1);

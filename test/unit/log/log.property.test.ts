@@ -4,11 +4,11 @@
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import type { HardState, LogEntry, LogPoint, OpenedLog, SnapshotMeta } from "../../../src/log/index.ts";
-import { LogFailure } from "../../../src/log/index.ts";
+import { LogIoError } from "../../../src/log/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { entry, Machine, stateAt, vote } from "./fixture.ts";
 import type { Change, State } from "./model.ts";
-import { apply, emptyState, essence, lastIndex, termAt, withSnapshot } from "./model.ts";
+import { apply, emptyState, entriesAfterSnapshot, lastIndex, termAt, withSnapshot } from "./model.ts";
 
 type Command =
   | {
@@ -189,7 +189,7 @@ class History {
         this.#acknowledged = Math.max(this.#acknowledged, upTo);
       },
       (error: unknown) => {
-        expect(error).toBeInstanceOf(LogFailure);
+        expect(error).toBeInstanceOf(LogIoError);
         this.#failed = true;
       },
     );
@@ -213,7 +213,7 @@ class History {
         ended = true;
       },
       (error: unknown) => {
-        expect(error).toBeInstanceOf(LogFailure);
+        expect(error).toBeInstanceOf(LogIoError);
         this.#failed = true;
         ended = true;
       },
@@ -276,7 +276,10 @@ class History {
     await this.#checkContent();
     for (const { index, term, payload } of entries)
       expect(this.#written).toContain(`${index}/${term}/${payload.length}`);
-    this.#found = { ...this.#matching(essence({ entries }, snapshot), hardState, snapshot), hardState };
+    this.#found = {
+      ...this.#matching(entriesAfterSnapshot({ entries }, snapshot), hardState, snapshot),
+      hardState,
+    };
     expect(log.lastIndex).toBe(lastIndex(this.#found));
     this.#begin(this.#found, snapshot);
   }
@@ -324,7 +327,7 @@ class History {
       if (count < this.#acknowledged) continue;
       const candidate = withSnapshot(state, snapshot);
       if (!isReached(hardState, state.hardState)) continue;
-      candidates.push(essence(candidate, snapshot));
+      candidates.push(entriesAfterSnapshot(candidate, snapshot));
       if (candidates.at(-1) !== found) continue;
       first ??= candidate;
       // Several states may match after the snapshot. The difference matters if that snapshot is corrupted later.

@@ -1,7 +1,7 @@
 // The log's guarantees on append and after a restart.
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
-import { LogFailure } from "../../../src/log/index.ts";
+import { LogIoError } from "../../../src/log/index.ts";
 import { entries, entry, Machine, plain, point, smallLimits, stateAt, vote } from "./fixture.ts";
 
 describe("a new log", () => {
@@ -139,7 +139,7 @@ describe("a closed log", () => {
     const appended = log.append({ entries: [entry(1)] });
     await machine.run(log.close());
     await appended;
-    await expect(log.append({ entries: [entry(2)] })).rejects.toBeInstanceOf(LogFailure);
+    await expect(log.append({ entries: [entry(2)] })).rejects.toBeInstanceOf(LogIoError);
     expect(plain((await machine.open()).entries)).toEqual(plain([entry(1)]));
   });
 });
@@ -151,9 +151,9 @@ describe("a disk that fails", () => {
     await machine.run(log.append({ entries: [entry(1)] }));
     machine.sim.failNext(operation, ".log");
     const failed = log.append({ entries: [entry(2)] });
-    await expect(machine.run(failed)).rejects.toBeInstanceOf(LogFailure);
-    await expect(log.append({ entries: [entry(3)] })).rejects.toBeInstanceOf(LogFailure);
-    await expect(machine.run(log.writeSnapshot(point(1), []))).rejects.toBeInstanceOf(LogFailure);
+    await expect(machine.run(failed)).rejects.toBeInstanceOf(LogIoError);
+    await expect(log.append({ entries: [entry(3)] })).rejects.toBeInstanceOf(LogIoError);
+    await expect(machine.run(log.writeSnapshot(point(1), []))).rejects.toBeInstanceOf(LogIoError);
     machine.sim.crash();
     expect(plain((await machine.open()).entries).slice(0, 1)).toEqual(plain([entry(1)]));
   });
@@ -163,7 +163,7 @@ describe("a disk that fails", () => {
       const machine = new Machine(seed);
       const { log } = await machine.open();
       machine.sim.failNext("sync", ".log");
-      await expect(machine.run(log.append({ entries: [entry(1)] }))).rejects.toBeInstanceOf(LogFailure);
+      await expect(machine.run(log.append({ entries: [entry(1)] }))).rejects.toBeInstanceOf(LogIoError);
       machine.sim.kill();
       const handedOut = plain((await machine.open()).entries);
       machine.sim.crash();

@@ -41,7 +41,7 @@ export function withSnapshot(state: State, snapshot: LogPoint | undefined): Stat
 }
 
 /** The entries after the snapshot, which a restart must return. */
-export function essence(state: Pick<State, "entries">, snapshot: LogPoint | undefined): string {
+export function entriesAfterSnapshot(state: Pick<State, "entries">, snapshot: LogPoint | undefined): string {
   const after = state.entries.filter((entry) => entry.index > (snapshot?.index ?? 0));
   return JSON.stringify(plain(after));
 }

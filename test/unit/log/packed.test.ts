@@ -2,14 +2,19 @@
 import zlib from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { compressors } from "../../../src/host/compression.ts";
-import { type Compressor, LogDamage, Packer, unpack } from "../../../src/log/index.ts";
+import {
+  ChunkCompressor,
+  type Compressor,
+  decompressChunks,
+  LogCorruptionError,
+} from "../../../src/log/index.ts";
 import { fc } from "../../support/seeded.ts";
 
 const mebibyte = 1024 * 1024;
 
 async function packed(compressor: Compressor, chunks: readonly Uint8Array[]): Promise<Uint8Array> {
   const parts: Uint8Array[] = [];
-  const packer = new Packer(compressor, async (bytes) => void parts.push(bytes));
+  const packer = new ChunkCompressor(compressor, async (bytes) => void parts.push(bytes));
   for (const chunk of chunks) await packer.write(chunk);
   await packer.finish();
   return Buffer.concat(parts);
@@ -19,7 +24,7 @@ async function unpacked(compressor: Compressor, bytes: Uint8Array): Promise<Buff
   const readAt = async (offset: number, length: number): Promise<Uint8Array> =>
     bytes.subarray(offset, offset + length);
   const parts: Uint8Array[] = [];
-  for await (const part of unpack("file", readAt, compressor)) parts.push(part);
+  for await (const part of decompressChunks("file", readAt, compressor)) parts.push(part);
   return Buffer.concat(parts);
 }
 
@@ -47,8 +52,8 @@ describe.each(compressors())("bytes compressed as $suffix", (compressor) => {
     for (let at = 0; at < whole.length; at += Math.max(1, Math.floor(whole.length / 150))) {
       const flipped = whole.slice();
       flipped[at] = (flipped[at] as number) ^ (1 << (at % 8));
-      await expect(unpacked(compressor, flipped), `byte ${at}`).rejects.toBeInstanceOf(LogDamage);
-      await expect(unpacked(compressor, whole.subarray(0, at))).rejects.toBeInstanceOf(LogDamage);
+      await expect(unpacked(compressor, flipped), `byte ${at}`).rejects.toBeInstanceOf(LogCorruptionError);
+      await expect(unpacked(compressor, whole.subarray(0, at))).rejects.toBeInstanceOf(LogCorruptionError);
     }
   });
 });

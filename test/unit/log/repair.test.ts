@@ -4,7 +4,7 @@
 import { describe, expect, it } from "vitest";
 import { asTerm } from "../../../src/kernel/ids.ts";
 import type { OpenedLog } from "../../../src/log/index.ts";
-import { crc32c, LogDamage, openLog } from "../../../src/log/index.ts";
+import { crc32c, LogCorruptionError, openLog } from "../../../src/log/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { directory, entries, entry, Machine, plain, point, smallLimits, stateAt, vote } from "./fixture.ts";
 
@@ -21,17 +21,17 @@ async function filled(last = 23): Promise<Machine> {
   return machine;
 }
 
-async function refused(machine: Machine): Promise<LogDamage | undefined> {
+async function refused(machine: Machine): Promise<LogCorruptionError | undefined> {
   try {
     await machine.open();
     return undefined;
   } catch (error) {
-    if (error instanceof LogDamage) return error;
+    if (error instanceof LogCorruptionError) return error;
     throw error;
   }
 }
 
-function setAside(machine: Machine): string[] {
+function quarantinedFiles(machine: Machine): string[] {
   return machine.sim.paths().filter((path) => path.endsWith(".damaged"));
 }
 
@@ -48,7 +48,7 @@ describe("corruption in the middle of the log", () => {
     const machine = await filled();
     machine.sim.corrupt(machine.segments()[1] as string, 1300, 8);
     const before = machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]]);
-    expect(await refused(machine)).toBeInstanceOf(LogDamage);
+    expect(await refused(machine)).toBeInstanceOf(LogCorruptionError);
     expect(machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]])).toEqual(before);
   });
 
@@ -62,7 +62,7 @@ describe("corruption in the middle of the log", () => {
     expect(opened.entries.length).toBeLessThan(23);
     expect(isPrefix(opened)).toBe(true);
     expect(opened.repaired[0]).toMatchObject({ kind: "damageCut", file: second });
-    expect(setAside(machine).length).toBeGreaterThan(1);
+    expect(quarantinedFiles(machine).length).toBeGreaterThan(1);
   });
 
   it("keeps the repair flag set during appends until Raft clears it", async () => {
@@ -97,7 +97,7 @@ describe("corruption in the middle of the log", () => {
         return "refuse";
       },
     });
-    await expect(machine.run(opening)).rejects.toBeInstanceOf(LogDamage);
+    await expect(machine.run(opening)).rejects.toBeInstanceOf(LogCorruptionError);
     expect(seen).toEqual([machine.segments()[1], true, 4]);
   });
 
@@ -131,7 +131,7 @@ describe("corruption in the middle of the log", () => {
       await machine.open("cut");
       machine.sim.kill();
     }
-    expect(setAside(machine).length).toBeLessThanOrEqual(16);
+    expect(quarantinedFiles(machine).length).toBeLessThanOrEqual(16);
   });
 });
 
@@ -145,7 +145,7 @@ describe("a corrupt snapshot", () => {
     machine.sim.kill();
     const snapshots = machine.sim.paths().filter((path) => path.endsWith(".snap"));
     for (const path of snapshots) machine.sim.corrupt(path, 100, 1);
-    expect(await refused(machine)).toBeInstanceOf(LogDamage);
+    expect(await refused(machine)).toBeInstanceOf(LogCorruptionError);
     const opened = await machine.open("cut");
     expect(opened).toMatchObject({ hardState: vote(3, "b", true), snapshot: undefined, entries: [] });
     expect(opened.log.lastIndex).toBe(0);
@@ -162,7 +162,7 @@ describe("a corrupt snapshot", () => {
     expect(opened.hardState.healing).toBe(false);
     expect(opened.snapshot?.index).toBe(4);
     expect(opened.entries.length).toBe(23);
-    expect(setAside(machine).length).toBe(1);
+    expect(quarantinedFiles(machine).length).toBe(1);
   });
 });
 
@@ -228,7 +228,7 @@ describe("the hard state", () => {
   it("survives the loss of the segment that contained it", async () => {
     const machine = await filled();
     for (const path of machine.segments()) await machine.run(machine.sim.mount().remove(path));
-    expect(await refused(machine)).toBeInstanceOf(LogDamage);
+    expect(await refused(machine)).toBeInstanceOf(LogCorruptionError);
     const opened = await machine.open("cut");
     expect(opened.hardState).toEqual(vote(3, "b", true));
     expect(opened.log.lastIndex).toBe(4);

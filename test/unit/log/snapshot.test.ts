@@ -2,7 +2,7 @@
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import type { Log } from "../../../src/log/index.ts";
-import { LogDamage } from "../../../src/log/index.ts";
+import { LogCorruptionError } from "../../../src/log/index.ts";
 import { entries, entry, Machine, point, stateAt } from "./fixture.ts";
 
 function snapshots(machine: Machine): string[] {
@@ -148,7 +148,7 @@ describe("a corrupt snapshot", () => {
     await machine.run(opened.log.writeSnapshot(point(60), [stateAt(point(60))]));
     await machine.run(opened.log.resetTo(point(60)));
     machine.sim.corrupt(snapshots(machine).at(-1) as string, 100, 1);
-    await expect(machine.open()).rejects.toBeInstanceOf(LogDamage);
+    await expect(machine.open()).rejects.toBeInstanceOf(LogCorruptionError);
   });
 
   it("rejects the read that detects it", async () => {
@@ -158,7 +158,7 @@ describe("a corrupt snapshot", () => {
     const reader = await machine.run(log.readSnapshot());
     machine.sim.corrupt(snapshots(machine)[0] as string, 200, 1);
     const read = reader?.read(0, 250) ?? Promise.resolve(new Uint8Array());
-    await expect(machine.run(read)).rejects.toBeInstanceOf(LogDamage);
+    await expect(machine.run(read)).rejects.toBeInstanceOf(LogCorruptionError);
     await machine.run(log.append({ entries: [entry(6)] }));
     expect(log.lastIndex).toBe(asIndex(6));
   });

@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import type { Disk, DiskFile } from "../../../src/kernel/ports.ts";
 import {
-  LogDamage,
-  LogFailure,
+  LogCorruptionError,
+  LogIoError,
   type LogRecord,
   openLog,
   type RepairChoice,
@@ -27,7 +27,7 @@ async function filled(): Promise<Machine> {
   return machine;
 }
 
-interface BadPlace {
+interface BadRange {
   readonly path: string;
   readonly from: number;
   readonly to: number;
@@ -36,7 +36,7 @@ interface BadPlace {
 }
 
 /** Wraps the disk with an unreadable range. Writing, renaming or truncating clears it. */
-function withBadPlace(disk: Disk, bad: BadPlace, code: string): Disk {
+function withBadRange(disk: Disk, bad: BadRange, code: string): Disk {
   let gone = false;
   const check = (path: string, from: number, to: number): void => {
     if (gone || path !== bad.path || to <= bad.from || from >= bad.to) return;
@@ -68,8 +68,8 @@ function withBadPlace(disk: Disk, bad: BadPlace, code: string): Disk {
   };
 }
 
-function open(machine: Machine, bad: BadPlace, repair: RepairChoice, code = "EIO") {
-  const disk = withBadPlace(machine.sim.mount(), bad, code);
+function open(machine: Machine, bad: BadRange, repair: RepairChoice, code = "EIO") {
+  const disk = withBadRange(machine.sim.mount(), bad, code);
   return machine.run(openLog({ disk, directory, limits: smallLimits, repair }));
 }
 
@@ -111,7 +111,7 @@ test("a cluster's only voter refuses to start and changes nothing", async () => 
   const machine = await filled();
   const before = machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]]);
   const opening = open(machine, { path: segmentOf(machine, 1), from: 600, to: 601 }, "refuse");
-  await expect(opening).rejects.toBeInstanceOf(LogDamage);
+  await expect(opening).rejects.toBeInstanceOf(LogCorruptionError);
   expect(machine.sim.paths().map((path) => [path, [...machine.bytesOf(path)]])).toEqual(before);
 });
 
@@ -141,13 +141,13 @@ test("one unreadable hard state slot does not lose the vote", async () => {
 test("an error other than a media error is not corruption", async () => {
   const machine = await filled();
   const bad = { path: segmentOf(machine, 1), from: 600, to: 601 };
-  await expect(open(machine, bad, "cut", "EMFILE")).rejects.toBeInstanceOf(LogFailure);
+  await expect(open(machine, bad, "cut", "EMFILE")).rejects.toBeInstanceOf(LogIoError);
 });
 
 test("readLog reports the unreadable offset", async () => {
   const machine = await filled();
   const bad = { path: segmentOf(machine, 1), from: 4096, to: 4097 };
-  const disk = withBadPlace(machine.sim.mount(), bad, "EIO");
+  const disk = withBadRange(machine.sim.mount(), bad, "EIO");
   const records: LogRecord[] = [];
   const reading = async (): Promise<void> => {
     for await (const record of readLog({ disk, directory })) records.push(record);

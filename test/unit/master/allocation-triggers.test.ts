@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { NO_RESOURCES, type Resources } from "../../../src/allocator/resources.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
-import { asksForAllocation } from "../../../src/master/allocation-triggers.ts";
+import { triggersAllocation } from "../../../src/master/allocation-triggers.ts";
 import type { EventOf } from "../../../src/state/events.ts";
 
 const rest: Resources = [{ name: "cpus", meta: "", value: { kind: "scalar", millis: 500 } }];
@@ -17,7 +17,7 @@ test("an ACCEPT triggers allocation if it leaves unfiltered resources", () => {
     unused: rest,
     refuseUntil: null,
   };
-  expect(asksForAllocation(accepted)).toBe(true);
-  expect(asksForAllocation({ ...accepted, unused: NO_RESOURCES })).toBe(false);
-  expect(asksForAllocation({ ...accepted, refuseUntil: asMillis(5_000) })).toBe(false);
+  expect(triggersAllocation(accepted)).toBe(true);
+  expect(triggersAllocation({ ...accepted, unused: NO_RESOURCES })).toBe(false);
+  expect(triggersAllocation({ ...accepted, refuseUntil: asMillis(5_000) })).toBe(false);
 });

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import zlib from "node:zlib";
 import { afterEach, expect, test } from "vitest";
-import { type Verified, verifyLog } from "../../../src/host/verify-log.ts";
+import { type VerifyResult, verifyLog } from "../../../src/host/verify-log.ts";
 import type { Compressor } from "../../../src/log/index.ts";
 import { MasterCluster, type Member } from "./cluster.ts";
 import { subscribe } from "./pipeline-rig.ts";
@@ -25,10 +25,10 @@ const tuning = {
     preallocateBytes: 4096,
   },
 };
-const folders: string[] = [];
+const dirs: string[] = [];
 
 afterEach(async () => {
-  for (const folder of folders.splice(0)) await rm(folder, { recursive: true });
+  for (const dir of dirs.splice(0)) await rm(dir, { recursive: true });
 });
 
 async function started(bytesMax: number, laggardBytesMax = 0): Promise<MasterCluster> {
@@ -48,14 +48,14 @@ function archived(member: Member): string[] {
 }
 
 /** Verifies and replays everything on the member's disk. */
-async function verified({ disk }: Member): Promise<Verified> {
-  const folder = await mkdtemp(join(tmpdir(), "archive-"));
-  folders.push(folder);
+async function verified({ disk }: Member): Promise<VerifyResult> {
+  const dir = await mkdtemp(join(tmpdir(), "archive-"));
+  dirs.push(dir);
   for (const path of disk.paths()) {
-    await mkdir(dirname(join(folder, path)), { recursive: true });
-    await writeFile(join(folder, path), disk.bytesOf(path) ?? new Uint8Array(0));
+    await mkdir(dirname(join(dir, path)), { recursive: true });
+    await writeFile(join(dir, path), disk.bytesOf(path) ?? new Uint8Array(0));
   }
-  return verifyLog(folder);
+  return verifyLog(dir);
 }
 
 test("every member can replay all committed entries, whichever member was down", async () => {
@@ -70,7 +70,7 @@ test("every member can replay all committed entries, whichever member was down",
   cluster.kill(cluster.leader());
   await cluster.clock.until(() => cluster.members.some(({ up, master }) => up && master.status().ready));
   await work(cluster, "other", 60);
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   await cluster.clock.advance(1000);
   const alive = cluster.members.filter(({ up }) => up);
   const last = cluster.leader().master.status().lastIndex;
@@ -97,7 +97,7 @@ test("a failing archive appears in the master's status, does not affect the log,
     { kind: "working" },
     { kind: "working" },
   ]);
-  leader.disk.failNoMore();
+  leader.disk.clearFailures();
   await cluster.clock.advance(300_000);
   expect(leader.master.status().archive).toEqual({ kind: "working" });
   const found = await verified(leader);
@@ -110,7 +110,7 @@ test("an archive without its oldest segments can be replayed from an archived sn
   const bytesMax = 24 * 1024;
   const cluster = await started(bytesMax);
   await work(cluster, "s", 300);
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   await cluster.clock.advance(1000);
   const last = cluster.leader().master.status().lastIndex;
   for (const member of cluster.members) {
@@ -134,7 +134,7 @@ test("a member that caught up by snapshot can replay its history on both sides o
   await work(cluster, "down", 100);
   await cluster.restart(down);
   await work(cluster, "again", 60);
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   await cluster.clock.advance(1000);
   const found = await verified(down);
   expect(found.problems).toEqual([]);

@@ -1,6 +1,6 @@
 // The Raft thread keeps running while the main thread is busy, up to a timeout.
 import { expect, test } from "vitest";
-import { DECIDER_SILENT_MS_MAX } from "../../../src/master/limits.ts";
+import { MAIN_THREAD_TIMEOUT_MS } from "../../../src/master/limits.ts";
 import { MasterCluster } from "./cluster.ts";
 import { subscribe } from "./pipeline-rig.ts";
 
@@ -11,7 +11,7 @@ test("a leader that is busy for seconds stays the leader and then handles queued
   const { term } = leader.master.status();
   leader.thread.beBusy();
   const answer = leader.master.submit(subscribe("waits"));
-  await cluster.clock.advance(DECIDER_SILENT_MS_MAX / 2);
+  await cluster.clock.advance(MAIN_THREAD_TIMEOUT_MS / 2);
   leader.thread.goOn();
   expect((await cluster.within(answer)).kind).toBe("done");
   expect(cluster.leader()).toBe(leader);
@@ -25,12 +25,12 @@ test("a leader with an unresponsive main thread transfers leadership, and follow
   await cluster.submit(subscribe("before"));
   old.thread.beBusy();
   const answer = old.master.submit(subscribe("lost"));
-  await cluster.clock.until(() => cluster.isLedByOther(old), 2 * DECIDER_SILENT_MS_MAX);
+  await cluster.clock.until(() => cluster.isLedByOther(old), 2 * MAIN_THREAD_TIMEOUT_MS);
   const next = cluster.members.find((member) => member !== old && member.master.status().ready);
   await cluster.submit(subscribe("after"), next);
   old.thread.goOn();
   expect((await cluster.within(answer)).kind).not.toBe("done");
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(cluster.members.flatMap(({ fatal }) => fatal)).toEqual([]);
 });

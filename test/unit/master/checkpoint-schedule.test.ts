@@ -7,7 +7,7 @@ import { CheckpointSchedule } from "../../../src/master/checkpoint-schedule.ts";
 import {
   CHECKPOINT_BYTES,
   CHECKPOINT_EVENTS,
-  CHECKPOINT_SMALL_STATE_PARTS,
+  CHECKPOINT_SMALL_STATE_OBJECTS,
 } from "../../../src/master/limits.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
@@ -58,7 +58,7 @@ describe("a checkpoint is due", () => {
   });
 
   it("for a large state, only when the event count passes a multiple of its size rounded up to a power of two", () => {
-    const parts = CHECKPOINT_SMALL_STATE_PARTS + 1;
+    const parts = CHECKPOINT_SMALL_STATE_OBJECTS + 1;
     const each = { bytes: 1, events: 65_536 / 4 };
     expect(dueAt(entries(13, each), 2, parts)).toEqual([4, 8, 12]);
     expect(dueAt(entries(13, each), 2, 65_537)).toEqual([8]);
@@ -66,7 +66,7 @@ describe("a checkpoint is due", () => {
   });
 
   it("for a large state, at the same entries on replicas that were out of step", () => {
-    const parts = CHECKPOINT_SMALL_STATE_PARTS + 1;
+    const parts = CHECKPOINT_SMALL_STATE_OBJECTS + 1;
     const all = entries(2_000, { bytes: 1, events: 1_000 });
     const inStep = dueAt(all, 20, parts);
     const outOfStep = dueAt(all.slice(37), 20, parts, 37_000);

@@ -19,7 +19,7 @@ class Rig {
   readonly saved: { readonly index: number; bytes: Uint8Array | null }[] = [];
   readonly failures: unknown[] = [];
   /** Simulates a newer snapshot, so that the chunks are never read. */
-  overtaken = false;
+  superseded = false;
   broken = false;
 
   constructor(units: number) {
@@ -49,7 +49,7 @@ class Rig {
 
   async #save(index: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     if (this.broken) throw new Error("no space");
-    if (this.overtaken) return;
+    if (this.superseded) return;
     const save = { index, bytes: null as Uint8Array | null };
     this.saved.push(save);
     const all: Uint8Array[] = [];
@@ -79,7 +79,7 @@ describe("a checkpoint", () => {
   test("waits for its entry to commit and captures the state at that entry", async () => {
     const rig = new Rig(1);
     const expected = rig.entry();
-    rig.checkpoints.due(false);
+    rig.checkpoints.onDue(false);
     rig.entry();
     rig.checkpoints.onCommitted(asIndex(0));
     await rig.clock.advance(50);
@@ -96,7 +96,7 @@ describe("a checkpoint", () => {
   test("reports its digest at the commit if it was encoded at once", async () => {
     const rig = new Rig(256);
     const expected = rig.entry();
-    rig.checkpoints.due(true);
+    rig.checkpoints.onDue(true);
     expect(rig.digests).toEqual([]);
     rig.checkpoints.onCommitted(asIndex(1));
     expect(rig.digests).toEqual([[1, expected]]);
@@ -105,14 +105,14 @@ describe("a checkpoint", () => {
   test("makes checkpoints that fall due during its encoding be skipped", async () => {
     const rig = new Rig(1);
     rig.entry();
-    rig.checkpoints.due(true);
+    rig.checkpoints.onDue(true);
     rig.checkpoints.onCommitted(asIndex(1));
     rig.entry();
-    rig.checkpoints.due(true);
+    rig.checkpoints.onDue(true);
     rig.checkpoints.onCommitted(asIndex(2));
     await rig.clock.advance(100);
     rig.entry();
-    rig.checkpoints.due(true);
+    rig.checkpoints.onDue(true);
     rig.checkpoints.onCommitted(asIndex(3));
     await rig.clock.advance(100);
     expect(rig.saved.map(({ index }) => index)).toEqual([1, 3]);
@@ -127,7 +127,7 @@ describe("a checkpoint", () => {
       const rig = new Rig(256);
       for (let i = 0; i < 2; i++) {
         rig.entry();
-        rig.checkpoints.due(committed);
+        rig.checkpoints.onDue(committed);
       }
       rig.checkpoints.onCommitted(asIndex(2));
       expect(rig.saved.map((save) => save.index)).toEqual([index]);
@@ -137,16 +137,16 @@ describe("a checkpoint", () => {
   test("is dropped if it may never commit or a restored snapshot covers it", async () => {
     const rig = new Rig(1);
     rig.entry();
-    rig.checkpoints.due(false);
+    rig.checkpoints.onDue(false);
     rig.checkpoints.dropPending();
     rig.checkpoints.onCommitted(asIndex(1));
-    rig.checkpoints.due(false);
-    rig.checkpoints.restored(asIndex(1));
+    rig.checkpoints.onDue(false);
+    rig.checkpoints.onRestored(asIndex(1));
     rig.checkpoints.onCommitted(asIndex(1));
     await rig.clock.advance(50);
     expect(rig.saved).toEqual([]);
     rig.entry();
-    rig.checkpoints.due(true);
+    rig.checkpoints.onDue(true);
     rig.checkpoints.onCommitted(asIndex(2));
     expect(rig.saved.map(({ index }) => index)).toEqual([2]);
   });
@@ -154,14 +154,14 @@ describe("a checkpoint", () => {
   test("has no digest if its chunks are never read, and does not block the next one", async () => {
     const rig = new Rig(1);
     rig.entry();
-    rig.overtaken = true;
-    rig.checkpoints.due(true);
+    rig.superseded = true;
+    rig.checkpoints.onDue(true);
     rig.checkpoints.onCommitted(asIndex(1));
     await rig.clock.advance(50);
     expect(rig.digests).toEqual([]);
-    rig.overtaken = false;
+    rig.superseded = false;
     const expected = rig.entry();
-    rig.checkpoints.due(true);
+    rig.checkpoints.onDue(true);
     rig.checkpoints.onCommitted(asIndex(2));
     await rig.clock.advance(50);
     expect(rig.digests).toEqual([[2, expected]]);
@@ -171,7 +171,7 @@ describe("a checkpoint", () => {
     const rig = new Rig(1);
     rig.entry();
     rig.broken = true;
-    rig.checkpoints.due(true);
+    rig.checkpoints.onDue(true);
     rig.checkpoints.onCommitted(asIndex(1));
     await rig.clock.advance(50);
     expect(rig.failures).toEqual([new Error("no space")]);

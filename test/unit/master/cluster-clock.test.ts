@@ -29,18 +29,18 @@ test("a new cluster reads the wall clock once and then counts elapsed time", () 
 
 test("counts the time since another leader's newest entry, and ignores replayed entries", () => {
   const machine = new Machine();
-  machine.clock.seen(asMillis(5_000));
+  machine.clock.observe(asMillis(5_000));
   machine.pass(700);
-  for (const time of [1_000, 3_000, 5_000]) machine.clock.seen(asMillis(time));
+  for (const time of [1_000, 3_000, 5_000]) machine.clock.observe(asMillis(time));
   expect(machine.clock.now()).toBe(5_700);
 });
 
 test("does not drift however many entries the leader writes", () => {
   const machine = new Machine();
-  machine.clock.seen(asMillis(5_000));
+  machine.clock.observe(asMillis(5_000));
   for (let entry = 0; entry < 10_000; entry++) {
     machine.pass(0.3);
-    machine.clock.given(machine.clock.now());
+    machine.clock.recordOwn(machine.clock.now());
   }
   expect(Math.abs(machine.clock.now() - 8_000)).toBeLessThanOrEqual(1);
 });
@@ -52,7 +52,7 @@ test("is never earlier than an entry's timestamp", () => {
     machine.pass((entry * 0.137) % 2);
     const now = machine.clock.now();
     expect(now).toBeGreaterThanOrEqual(last);
-    machine.clock.given(now);
+    machine.clock.recordOwn(now);
     last = now;
   }
 });

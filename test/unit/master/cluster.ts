@@ -1,7 +1,7 @@
 // Complete masters on one virtual clock: the real log on virtual disks, and real Raft over an in-memory network.
 
 import { asId, type MemberId, type Term } from "../../../src/kernel/ids.ts";
-import { type Clock, silentTracer, type Timer } from "../../../src/kernel/ports.ts";
+import { type Clock, silentLogger, type Timer } from "../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import type { ArchiveOptions } from "../../../src/log/index.ts";
 import { createMaster, type MasterOptions } from "../../../src/master/master.ts";
@@ -16,7 +16,7 @@ import { VirtualClock } from "../raft/support/virtual-clock.ts";
 import { settings } from "../state/cluster.ts";
 
 /** Records a master's calls to its effect sink. */
-export class Ear implements EffectSink {
+export class RecordingSink implements EffectSink {
   readonly effects: Effect[] = [];
   readonly words: string[] = [];
 
@@ -76,7 +76,7 @@ export interface Member {
   readonly id: MemberId;
   readonly disk: SimDisk;
   master: Master;
-  ear: Ear;
+  ear: RecordingSink;
   fatal: string[];
   up: boolean;
   /** The main thread's clock. */
@@ -91,7 +91,7 @@ export class MasterCluster {
   /** Each member's configured allocation policy. */
   readonly policies: Map<string, () => Policy> = new Map();
   /** Logged warnings about settings: member, message and setting names. */
-  readonly warned: string[] = [];
+  readonly warnings: string[] = [];
   private readonly size: number;
   private readonly tuning: MasterOptions["tuning"];
   private readonly archive: Omit<ArchiveOptions, "clock"> | null;
@@ -140,7 +140,7 @@ export class MasterCluster {
   }
 
   /** Waits until all running members have applied all committed entries. */
-  async quiet(): Promise<void> {
+  async waitUntilApplied(): Promise<void> {
     await this.clock.until(() => {
       const statuses = this.members.filter(({ up }) => up).map(({ master }) => master.status());
       const last = Math.max(...statuses.map(({ lastIndex }) => lastIndex));
@@ -157,7 +157,7 @@ export class MasterCluster {
     member.up = false;
     member.die();
     member.disk.kill();
-    this.network.vanish(member.id);
+    this.network.killProcess(member.id);
   }
 
   async restart(member: Member): Promise<void> {
@@ -184,7 +184,7 @@ export class MasterCluster {
     const { clock, die } = this.clock.ofProcess();
     const thread = new ThreadClock(clock);
     const fatal: string[] = [];
-    const ear = new Ear();
+    const ear = new RecordingSink();
     const policy = this.policies.get(id);
     const master = await this.within(
       createMaster(
@@ -202,11 +202,11 @@ export class MasterCluster {
           network: this.network.host(id),
           disk: disk.mount(),
           directory: "log",
-          tracer: {
-            ...silentTracer,
+          logger: {
+            ...silentLogger,
             warn: (event, fields) => {
               if (fields?.settings !== undefined)
-                this.warned.push(`${id}: ${event}: ${String(fields.settings)}`);
+                this.warnings.push(`${id}: ${event}: ${String(fields.settings)}`);
             },
           },
           ...(policy === undefined ? {} : { policy }),

@@ -1,7 +1,7 @@
 // The log as Raft's storage. Saved and received snapshots survive a restart with their membership.
 import { expect, test } from "vitest";
 import { asId, asIndex, asTerm } from "../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { openLog } from "../../../src/log/index.ts";
 import { LogStorage } from "../../../src/master/log-storage.ts";
@@ -31,7 +31,7 @@ class Host {
 
   async open(): Promise<LogStorage> {
     const disk = this.disk.mount();
-    return this.run(openLog({ disk, directory: "log", tracer: silentTracer }).then(LogStorage.open));
+    return this.run(openLog({ disk, directory: "log", logger: silentLogger }).then(LogStorage.open));
   }
 
   /** Reads the whole newest snapshot in chunks. */
@@ -139,7 +139,7 @@ test("a pinned snapshot stays readable after newer ones arrive, until it is rele
   const host = new Host("kept");
   const storage = await withEntries(host, 6);
   const save = async (index: number, kept: readonly number[]): Promise<void> => {
-    await host.run(storage.keepSnapshots(kept.map((each) => asIndex(each))));
+    await host.run(storage.pinSnapshots(kept.map((each) => asIndex(each))));
     await host.run(storage.writeSnapshot(meta(index), [new Uint8Array(100).fill(index)]));
   };
   const lastByte = async (index: number): Promise<number | undefined> => {

@@ -21,7 +21,7 @@ test("commands resolve after their commit, and all members have the same state",
   for (let i = 0; i < 5; i++) {
     expect((await cluster.submit(subscribe(`s${i}`))).kind).toBe("done");
   }
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(cluster.leader().master.state().frameworks.size).toBe(5);
 });
@@ -50,7 +50,7 @@ test("a partitioned leader resolves all commands and discards its uncommitted st
   await cluster.clock.until(() => cluster.isLedByOther(old));
   cluster.network.heal();
   await cluster.submit(subscribe("after"));
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(old.master.state().frameworks.size).toBe(2);
   expect(old.ear.words.at(-1)).toMatch(/^not leading: m/);
@@ -65,7 +65,7 @@ test("a deposed leader whose log was compacted away is rebuilt from the new lead
   await cluster.clock.until(() => cluster.isLedByOther(old));
   for (let i = 0; i < 60; i++) await cluster.submit(subscribe(`s${i}`));
   cluster.network.heal();
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(fatal(cluster)).toEqual([]);
 });
@@ -73,13 +73,13 @@ test("a deposed leader whose log was compacted away is rebuilt from the new lead
 test("a restarted member recovers its state from the snapshot and the log", async () => {
   const cluster = await started(3, { snapshotIntervalEntries: 10 });
   for (let i = 0; i < 25; i++) await cluster.submit(subscribe(`s${i}`));
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   const [one] = cluster.followers();
   if (one === undefined) throw new Error("no follower");
   cluster.kill(one);
   await cluster.submit(subscribe("while away"));
   await cluster.restart(one);
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(one.master.state().frameworks.size).toBe(26);
 });
@@ -87,7 +87,7 @@ test("a restarted member recovers its state from the snapshot and the log", asyn
 test("replicas record and compare digests at every interval", async () => {
   const cluster = await started(3, { snapshotIntervalEntries: 10 });
   for (let i = 0; i < 35; i++) await cluster.submit(subscribe(`s${i}`));
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   const recorded = cluster
     .leader()
     .master.state()
@@ -99,7 +99,7 @@ test("replicas record and compare digests at every interval", async () => {
 test("a replica with a diverged state exits and reports both digests", async () => {
   const cluster = await started(3, { snapshotIntervalEntries: 10 });
   await cluster.submit(subscribe("s"));
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   const [wrong] = cluster.followers() as [Member];
   wrong.master.state().minted.offers += 1;
   for (let i = 0; i < 30 && wrong.fatal.length === 0; i++) await cluster.submit(subscribe(`s${i}`));
@@ -115,7 +115,7 @@ test("many large concurrent commands do not stop the leader, and followers get t
   const outcomes = await cluster.within(Promise.all(all));
   expect(new Set(outcomes.map(({ kind }) => kind))).toEqual(new Set(["done"]));
   expect((await cluster.submit(subscribe("afterwards"))).kind).toBe("done");
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(fatal(cluster)).toEqual([]);
 });
@@ -141,7 +141,7 @@ test("a stopping leader transfers leadership, and its data directory can be reop
   cluster.kill(old);
   await cluster.clock.until(() => cluster.members.some(({ up, master }) => up && master.status().ready));
   await cluster.restart(old);
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
 });
 
@@ -171,7 +171,7 @@ describe("checkpoints that are encoded in many slices", () => {
     const cluster = await started(3, tuning);
     for (let i = 0; i < 120; i++) await cluster.submit(subscribe(`s${i}`));
     await cluster.clock.advance(3_000);
-    await cluster.quiet();
+    await cluster.waitUntilApplied();
     const recorded = cluster.leader().master.state().digests;
     expect(recorded.length).toBeGreaterThan(1);
     expect(recorded.every(({ index }) => index % 10 === 0)).toBe(true);
@@ -182,7 +182,7 @@ describe("checkpoints that are encoded in many slices", () => {
   test("stop a replica whose state has diverged", async () => {
     const cluster = await started(3, tuning);
     await cluster.submit(subscribe("s"));
-    await cluster.quiet();
+    await cluster.waitUntilApplied();
     const [wrong] = cluster.followers() as [Member];
     wrong.master.state().minted.offers += 1;
     for (let i = 0; i < 60 && wrong.fatal.length === 0; i++) await cluster.submit(subscribe(`s${i}`));
@@ -208,7 +208,7 @@ describe("checkpoints that are encoded in many slices", () => {
     cluster.kill(stopped);
     cluster.network.heal();
     await cluster.restart(stopped);
-    await cluster.quiet();
+    await cluster.waitUntilApplied();
     expect(new Set(cluster.digests()).size).toBe(1);
     expect(done).toBeGreaterThan(100);
     expect(stopped.master.state().frameworks.size).toBe(done);

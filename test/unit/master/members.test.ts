@@ -24,7 +24,7 @@ async function started(size: number): Promise<MasterCluster> {
 
 test("lists members with addresses and kind, and only the leader reports progress", async () => {
   const cluster = await started(3);
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   const leader = cluster.leader();
   const told = leader.master.members();
   expect(told.map(({ id, raftAddress, apiAddress, kind }) => [id, raftAddress, apiAddress, kind])).toEqual([
@@ -57,7 +57,7 @@ test("transfers leadership to the target, and every concurrent command gets an o
     expect(await cluster.within(transfer)).toEqual({ kind: "done", leader: target });
     await cluster.clock.until(() => cluster.leader().id === target && answers.length === asked);
   }
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
   expect(cluster.members.flatMap(({ fatal }) => fatal)).toEqual([]);
 });
@@ -101,7 +101,7 @@ test("detects when the initial members could bootstrap a second cluster", () => 
     const membership = { ...votersOnly(voters.map((id) => asId<MemberId>(id))) };
     const node = { status: () => ({ membership }) } as unknown as RemoteMember;
     const configured = founders.map((id) => ({ id: asId<MemberId>(id), raftAddress: id, apiAddress: id }));
-    return new Members(node, configured, new VirtualClock()).hasOutgrownFounders();
+    return new Members(node, configured, new VirtualClock()).hasOutgrownInitialMembers();
   };
   expect(outgrown(["m1"], [])).toBe(false);
   expect(outgrown(["m1"], ["m1"])).toBe(false);

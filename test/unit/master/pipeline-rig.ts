@@ -25,7 +25,7 @@ export class PipelineRig {
   /** The result of `acceptsProposals`. */
   accepts = true;
   /** Makes `propose` return null. */
-  refuses = false;
+  rejectsProposals = false;
 
   constructor(options: Partial<PipelineOptions> = {}) {
     this.pipeline = new Pipeline({
@@ -35,7 +35,7 @@ export class PipelineRig {
       bytesInFlightMax: 1 << 23,
       context: (now, wall) => ({ now, wall, settings, newClusterId: asId("cluster") }),
       decide,
-      accepts: () => this.accepts,
+      acceptsProposals: () => this.accepts,
       propose: (payload) => this.propose(payload),
       onProposed: () => void this.digests.push(digest(this.replica.state())),
       deliver: (effect) => {
@@ -56,7 +56,7 @@ export class PipelineRig {
   }
 
   /** Lets the pipeline decide everything that it can. */
-  async turn(): Promise<void> {
+  async flush(): Promise<void> {
     await this.clock.advance(1);
   }
 
@@ -74,7 +74,7 @@ export class PipelineRig {
   }
 
   private propose(payload: Uint8Array): LogIndex | null {
-    return this.refuses ? null : asIndex(this.log.push(payload));
+    return this.rejectsProposals ? null : asIndex(this.log.push(payload));
   }
 }
 

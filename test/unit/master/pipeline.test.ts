@@ -19,7 +19,7 @@ test("releases effects and outcomes after the commit, in submission order", asyn
   rig.submit("lead", lead);
   rig.submit("one", subscribe("s1"));
   rig.submit("two", subscribe("s2"));
-  await rig.turn();
+  await rig.flush();
   expect(rig.log).toHaveLength(1);
   expect(rig.out).toEqual([]);
   rig.commit();
@@ -39,9 +39,9 @@ test("delays a rejection until the state it depends on is committed", async () =
   rig.submit("lead", lead);
   rig.submit("subscribe", { ...subscribe("s1"), frameworkId: asId("f") } as ReturnType<typeof subscribe>);
   rig.submit("teardown", { kind: "teardown", frameworkId: asId("f") });
-  await rig.turn();
+  await rig.flush();
   rig.submit("again", { kind: "teardown", frameworkId: asId("f") });
-  await rig.turn();
+  await rig.flush();
   expect(rig.out).toEqual([]);
   rig.commit();
   expect(rig.out.filter((line) => line.includes(" "))).toEqual([
@@ -55,14 +55,14 @@ test("delays a rejection until the state it depends on is committed", async () =
 test("reports a rejection immediately if nothing is in flight", async () => {
   const rig = new PipelineRig();
   rig.submit("teardown", { kind: "teardown", frameworkId: asId("f") });
-  await rig.turn();
+  await rig.flush();
   expect(rig.out).toEqual(["teardown rejected"]);
 });
 
 test("batches the commands of one tick into one entry, up to the event limit", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i < EVENTS_PER_ENTRY_MAX + 1; i++) rig.submit(`${i}`, digestRecorded(i));
-  await rig.turn();
+  await rig.flush();
   expect(rig.log.map((payload) => eventsOf(payload).length)).toEqual([EVENTS_PER_ENTRY_MAX, 1]);
 });
 
@@ -70,22 +70,22 @@ test("limits inflight entries and resumes after a commit", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i <= ENTRIES_IN_FLIGHT_MAX; i++) {
     rig.submit("", digestRecorded(i));
-    await rig.turn();
+    await rig.flush();
   }
   expect(rig.log).toHaveLength(ENTRIES_IN_FLIGHT_MAX);
   rig.commit(1);
-  await rig.turn();
+  await rig.flush();
   expect(rig.log).toHaveLength(ENTRIES_IN_FLIGHT_MAX + 1);
 });
 
 test("limits inflight events and resumes after a commit", async () => {
   const rig = new PipelineRig();
   for (let i = 0; i < EVENTS_IN_FLIGHT_MAX + 1; i++) rig.submit("", digestRecorded(i));
-  await rig.turn();
+  await rig.flush();
   const inFlight = (): number => rig.log.reduce((sum, payload) => sum + eventsOf(payload).length, 0);
   expect(inFlight()).toBe(EVENTS_IN_FLIGHT_MAX);
   rig.commit(1);
-  await rig.turn();
+  await rig.flush();
   expect(inFlight()).toBe(EVENTS_IN_FLIGHT_MAX + 1);
 });
 
@@ -98,20 +98,20 @@ test("decides one entry per tick, however long the queue is", async () => {
     if (seen.length < 4) rig.clock.after(0, look);
   };
   rig.clock.after(0, look);
-  await rig.turn();
+  await rig.flush();
   expect(seen).toEqual([1, 2, 3, 3]);
 });
 
 test("exceeds the inflight byte limit by at most one entry", async () => {
   const rig = new PipelineRig({ bytesInFlightMax: 3_000, entryBytesMax: 5_000 });
   for (let i = 0; i < 10; i++) rig.submit(`${i}`, subscribe(`s${i}`, 1_200));
-  await rig.turn();
+  await rig.flush();
   const bytes = rig.log.reduce((sum, payload) => sum + payload.length, 0);
   expect(bytes).toBeGreaterThanOrEqual(3_000);
   expect(bytes - (rig.log.at(-1)?.length ?? 0)).toBeLessThan(3_000);
   while (rig.out.filter((line) => line.endsWith("done")).length < 10) {
     rig.commit();
-    await rig.turn();
+    await rig.flush();
   }
   expect(rig.failures).toEqual([]);
 });
@@ -123,7 +123,7 @@ test("has the same state as a follower at every entry, however commands are batc
       const rig = new PipelineRig({ entryBytesMax });
       rig.submit("lead", lead);
       for (const [i, size] of bytes.entries()) rig.submit(`${i}`, subscribe(`s${i}`, size));
-      await rig.turn();
+      await rig.flush();
       expect(rig.log.every((payload) => payload.length <= entryBytesMax)).toBe(true);
       expect(rig.log.flatMap(eventsOf)).toHaveLength(bytes.length + 2);
       expect(rig.digests).toEqual(rig.followersDigests());
@@ -137,7 +137,7 @@ test("rejects a command whose events do not fit in an entry, without changing th
   rig.submit("lead", lead);
   rig.submit("large", subscribe("s1", 20_000));
   rig.submit("small", subscribe("s2", 10));
-  await rig.turn();
+  await rig.flush();
   rig.commit();
   expect(rig.out.filter((line) => line.includes(" "))).toEqual([
     "lead done",
@@ -151,7 +151,7 @@ test("rejects a command whose events do not fit in an entry, without changing th
 test("on loss of leadership, inflight commands are unknown and queued ones are not executed", async () => {
   const rig = new PipelineRig();
   rig.submit("lead", lead);
-  await rig.turn();
+  await rig.flush();
   rig.submit("waits", subscribe("s1"));
   const settled: boolean[] = [];
   rig.pipeline.whenSettled((committed) => void settled.push(committed));
@@ -161,7 +161,7 @@ test("on loss of leadership, inflight commands are unknown and queued ones are n
   expect(rig.out).toEqual(["lead unknown", "waits not-leader"]);
   expect(settled).toEqual([false]);
   rig.commit();
-  await rig.turn();
+  await rig.flush();
   rig.submit("late", lead);
   expect(rig.out).toEqual(["lead unknown", "waits not-leader", "late unknown"]);
   expect(rig.log).toHaveLength(1);
@@ -173,7 +173,7 @@ test("whenSettled waits until all earlier decisions are committed", async () => 
   rig.pipeline.whenSettled(() => void settled.push("nothing in flight"));
   expect(settled).toEqual(["nothing in flight"]);
   rig.submit("lead", lead);
-  await rig.turn();
+  await rig.flush();
   rig.pipeline.whenSettled((committed) => void settled.push(`committed ${committed}`));
   expect(settled).toHaveLength(1);
   rig.commit();
@@ -182,9 +182,9 @@ test("whenSettled waits until all earlier decisions are committed", async () => 
 
 test("fails if the log rejects a proposal", async () => {
   const rig = new PipelineRig();
-  rig.refuses = true;
+  rig.rejectsProposals = true;
   rig.submit("lead", lead);
-  await rig.turn();
+  await rig.flush();
   expect(rig.out).toEqual(["lead unknown"]);
   expect(rig.failures).toHaveLength(1);
 });
@@ -196,7 +196,7 @@ test("reports a failed assertion to onFailure instead of throwing it from a time
     },
   });
   rig.submit("lead", lead);
-  await rig.turn();
+  await rig.flush();
   expect(rig.failures.map(String)).toEqual(["Error: impossible"]);
 });
 
@@ -209,15 +209,15 @@ function eventsOf(payload: Uint8Array): readonly unknown[] {
 test("holds commands during a leadership transfer, and decides them if it fails", async () => {
   const rig = new PipelineRig();
   rig.submit("lead", lead);
-  await rig.turn();
+  await rig.flush();
   rig.commit();
   rig.accepts = false;
-  rig.refuses = true;
+  rig.rejectsProposals = true;
   rig.submit("one", subscribe("s1"));
   await rig.clock.advance(100);
   expect([rig.log.length, rig.failures]).toEqual([1, []]);
   rig.accepts = true;
-  rig.refuses = false;
+  rig.rejectsProposals = false;
   await rig.clock.advance(100);
   rig.commit();
   expect(rig.out.at(-1)).toBe("one done");
@@ -246,8 +246,8 @@ test("puts the parts of a command in separate entries ahead of other commands, w
   rig.submit("lead", lead);
   rig.submit("parts", subscribe("s1"));
   rig.submit("other", digestRecorded(1));
-  await rig.turn();
-  await rig.turn();
+  await rig.flush();
+  await rig.flush();
   expect(rig.log.map(kindsOf)).toEqual([
     ["ClusterFounded", "LeaderElected", "FrameworkSubscribed"],
     ["FrameworkSubscribed"],
@@ -264,7 +264,7 @@ test("reports an unknown outcome if leadership is lost in the middle of a multi-
   const rig = new PipelineRig({ ...inParts(), bytesInFlightMax: 1 });
   rig.submit("lead", lead);
   rig.submit("parts", subscribe("s1"));
-  await rig.turn();
+  await rig.flush();
   rig.pipeline.abandon({ kind: "not-leader", leader: null });
   expect(rig.out.filter((line) => line.startsWith("parts"))).toEqual(["parts unknown"]);
 });

@@ -22,21 +22,21 @@ test("the leader's policy applies on every member, and a new leader logs the set
   const own = [1_000, 2_000, 3_000].map((offerTimeoutMs) => policyOf({ offerTimeoutMs }));
   const cluster = await startedWith(...own.map((policy) => () => policy));
   await cluster.submit(subscribe("s"));
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   const first = cluster.leader();
   const indexOf = (id: string) => Number(id.slice(1)) - 1;
   for (const policy of policies(cluster)) expect(policy).toEqual(own[indexOf(first.id)]);
-  expect(cluster.warned).toEqual([]);
+  expect(cluster.warnings).toEqual([]);
 
   cluster.kill(first);
   await cluster.clock.until(() => cluster.isLedByOther(first));
   const second = cluster.leader();
   await cluster.submit(subscribe("t"));
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   for (const policy of policies(cluster)) expect(policy).toEqual(own[indexOf(second.id)]);
-  expect(cluster.warned).toEqual([`${second.id}: policy differs from the last leader's: offerTimeoutMs`]);
+  expect(cluster.warnings).toEqual([`${second.id}: policy differs from the last leader's: offerTimeoutMs`]);
   await cluster.restart(first);
-  await cluster.quiet();
+  await cluster.waitUntilApplied();
   expect(new Set(cluster.digests()).size).toBe(1);
 });
 
@@ -73,5 +73,5 @@ test("a master restarted with other flags applies them, and one without a policy
     await cluster.clock.until(() => only.master.status().ready);
     expect(only.master.state().policy).toEqual(held);
   }
-  expect(cluster.warned).toEqual([]);
+  expect(cluster.warnings).toEqual([]);
 });

@@ -1,7 +1,7 @@
 // A corrupt log is truncated only if other voters exist to repair it.
 import { expect, test } from "vitest";
 import { asId, asIndex, asTerm, type MemberId } from "../../../src/kernel/ids.ts";
-import { type DamagedLog, LogDamage } from "../../../src/log/index.ts";
+import { type CorruptLog, LogCorruptionError } from "../../../src/log/index.ts";
 import { encodeMembership } from "../../../src/master/membership-header.ts";
 import { repairWithPeers } from "../../../src/master/repair-choice.ts";
 import { packMembership } from "../../../src/raft/index.ts";
@@ -10,7 +10,7 @@ import { Machine, point } from "../log/fixture.ts";
 const [a, b] = [asId<MemberId>("a"), asId<MemberId>("b")];
 
 /** A log without a snapshot, with one membership entry for each list of voters. */
-function damaged(...voters: (readonly MemberId[])[]): DamagedLog {
+function damaged(...voters: (readonly MemberId[])[]): CorruptLog {
   const entries = voters.map((each, at) => {
     const body = packMembership({ voters: each, outgoing: [], learners: [], contacts: {} });
     const payload = new Uint8Array([0xc1, 1, ...body]);
@@ -18,7 +18,7 @@ function damaged(...voters: (readonly MemberId[])[]): DamagedLog {
   });
   const noOp = { index: asIndex(entries.length + 1), term: asTerm(1), payload: new Uint8Array(0) };
   return {
-    damage: new LogDamage("f", 0, "why"),
+    damage: new LogCorruptionError("f", 0, "why"),
     entries: [...entries, noOp],
     readSnapshot: async () => undefined,
   };

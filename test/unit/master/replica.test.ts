@@ -80,7 +80,7 @@ test("a checkpoint encoded while entries are applied captures its own index and 
   for (const each of [replica, quick]) each.applyEntry(asIndex(1), entry(founded, subscribed("f1")));
   const checkpoint = replica.checkpoint();
   const expected = bytesOf(quick.checkpoint());
-  expect(checkpoint.over()).toBe(false);
+  expect(checkpoint.isDone()).toBe(false);
   expect(() => replica.checkpoint()).toThrow(/another checkpoint/);
   replica.applyEntry(asIndex(2), entry(subscribed("f2"), recorded(1, "other")));
   expect(told).toEqual([]);
@@ -113,7 +113,7 @@ test("returns the newest digest that no leader has recorded", () => {
 test("detects that it is ahead of the log by an entry or by unproposed events", () => {
   const replica = createReplica(clock, () => undefined);
   expect(replica.isAheadOf(asIndex(0))).toBe(false);
-  replica.evolveAhead(founded, time, time);
+  replica.applyUncommitted(founded, time, time);
   expect(replica.isAheadOf(asIndex(0))).toBe(true);
   expect(() => replica.checkpoint()).toThrow(/between two entries/);
   replica.markEntry(asIndex(1), 10);

@@ -1,11 +1,11 @@
 // The zone changes of a small test cluster.
 import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
 import type { DiscoveryInfo, HealthCheck, TaskStatus } from "../../../src/contract/types.ts";
-import type { Change } from "../../../src/names/changes.ts";
+import type { ZoneChange } from "../../../src/names/changes.ts";
 
 export const MARATHON = "c0ffee-0000";
 
-export interface TaskParts {
+export interface TaskOptions {
   readonly name?: string;
   readonly agent?: string;
   readonly ports?: readonly [number, number];
@@ -14,7 +14,7 @@ export interface TaskParts {
   readonly status?: Partial<TaskStatus>;
 }
 
-export function taskChange(id: string, parts: TaskParts = {}): Change {
+export function taskChange(id: string, parts: TaskOptions = {}): ZoneChange {
   const { name = "web", agent = "c0ffee-S1", ports, discovery, health_check, status = {} } = parts;
   const range = ports === undefined ? [] : [{ begin: ports[0], end: ports[1] }];
   const info = encodedTaskInfo({
@@ -36,7 +36,7 @@ export function taskChange(id: string, parts: TaskParts = {}): Change {
 }
 
 /** A full sync with two masters (the second is the leader), two agents and the given changes. */
-export function clusterOf(...tasks: readonly Change[]): readonly Change[] {
+export function clusterOf(...tasks: readonly ZoneChange[]): readonly ZoneChange[] {
   return [
     { kind: "begin" },
     {
@@ -54,7 +54,7 @@ export function clusterOf(...tasks: readonly Change[]): readonly Change[] {
   ];
 }
 
-export function addressed(
+export function statusWithAddress(
   address: string,
   network: { name?: string; ports?: number } = {},
 ): Partial<TaskStatus> {

@@ -3,13 +3,13 @@ import { randomBytes } from "node:crypto";
 import { Resolver } from "node:dns/promises";
 import { decode, encode, type Packet } from "dns-packet";
 import { afterEach, expect, test } from "vitest";
-import { type Address, addressText } from "../../../src/kernel/address.ts";
-import { failureOf } from "../../../src/names/answers.ts";
-import { type Respond, startDnsServer } from "../../../src/names/dns-server.ts";
-import { askServer } from "../../../src/names/forwarder.ts";
+import { type Address, formatAddress } from "../../../src/kernel/address.ts";
+import { serverFailureResponse } from "../../../src/names/answers.ts";
+import { type Respond, startDnsListener } from "../../../src/names/dns-server.ts";
+import { queryServer } from "../../../src/names/forwarder.ts";
 import { FAILURE_CACHED_MS } from "../../../src/names/limits.ts";
 import { LoopSafeForwarder } from "../../../src/names/loop-safe-forwarder.ts";
-import { startNamesServer } from "../../../src/names/server.ts";
+import { startDnsServer } from "../../../src/names/server.ts";
 
 const HOST = "127.0.0.1";
 const NAME = "outside.example";
@@ -19,7 +19,7 @@ afterEach(() => {
 });
 
 async function serve(respond: Respond): Promise<Address> {
-  const server = await startDnsServer([HOST], 0, respond, () => undefined);
+  const server = await startDnsListener([HOST], 0, respond, () => undefined);
   open.push(server);
   return server.addresses[0] ?? { host: HOST, port: 0 };
 }
@@ -29,7 +29,7 @@ async function master(forwarders: Address[], loops: string[] = []): Promise<Addr
   // A master that starts without any forwarder refuses other domains.
   forwarders.push({ host: HOST, port: 0 });
   const settings = { hosts: [HOST], port: 0, httpPort: null, domain: "mesos", ttl: 5, version: "1" };
-  const server = await startNamesServer(
+  const server = await startDnsServer(
     { ...settings, ipSources: [], allowedHosts: [], forwarders },
     () => undefined,
     (upstream) => loops.push(upstream),
@@ -52,8 +52,8 @@ function relay(to: Address, seen: string[]): Promise<Address> {
     const isLookup = question?.name.toLowerCase() === NAME;
     if (isLookup) seen.push(transport);
     const name = NAME.slice(0, seen.length).toUpperCase() + NAME.slice(seen.length);
-    const response = await askServer(isLookup ? encode(query(name, id)) : message, transport, to);
-    return response ?? failureOf(message);
+    const response = await queryServer(isLookup ? encode(query(name, id)) : message, transport, to);
+    return response ?? serverFailureResponse(message);
   });
 }
 
@@ -65,7 +65,7 @@ function addressResponse(message: Buffer): Buffer {
 
 function lookup(server: Address): Promise<string> {
   const resolver = new Resolver({ timeout: 10_000, tries: 1 });
-  resolver.setServers([addressText(server)]);
+  resolver.setServers([formatAddress(server)]);
   return resolver.resolve4(NAME).then(String, (error: NodeJS.ErrnoException) => error.code ?? "");
 }
 
@@ -78,14 +78,14 @@ test("two masters that forward to each other skip the loop and use their other u
   for (const server of [a, b, a]) expect(await lookup(server)).toBe("192.0.2.1");
   expect(seen.length).toBeLessThanOrEqual(3);
   expect(loops).not.toEqual([]);
-  expect(loops).not.toContain(addressText(outside));
+  expect(loops).not.toContain(formatAddress(outside));
 });
 
 test.each(["udp", "tcp"] as const)("a loop with no working upstream fails, over %s", async (transport) => {
   const [forwarders, seen]: [Address[], string[]] = [[], []];
   const a = await master(forwarders);
   forwarders.push(await relay(a, seen));
-  await askServer(encode(query(NAME, 1)), transport, a);
+  await queryServer(encode(query(NAME, 1)), transport, a);
   expect(await lookup(a)).toMatch(/ESERVFAIL|EBADRESP|ETIMEOUT/);
   expect(seen.length).toBeLessThanOrEqual(6);
 });
@@ -98,7 +98,9 @@ test("concurrent lookups share one upstream query, and each gets its own id and 
   });
   const forwarder = new LoopSafeForwarder(() => [outside], expect.unreachable);
   const names = [NAME, NAME.toUpperCase()];
-  const responses = await Promise.all(names.map((name, id) => forwarder.ask(encode(query(name, id)), "udp")));
+  const responses = await Promise.all(
+    names.map((name, id) => forwarder.forward(encode(query(name, id)), "udp")),
+  );
   expect(responses.map((response) => response && decode(response))).toMatchObject(
     names.map((name, id) => ({ id, questions: [{ name }], answers: [{ data: "192.0.2.1" }] })),
   );
@@ -109,16 +111,16 @@ test("a query that has failed twice is not forwarded for a while, which ends loo
   let [asked, now] = [0, 0];
   const failing = await serve((message) => {
     asked++;
-    return failureOf(message);
+    return serverFailureResponse(message);
   });
   const forwarder = new LoopSafeForwarder(
     () => [failing],
     expect.unreachable,
     () => now,
   );
-  for (let id = 0; id < 5; id++) await forwarder.ask(encode(query(NAME, id)), "udp");
+  for (let id = 0; id < 5; id++) await forwarder.forward(encode(query(NAME, id)), "udp");
   expect(asked).toBe(2);
   now += FAILURE_CACHED_MS;
-  await forwarder.ask(encode(query(NAME, 9)), "udp");
+  await forwarder.forward(encode(query(NAME, 9)), "udp");
   expect(asked).toBe(3);
 });

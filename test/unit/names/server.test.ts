@@ -3,12 +3,12 @@ import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { type DecodedPacket, decode, encode, type Packet, type Question } from "dns-packet";
 import { afterEach, expect, test } from "vitest";
-import { type Address, addressText } from "../../../src/kernel/address.ts";
+import { type Address, formatAddress } from "../../../src/kernel/address.ts";
 import { below, seededRandom } from "../../../src/kernel/random.ts";
-import { answerTo } from "../../../src/names/answers.ts";
-import type { Change } from "../../../src/names/changes.ts";
-import { type Respond, startDnsServer } from "../../../src/names/dns-server.ts";
-import { type NamesSettings, startNamesServer } from "../../../src/names/server.ts";
+import { respondToQuery } from "../../../src/names/answers.ts";
+import type { ZoneChange } from "../../../src/names/changes.ts";
+import { type Respond, startDnsListener } from "../../../src/names/dns-server.ts";
+import { type DnsSettings, startDnsServer } from "../../../src/names/server.ts";
 import { clusterOf, taskChange } from "./cluster.ts";
 
 const HOST = "127.0.0.1";
@@ -18,11 +18,11 @@ afterEach(() => {
 });
 
 async function serve(
-  changes: readonly Change[],
-  settings: Partial<NamesSettings> = {},
+  changes: readonly ZoneChange[],
+  settings: Partial<DnsSettings> = {},
   taken: string[] = [],
 ): Promise<Address> {
-  const whole: NamesSettings = {
+  const whole: DnsSettings = {
     hosts: [HOST],
     port: 0,
     httpPort: null,
@@ -34,7 +34,7 @@ async function serve(
     allowedHosts: [],
     ...settings,
   };
-  const server = await startNamesServer(whole, (address) => taken.push(address));
+  const server = await startDnsServer(whole, (address) => taken.push(address));
   open.push(server);
   server.apply(changes);
   return server.dns[0] ?? { host: HOST, port: 0 };
@@ -42,7 +42,7 @@ async function serve(
 
 function resolverOf(server: Address): Resolver {
   const resolver = new Resolver({ timeout: 5_000, tries: 2 });
-  resolver.setServers([addressText(server)]);
+  resolver.setServers([formatAddress(server)]);
   return resolver;
 }
 
@@ -141,8 +141,8 @@ test("forwards other domains over UDP and TCP, skipping upstreams that are down"
     const answers = isShort ? [] : [{ type: "A", name, ttl: 60, data: "192.0.2.1" } as const];
     return encode({ ...query, type: "response", flags: isShort ? 1 << 9 : 0, answers });
   };
-  const other = await startDnsServer([HOST], 0, elsewhere, () => undefined);
-  const dead = await startDnsServer([HOST], 0, elsewhere, () => undefined);
+  const other = await startDnsListener([HOST], 0, elsewhere, () => undefined);
+  const dead = await startDnsListener([HOST], 0, elsewhere, () => undefined);
   open.push(other);
   dead.close();
   const forwarders = [...dead.addresses, ...other.addresses];
@@ -196,7 +196,7 @@ test("any message is dropped or gets a response with its id", () => {
     const message = Buffer.from(question);
     for (let changed = 0; changed < 3; changed++)
       message[2 + below(random, message.length - 2)] = below(random, 256);
-    const reply = answerTo(message, i % 2 === 0 ? "udp" : "tcp", whole);
+    const reply = respondToQuery(message, i % 2 === 0 ? "udp" : "tcp", whole);
     if (reply.kind === "answer") expect(reply.bytes.readUInt16BE(0)).toBe(7);
   }
 });

@@ -1,7 +1,7 @@
 // Entries are applied in order and exactly once, and a backlog does not block the event loop.
 import { expect, test } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
-import { APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, APPLY_TURN_MS } from "../../../src/raft/limits.ts";
+import { APPLY_BYTES_MAX, APPLY_ENTRIES_MAX, APPLY_SLICE_MS } from "../../../src/raft/limits.ts";
 import { Applier } from "../../../src/raft/node/applier.ts";
 import type { Entry } from "../../../src/raft/types.ts";
 import { entry, memberId } from "./support/core-cluster.ts";
@@ -66,7 +66,7 @@ test("applies a few entries immediately, and a backlog in slices", async () => {
 });
 
 test("ends a slice when its time limit is reached", async () => {
-  const { clock, applier, calls } = rig(APPLY_TURN_MS);
+  const { clock, applier, calls } = rig(APPLY_SLICE_MS);
   applier.push(entries(1, 10, APPLY_BYTES_MAX / 2));
   expect(calls).toEqual([[1]]);
   await clock.advance(100);

@@ -11,14 +11,14 @@ import {
 } from "../../../src/raft/membership/membership-entry.ts";
 import type { Message } from "../../../src/raft/messages.ts";
 import { decodeMessage, encodeMessage, haveSameFrame } from "../../../src/raft/peers/codec.ts";
-import { acceptHandshake, encodeHandshake } from "../../../src/raft/peers/handshake.ts";
+import { encodeHandshake, parseHandshake } from "../../../src/raft/peers/handshake.ts";
 import { MEMBERSHIP_ENTRY_TAG } from "../../../src/raft/types.ts";
 import { fc } from "../../support/seeded.ts";
 import { bytes, memberId } from "./support/core-cluster.ts";
 
-const whole = fc.oneof(fc.nat(1000), fc.maxSafeNat());
-const index = whole.map(asIndex);
-const term = whole.map(asTerm);
+const integer = fc.oneof(fc.nat(1000), fc.maxSafeNat());
+const index = integer.map(asIndex);
+const term = integer.map(asTerm);
 const member = fc
   .string({ minLength: 1, maxLength: 20, unit: "binary" })
   .filter((name) => name !== "__proto__")
@@ -94,21 +94,27 @@ const message: fc.Arbitrary<Message> = fc.oneof(
     hintIndex: index,
     hintTerm: term,
   }),
-  fc.record({ kind: kind("heartbeat"), ...envelope, commit: index, round: whole }),
-  fc.record({ kind: kind("heartbeat-reply"), ...envelope, round: whole }),
+  fc.record({ kind: kind("heartbeat"), ...envelope, commit: index, round: integer }),
+  fc.record({ kind: kind("heartbeat-reply"), ...envelope, round: integer }),
   fc.record({
     kind: kind("snapshot-chunk"),
     ...envelope,
     meta,
     digest: fc.string({ minLength: 1, maxLength: 255 }),
-    offset: whole,
+    offset: integer,
     bytes: payload,
     done: fc.boolean(),
   }),
-  fc.record({ kind: kind("snapshot-progress"), ...envelope, index, offset: whole }),
+  fc.record({ kind: kind("snapshot-progress"), ...envelope, index, offset: integer }),
   fc.record({ kind: kind("timeout-now"), ...envelope }),
-  fc.record({ kind: kind("heal-request"), ...envelope, amnesia: fc.boolean(), round: whole, nonce: whole }),
-  fc.record({ kind: kind("heal-target"), ...envelope, index, nonce: whole }),
+  fc.record({
+    kind: kind("heal-request"),
+    ...envelope,
+    amnesia: fc.boolean(),
+    round: integer,
+    nonce: integer,
+  }),
+  fc.record({ kind: kind("heal-target"), ...envelope, index, nonce: integer }),
 );
 
 describe("membership entries", () => {
@@ -239,7 +245,7 @@ describe("the handshake", () => {
 
   it("carries the sender's name, address and group id, even for an unknown member", () => {
     for (const greeting of [good, { ...good, from: memberId(9) }, { ...good, groupId }])
-      expect(acceptHandshake(encodeHandshake(greeting), expected)).toEqual({ ok: true, value: greeting });
+      expect(parseHandshake(encodeHandshake(greeting), expected)).toEqual({ ok: true, value: greeting });
   });
 
   it.each([
@@ -248,21 +254,21 @@ describe("the handshake", () => {
     ["a handshake meant for another member", { ...good, to: memberId(2) }, /meant for/],
     ["an invalid group id", { ...good, groupId: asId<GroupId>("0123") }, /malformed/],
   ])("rejects %s", (_, greeting, reason) => {
-    const refused = acceptHandshake(encodeHandshake(greeting), expected);
+    const refused = parseHandshake(encodeHandshake(greeting), expected);
     expect(refused.ok ? "" : refused.error).toMatch(reason);
   });
 
   it("rejects another protocol version", () => {
     const frame = encodeHandshake(good);
     new DataView(frame.buffer).setUint32(5, 99);
-    const refused = acceptHandshake(frame, expected);
+    const refused = parseHandshake(frame, expected);
     expect(refused.ok ? "" : refused.error).toMatch(/version 99/);
   });
 
   it("never throws on garbage", () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (garbage) => {
-        expect(acceptHandshake(garbage, expected).ok).toBe(false);
+        expect(parseHandshake(garbage, expected).ok).toBe(false);
       }),
       { numRuns: 2000 },
     );

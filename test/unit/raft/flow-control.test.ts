@@ -1,14 +1,18 @@
 // The leader's flow control, and recovery from lost messages.
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
-import { type Progress, startSnapshotMode } from "../../../src/raft/replication/progress.ts";
-import { neededFrom, snapshotsBeingSent, snapshotToSend } from "../../../src/raft/snapshots/snapshots.ts";
+import { becomeSnapshot, type Progress } from "../../../src/raft/replication/progress.ts";
+import {
+  lowestNeededIndex,
+  snapshotsBeingSent,
+  snapshotToSend,
+} from "../../../src/raft/snapshots/snapshots.ts";
 import { bytes, CoreCluster, entriesOfTerms, entry, logOf, memberId, text } from "./support/core-cluster.ts";
-import { accepted, append, from, heartbeatReply, OneCore, ofKind } from "./support/one-core.ts";
+import { accepted, append, from, heartbeatReply, ofKind, SingleCore } from "./support/one-core.ts";
 
 const propose = (text: string) => ({ kind: "propose", payloads: [bytes(text)] }) as const;
 
-function progressOf(core: OneCore, number: number): Progress {
+function progressOf(core: SingleCore, number: number): Progress {
   const { role } = core.state;
   const progress = role.kind === "leader" ? role.progress.get(memberId(number)) : undefined;
   if (progress === undefined) throw new Error("no progress");
@@ -17,40 +21,40 @@ function progressOf(core: OneCore, number: number): Progress {
 
 describe("replication", () => {
   it("probes with one append until it gets a response, then pipelines", () => {
-    const core = new OneCore();
-    core.lead();
+    const core = new SingleCore();
+    core.becomeLeader();
     expect(progressOf(core, 2).mode.kind).toBe("probe");
-    expect(ofKind(core.take(propose("a")), "append")).toEqual([]);
-    core.hear(accepted(2, 1, 1));
+    expect(ofKind(core.step(propose("a")), "append")).toEqual([]);
+    core.receive(accepted(2, 1, 1));
     expect(progressOf(core, 2).mode.kind).toBe("replicate");
     for (const text of ["b", "c"]) {
-      expect(ofKind(core.take(propose(text)), "append").map(({ to }) => to)).toEqual([memberId(2)]);
+      expect(ofKind(core.step(propose(text)), "append").map(({ to }) => to)).toEqual([memberId(2)]);
     }
   });
 
   it("stops at the inflight message limit and resumes with each response", () => {
-    const core = new OneCore({ tuning: { inflightMessagesMax: 2 } });
-    core.lead();
-    core.hear(accepted(2, 1, 1));
-    const sent = ["a", "b", "c", "d"].map((text) => ofKind(core.take(propose(text)), "append").length);
+    const core = new SingleCore({ tuning: { inflightMessagesMax: 2 } });
+    core.becomeLeader();
+    core.receive(accepted(2, 1, 1));
+    const sent = ["a", "b", "c", "d"].map((text) => ofKind(core.step(propose(text)), "append").length);
     expect(sent).toEqual([1, 1, 0, 0]);
-    const next = ofKind(core.hear(accepted(2, 1, 2)), "append");
+    const next = ofKind(core.receive(accepted(2, 1, 2)), "append");
     expect(next.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[3, 2]]);
   });
 
   it("stops at the inflight byte limit", () => {
-    const core = new OneCore({ tuning: { inflightBytesMax: 200 } });
-    core.lead();
-    core.hear(accepted(2, 1, 1));
-    const sent = Array.from({ length: 4 }, () => ofKind(core.take(propose("x".repeat(90))), "append").length);
+    const core = new SingleCore({ tuning: { inflightBytesMax: 200 } });
+    core.becomeLeader();
+    core.receive(accepted(2, 1, 1));
+    const sent = Array.from({ length: 4 }, () => ofKind(core.step(propose("x".repeat(90))), "append").length);
     expect(sent).toEqual([1, 1, 0, 0]);
   });
 
   it("splits messages at the size limit", () => {
-    const core = new OneCore({ tuning: { messageBytesMax: 250 } });
-    core.lead();
-    core.hear(accepted(2, 1, 1));
-    const out = core.take({
+    const core = new SingleCore({ tuning: { messageBytesMax: 250 } });
+    core.becomeLeader();
+    core.receive(accepted(2, 1, 1));
+    const out = core.step({
       kind: "propose",
       payloads: Array.from({ length: 5 }, () => bytes("x".repeat(90))),
     });
@@ -58,14 +62,14 @@ describe("replication", () => {
   });
 
   it("a heartbeat response resumes probing and reveals lost appends", () => {
-    const core = new OneCore();
-    core.lead();
-    expect(ofKind(core.hear(heartbeatReply(2, 1, 0)), "append")).toHaveLength(1);
-    core.hear(accepted(2, 1, 1));
-    core.take(propose("lost"));
-    const nudge = ofKind(core.hear(heartbeatReply(2, 1, 0)), "append");
+    const core = new SingleCore();
+    core.becomeLeader();
+    expect(ofKind(core.receive(heartbeatReply(2, 1, 0)), "append")).toHaveLength(1);
+    core.receive(accepted(2, 1, 1));
+    core.step(propose("lost"));
+    const nudge = ofKind(core.receive(heartbeatReply(2, 1, 0)), "append");
     expect(nudge.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[2, 0]]);
-    const repair = core.hear({
+    const repair = core.receive({
       kind: "append-rejected",
       ...from(2, 1),
       prevIndex: asIndex(2),
@@ -76,11 +80,11 @@ describe("replication", () => {
   });
 
   it("ignores a stale rejection", () => {
-    const core = new OneCore();
-    core.lead();
-    core.hear(accepted(2, 1, 1));
-    core.take(propose("a"));
-    core.hear(accepted(2, 1, 2));
+    const core = new SingleCore();
+    core.becomeLeader();
+    core.receive(accepted(2, 1, 1));
+    core.step(propose("a"));
+    core.receive(accepted(2, 1, 2));
     const stale = {
       kind: "append-rejected",
       ...from(2, 1),
@@ -88,28 +92,28 @@ describe("replication", () => {
       hintIndex: asIndex(2),
       hintTerm: asTerm(1),
     } as const;
-    expect(core.hear(stale).messages).toEqual([]);
+    expect(core.receive(stale).messages).toEqual([]);
     expect(progressOf(core, 2)).toMatchObject({ match: 2, next: 3 });
   });
 
   it("probes an unreachable member from its match index", () => {
-    const core = new OneCore();
-    core.lead();
-    core.hear(accepted(2, 1, 1));
-    core.take(propose("a"));
-    core.take({ kind: "unreachable", member: memberId(2) });
+    const core = new SingleCore();
+    core.becomeLeader();
+    core.receive(accepted(2, 1, 1));
+    core.step(propose("a"));
+    core.step({ kind: "unreachable", member: memberId(2) });
     expect(progressOf(core, 2)).toMatchObject({ match: 1, next: 2, inflightBytes: 0 });
-    expect(ofKind(core.take(propose("b")), "append")).toEqual([]);
-    const again = ofKind(core.hear(heartbeatReply(2, 1, 0)), "append");
+    expect(ofKind(core.step(propose("b")), "append")).toEqual([]);
+    const again = ofKind(core.receive(heartbeatReply(2, 1, 0)), "append");
     expect(again.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[1, 2]]);
   });
 
   it("sends a new commit index at the next tick instead of the next heartbeat", () => {
-    const core = new OneCore({
+    const core = new SingleCore({
       tuning: { heartbeatTicks: 1000, electionMinTicks: 3000, electionMaxTicks: 4000 },
     });
-    core.lead();
-    core.hear(accepted(2, 1, 1));
+    core.becomeLeader();
+    core.receive(accepted(2, 1, 1));
     const told = ofKind(core.tick(), "heartbeat");
     expect(told.map(({ to, commit }) => [to, commit])).toEqual([[memberId(2), 1]]);
     expect(core.tick().messages).toEqual([]);
@@ -146,12 +150,12 @@ const snapshotAt5 = {
 };
 
 /** A leader that has started sending its snapshot to member 2, with a window of two four-byte chunks. */
-function sendingSnapshot(): OneCore {
+function sendingSnapshot(): SingleCore {
   const tuning = { snapshotChunkBytes: 4, snapshotWindowChunks: 2, laggardTicks: 30 };
-  const core = new OneCore({ term: 1, snapshot: snapshotAt5, tuning });
-  core.lead();
+  const core = new SingleCore({ term: 1, snapshot: snapshotAt5, tuning });
+  core.becomeLeader();
   const needs = { kind: "append-rejected", ...from(2, 2), prevIndex: asIndex(5) } as const;
-  const first = core.hear({ ...needs, hintIndex: asIndex(1), hintTerm: asTerm(1) });
+  const first = core.receive({ ...needs, hintIndex: asIndex(1), hintTerm: asTerm(1) });
   expect(first.chunkRequests.map(({ offset }) => offset)).toEqual([0, 4]);
   return core;
 }
@@ -197,13 +201,13 @@ describe("catching up by snapshot", () => {
   });
 
   /** Members 2, 3 and so on are receiving these snapshots. The newest is at index 9. */
-  function sending(indexes: readonly number[]): OneCore {
+  function sending(indexes: readonly number[]): SingleCore {
     const membership = { ...snapshotAt5.membership, voters: [1, 2, 3, 4, 5, 6, 7, 8, 9].map(memberId) };
     const snapshotAt = (index: number) => ({ ...snapshotAt5, membership, index: asIndex(index) });
-    const core = new OneCore({ term: 1, snapshot: snapshotAt(5) });
-    core.lead();
+    const core = new SingleCore({ term: 1, snapshot: snapshotAt(5) });
+    core.becomeLeader();
     for (const [at, index] of indexes.entries())
-      startSnapshotMode(progressOf(core, at + 2), snapshotAt(index), core.state.now);
+      becomeSnapshot(progressOf(core, at + 2), snapshotAt(index), core.state.now);
     core.state.snapshot = snapshotAt(9);
     return core;
   }
@@ -218,12 +222,17 @@ describe("catching up by snapshot", () => {
     (indexes, begun) => {
       const core = sending(indexes);
       const needs = { kind: "append-rejected", ...from(9, core.state.term), prevIndex: asIndex(5) } as const;
-      core.hear({ ...needs, hintIndex: asIndex(1), hintTerm: asTerm(1) });
+      core.receive({ ...needs, hintIndex: asIndex(1), hintTerm: asTerm(1) });
       expect(progressOf(core, 9).mode).toMatchObject({ kind: "snapshot", meta: { index: begun } });
       const kept = snapshotsBeingSent(core.state);
       for (const index of indexes) expect(kept).toContain(index);
       // The transfer is not restarted, although the follower has stored nothing yet.
-      core.hear({ kind: "snapshot-progress", ...from(9, core.state.term), index: asIndex(begun), offset: 0 });
+      core.receive({
+        kind: "snapshot-progress",
+        ...from(9, core.state.term),
+        index: asIndex(begun),
+        offset: 0,
+      });
       expect(snapshotsBeingSent(core.state)).toEqual(kept);
     },
   );
@@ -237,10 +246,10 @@ describe("catching up by snapshot", () => {
   it("continues a started transfer when newer snapshots appear", () => {
     const core = sendingSnapshot();
     const progress = { kind: "snapshot-progress", ...from(2, 2), index: asIndex(5) } as const;
-    core.hear({ ...progress, offset: 4 });
-    core.hear(accepted(3, 2, 6));
-    core.take({ kind: "snapshot-saved", meta: { ...snapshotAt5, index: asIndex(6), term: asTerm(2) } });
-    const next = core.hear({ ...progress, offset: 8 }).chunkRequests;
+    core.receive({ ...progress, offset: 4 });
+    core.receive(accepted(3, 2, 6));
+    core.step({ kind: "snapshot-saved", meta: { ...snapshotAt5, index: asIndex(6), term: asTerm(2) } });
+    const next = core.receive({ ...progress, offset: 8 }).chunkRequests;
     expect(next.map(({ meta, offset }) => [meta.index, offset])).toEqual([[5, 12]]);
     const lost = core.tick(12).chunkRequests;
     expect(lost.map(({ meta, offset }) => [meta.index, offset])).toEqual([
@@ -248,18 +257,18 @@ describe("catching up by snapshot", () => {
       [5, 12],
     ]);
     expect(snapshotsBeingSent(core.state)).toEqual([5]);
-    expect(neededFrom(core.state)).toBe(5);
+    expect(lowestNeededIndex(core.state)).toBe(5);
   });
 
   it("restarts with the newest snapshot if the old one is gone or none of it has arrived", () => {
     for (const anew of ["gone", "nothing"] as const) {
       const core = sendingSnapshot();
-      core.hear(accepted(3, 2, 6));
-      core.take({ kind: "snapshot-saved", meta: { ...snapshotAt5, index: asIndex(6), term: asTerm(2) } });
+      core.receive(accepted(3, 2, 6));
+      core.step({ kind: "snapshot-saved", meta: { ...snapshotAt5, index: asIndex(6), term: asTerm(2) } });
       const { chunkRequests } =
         anew === "gone"
-          ? core.take({ kind: "snapshot-gone", to: memberId(2), meta: snapshotAt5 })
-          : core.hear({ kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 0 });
+          ? core.step({ kind: "snapshot-gone", to: memberId(2), meta: snapshotAt5 })
+          : core.receive({ kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 0 });
       expect(chunkRequests.map(({ meta, offset }) => [meta.index, offset])).toEqual([
         [6, 0],
         [6, 4],
@@ -271,22 +280,22 @@ describe("catching up by snapshot", () => {
     const core = sendingSnapshot();
     for (let i = 0; i < 40; i++) {
       core.tick(1);
-      core.hear(heartbeatReply(3, 2, 0));
+      core.receive(heartbeatReply(3, 2, 0));
     }
-    expect([snapshotsBeingSent(core.state), neededFrom(core.state)]).toEqual([[], null]);
+    expect([snapshotsBeingSent(core.state), lowestNeededIndex(core.state)]).toEqual([[], null]);
   });
 
   it("does not resend a chunk on a duplicate response", () => {
     const core = sendingSnapshot();
     const answer = { kind: "snapshot-progress", ...from(2, 2), index: asIndex(5), offset: 4 } as const;
-    expect(core.hear(answer).chunkRequests.map(({ offset }) => offset)).toEqual([8]);
-    expect(core.hear(answer).chunkRequests).toEqual([]);
+    expect(core.receive(answer).chunkRequests.map(({ offset }) => offset)).toEqual([8]);
+    expect(core.receive(answer).chunkRequests).toEqual([]);
   });
 
   it("is aborted when the receiver becomes the leader", () => {
-    const core = new OneCore({ term: 1 });
+    const core = new SingleCore({ term: 1 });
     const meta = { index: asIndex(5), term: asTerm(1), membership: core.state.membership };
-    core.hear({
+    core.receive({
       kind: "snapshot-chunk",
       ...from(2, 1),
       meta,
@@ -295,14 +304,14 @@ describe("catching up by snapshot", () => {
       bytes: bytes("some"),
       done: false,
     });
-    expect(core.lead().receive).toEqual([{ kind: "abort", meta }]);
+    expect(core.becomeLeader().receive).toEqual([{ kind: "abort", meta }]);
     expect(core.state.receiving).toBeNull();
   });
 
   it("handles appends from other leaders at and below the snapshot's index, before and after the log is reset", () => {
-    const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1, 1), commit: 1 });
+    const core = new SingleCore({ term: 1, entries: entriesOfTerms(1, 1, 1), commit: 1 });
     const meta = { index: asIndex(6), term: asTerm(1), membership: core.state.membership };
-    core.hear({
+    core.receive({
       kind: "snapshot-chunk",
       ...from(2, 1),
       meta,
@@ -312,16 +321,16 @@ describe("catching up by snapshot", () => {
       done: true,
     });
     // While the snapshot is being published, the next term's leader sends the entries it covers and one more.
-    const third = core.hear(append(3, 2, [2, 1], [entry(3, 1), entry(4, 1), entry(5, 1)], 2));
+    const third = core.receive(append(3, 2, [2, 1], [entry(3, 1), entry(4, 1), entry(5, 1)], 2));
     expect(ofKind(third, "append-accepted").map(({ match }) => match)).toEqual([5]);
-    core.only({ kind: "message", message: append(2, 3, [1, 1], [entry(2, 1)], 1) });
-    expect(core.take({ kind: "snapshot-received", meta }).restore).toEqual(meta);
+    core.stepWithoutPersisting({ kind: "message", message: append(2, 3, [1, 1], [entry(2, 1)], 1) });
+    expect(core.step({ kind: "snapshot-received", meta }).restore).toEqual(meta);
     for (const message of [
       append(2, 3, [3, 1], [entry(4, 1)], 4),
       append(3, 4, [5, 1], [entry(6, 1), entry(7, 4)], 5),
     ]) {
       const match = message.term === 3 ? 6 : 7;
-      expect(ofKind(core.hear(message), "append-accepted").map((answer) => answer.match)).toEqual([match]);
+      expect(ofKind(core.receive(message), "append-accepted").map((answer) => answer.match)).toEqual([match]);
     }
     expect([core.state.commit, logOf(core.state)]).toEqual([6, ["4:."]]);
   });
@@ -369,12 +378,12 @@ describe("catching up by snapshot", () => {
   });
 
   it("is aborted when appended entries make it unnecessary", () => {
-    const core = new OneCore({ term: 1, entries: entriesOfTerms(1, 1) });
+    const core = new SingleCore({ term: 1, entries: entriesOfTerms(1, 1) });
     const meta = { index: asIndex(4), term: asTerm(1), membership: core.state.membership };
     const chunk = { kind: "snapshot-chunk", ...from(2, 1), meta, digest: "d", offset: 0 } as const;
-    core.hear({ ...chunk, bytes: bytes("some"), done: false });
+    core.receive({ ...chunk, bytes: bytes("some"), done: false });
     const entries = [entry(3, 1), entry(4, 1)];
-    expect(core.hear(append(3, 2, [2, 1], entries, 3)).receive).toEqual([]);
-    expect(core.hear(append(3, 2, [4, 1], [], 4)).receive).toEqual([{ kind: "abort", meta }]);
+    expect(core.receive(append(3, 2, [2, 1], entries, 3)).receive).toEqual([]);
+    expect(core.receive(append(3, 2, [4, 1], [], 4)).receive).toEqual([{ kind: "abort", meta }]);
   });
 });

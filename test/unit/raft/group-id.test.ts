@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { asId, asIndex, asTerm, type GroupId } from "../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { RECONNECT_MS_MAX } from "../../../src/raft/limits.ts";
-import { drawGroupId, groupIdOf, groupToRemember } from "../../../src/raft/membership/group-id.ts";
+import { generateGroupId, groupIdOf, groupIdToPersist } from "../../../src/raft/membership/group-id.ts";
 import { votersOnly } from "../../../src/raft/membership/membership.ts";
 import {
   decodeMembershipEntry,
@@ -14,7 +14,7 @@ import {
 import type { Membership, MembershipChange } from "../../../src/raft/types.ts";
 import { CoreCluster, entriesOfTerms, entry, memberId } from "./support/core-cluster.ts";
 import { type Host, NodeCluster } from "./support/node-cluster.ts";
-import { accepted, append, heartbeat, OneCore, ofKind, vote } from "./support/one-core.ts";
+import { accepted, append, heartbeat, ofKind, SingleCore, vote } from "./support/one-core.ts";
 
 const ONE = asId<GroupId>("1".repeat(32));
 const TWO = asId<GroupId>("2".repeat(32));
@@ -27,10 +27,10 @@ function membershipEntry(index: number, term: number, membership: Membership) {
 describe("the group id", () => {
   it("is 16 random bytes in hex", () => {
     const random = seededRandom("ids");
-    const drawn = Array.from({ length: 20 }, () => drawGroupId(random));
+    const drawn = Array.from({ length: 20 }, () => generateGroupId(random));
     for (const id of drawn) expect(id).toMatch(/^[0-9a-f]{32}$/);
     expect(new Set(drawn).size).toBe(20);
-    expect(drawGroupId(seededRandom("ids"))).toBe(drawn[0]);
+    expect(generateGroupId(seededRandom("ids"))).toBe(drawn[0]);
   });
 
   it("is encoded with the membership, optional in older encodings, and validated", () => {
@@ -62,11 +62,11 @@ describe("the group id", () => {
   });
 
   it("is enforced by the first leader only once it is durable there", () => {
-    const core = new OneCore({ membership: three });
-    core.lead();
+    const core = new SingleCore({ membership: three });
+    core.becomeLeader();
     expect(groupIdOf(core.state)).toMatch(/^[0-9a-f]{32}$/);
-    const hasty = new OneCore({ membership: votersOnly([memberId(1)]) });
-    hasty.only({ kind: "tick" });
+    const hasty = new SingleCore({ membership: votersOnly([memberId(1)]) });
+    hasty.stepWithoutPersisting({ kind: "tick" });
     hasty.persist();
     expect(hasty.state.role.kind).toBe("leader");
     expect(groupIdOf(hasty.state)).toBeNull();
@@ -78,38 +78,38 @@ describe("the group id", () => {
     const contacts = Object.fromEntries(
       three.voters.map((id) => [id, { raftAddress: `raft ${id}`, apiAddress: `api ${id}` }]),
     );
-    const core = new OneCore({ membership: { ...three, contacts } });
-    core.lead();
+    const core = new SingleCore({ membership: { ...three, contacts } });
+    core.becomeLeader();
     expect(core.state.membership.contacts).toEqual({});
-    core.hear(accepted(2, 1, 1));
+    core.receive(accepted(2, 1, 1));
     const contact = { raftAddress: "raft m4", apiAddress: "api m4" };
-    core.take({ kind: "change-membership", change: { kind: "add-learner", id: memberId(4), contact } });
+    core.step({ kind: "change-membership", change: { kind: "add-learner", id: memberId(4), contact } });
     expect(core.state.membership.contacts).toEqual({ ...contacts, m4: contact });
   });
 
   it("survives a restart and a snapshot", () => {
     const founding = membershipEntry(1, 1, { ...three, groupId: ONE });
-    const restarted = new OneCore({ term: 1, membership: three, entries: [founding, entry(2, 1, "a")] });
+    const restarted = new SingleCore({ term: 1, membership: three, entries: [founding, entry(2, 1, "a")] });
     expect(groupIdOf(restarted.state)).toBe(ONE);
     const snapshot = { index: asIndex(9), term: asTerm(1), membership: { ...three, groupId: TWO } };
-    expect(groupIdOf(new OneCore({ term: 1, membership: three, snapshot }).state)).toBe(TWO);
+    expect(groupIdOf(new SingleCore({ term: 1, membership: three, snapshot }).state)).toBe(TWO);
   });
 
   it("is not taken from the log during repair, because a recovered group's log starts with the old id", () => {
     const entries = [membershipEntry(1, 1, { ...three, groupId: ONE }), entry(2, 1, "a")];
-    const core = new OneCore({ term: 1, membership: three, entries });
-    core.state.healing = { ...new OneCore({ forgetful: true }).state.healing } as never;
+    const core = new SingleCore({ term: 1, membership: three, entries });
+    core.state.healing = { ...new SingleCore({ amnesiac: true }).state.healing } as never;
     expect(groupIdOf(core.state)).toBeNull();
   });
 
   it("is taken from the group file during repair, and blocks bootstrap", () => {
-    const damaged = new OneCore({ membership: three, forgetful: true, groupId: TWO });
+    const damaged = new SingleCore({ membership: three, amnesiac: true, groupId: TWO });
     expect(groupIdOf(damaged.state)).toBe(TWO);
     damaged.tick(100);
     expect(damaged.state.role.kind).toBe("follower");
     expect(damaged.state.term).toBe(0);
     const entries = [membershipEntry(1, 1, { ...three, groupId: ONE }), entry(2, 1, "a")];
-    const recovered = new OneCore({ term: 1, membership: three, entries, groupId: TWO });
+    const recovered = new SingleCore({ term: 1, membership: three, entries, groupId: TWO });
     recovered.state.healing = { ...damaged.state.healing } as never;
     expect(groupIdOf(recovered.state)).toBe(TWO);
     recovered.state.healing = null;
@@ -117,19 +117,19 @@ describe("the group id", () => {
   });
 
   it("is written to the group file only once it is committed", () => {
-    const core = new OneCore({ membership: three });
-    core.lead();
-    expect([groupIdOf(core.state) !== null, groupToRemember(core.state)]).toEqual([true, null]);
-    core.hear(accepted(2, 1, 1));
-    expect(groupToRemember(core.state)).toBe(groupIdOf(core.state));
+    const core = new SingleCore({ membership: three });
+    core.becomeLeader();
+    expect([groupIdOf(core.state) !== null, groupIdToPersist(core.state)]).toEqual([true, null]);
+    core.receive(accepted(2, 1, 1));
+    expect(groupIdToPersist(core.state)).toBe(groupIdOf(core.state));
   });
 
   it("is not overwritten in the group file by the older id in a recovered group's snapshot", () => {
     const snapshot = { index: asIndex(9), term: asTerm(1), membership: { ...three, groupId: ONE } };
     const alone = { ...votersOnly([memberId(1)]), groupId: TWO };
     const entries = [entry(10, 1, "a"), membershipEntry(11, 2, alone)];
-    const core = new OneCore({ term: 2, membership: three, snapshot, entries, groupId: TWO });
-    expect([core.state.commit, groupIdOf(core.state), groupToRemember(core.state)]).toEqual([9, TWO, null]);
+    const core = new SingleCore({ term: 2, membership: three, snapshot, entries, groupId: TWO });
+    expect([core.state.commit, groupIdOf(core.state), groupIdToPersist(core.state)]).toEqual([9, TWO, null]);
   });
 
   it("is the newest id in a recovered log, even before it commits", () => {
@@ -142,7 +142,7 @@ describe("the group id", () => {
       membershipEntry(4, 2, others),
     ];
     for (const count of [3, 4]) {
-      const core = new OneCore({ term: 2, membership: three, entries: entries.slice(0, count) });
+      const core = new SingleCore({ term: 2, membership: three, entries: entries.slice(0, count) });
       expect([core.state.commit, groupIdOf(core.state)]).toEqual([0, TWO]);
     }
   });
@@ -150,26 +150,26 @@ describe("the group id", () => {
 
 describe("a sole initial member", () => {
   it("campaigns immediately, unless it has heard from a leader, even one without a group id", () => {
-    const alone = { membership: votersOnly([memberId(1)]), forgetful: true };
-    const founder = new OneCore(alone);
+    const alone = { membership: votersOnly([memberId(1)]), amnesiac: true };
+    const founder = new SingleCore(alone);
     founder.tick();
     expect(founder.state.role.kind).toBe("leader");
-    const wiped = new OneCore(alone);
-    wiped.hear(heartbeat(2, 3));
+    const wiped = new SingleCore(alone);
+    wiped.receive(heartbeat(2, 3));
     wiped.tick(100);
     expect([wiped.state.role.kind, wiped.state.term]).toEqual(["follower", 3]);
-    wiped.hear(vote(2, 4, [9, 3]));
+    wiped.receive(vote(2, 4, [9, 3]));
     wiped.tick(100);
     expect([wiped.state.role.kind, wiped.state.term]).toEqual(["follower", 4]);
   });
 
   it("does not campaign after a vote request from a candidate with a log, and votes for it", () => {
-    const wiped = new OneCore({ membership: votersOnly([memberId(1)]), forgetful: true });
-    expect(ofKind(wiped.hear(vote(2, 4, [9, 3])), "vote-reply")[0]?.granted).toBe(true);
+    const wiped = new SingleCore({ membership: votersOnly([memberId(1)]), amnesiac: true });
+    expect(ofKind(wiped.receive(vote(2, 4, [9, 3])), "vote-reply")[0]?.granted).toBe(true);
     wiped.tick(100);
     expect(wiped.state.role.kind).toBe("follower");
-    const founder = new OneCore({ membership: votersOnly([memberId(1)]), forgetful: true });
-    founder.hear(vote(2, 4, [0, 0]));
+    const founder = new SingleCore({ membership: votersOnly([memberId(1)]), amnesiac: true });
+    founder.receive(vote(2, 4, [0, 0]));
     founder.tick(100);
     expect(founder.state.role.kind).toBe("leader");
   });
@@ -177,29 +177,29 @@ describe("a sole initial member", () => {
 
 describe("a group that predates ids", () => {
   it("gets an id from its next leader, which is enforced once committed", () => {
-    const core = new OneCore({ term: 1, membership: three, entries: entriesOfTerms(1) });
-    core.lead();
+    const core = new SingleCore({ term: 1, membership: three, entries: entriesOfTerms(1) });
+    core.becomeLeader();
     expect(decodeMembershipEntry(core.state.log.entries[1]?.payload ?? new Uint8Array(0))).toMatchObject(
       three,
     );
     expect(groupIdOf(core.state)).toBeNull();
-    core.hear(accepted(2, 2, 2));
+    core.receive(accepted(2, 2, 2));
     expect(groupIdOf(core.state)).toBe(core.state.membership.groupId);
   });
 
   it("can replace an uncommitted id, which no member enforces", () => {
     const entries = [entry(1, 1, "a"), membershipEntry(2, 1, { ...three, groupId: ONE })];
-    const core = new OneCore({ term: 1, membership: three, entries });
+    const core = new SingleCore({ term: 1, membership: three, entries });
     expect([core.state.membership.groupId, groupIdOf(core.state)]).toEqual([ONE, null]);
-    core.hear(append(2, 2, [1, 1], [membershipEntry(2, 2, { ...three, groupId: TWO })], 2));
+    core.receive(append(2, 2, [1, 1], [membershipEntry(2, 2, { ...three, groupId: TWO })], 2));
     expect(groupIdOf(core.state)).toBe(TWO);
   });
 
   it("gets no id while a membership change is uncommitted", () => {
     const grown = votersOnly([1, 2].map(memberId));
     const entries = [entry(1, 1, "a"), membershipEntry(2, 1, grown)];
-    const core = new OneCore({ term: 1, membership: three, entries });
-    core.lead();
+    const core = new SingleCore({ term: 1, membership: three, entries });
+    core.becomeLeader();
     expect(core.state.log.entries.at(-1)?.payload).toHaveLength(0);
   });
 });
@@ -208,12 +208,12 @@ describe("a group that predates ids", () => {
  * Runs in virtual time.
  * @returns true if the change succeeded
  */
-async function changed(cluster: NodeCluster, wanted: MembershipChange): Promise<boolean> {
+async function changed(cluster: NodeCluster, request: MembershipChange): Promise<boolean> {
   let outcome: boolean | undefined;
   const settle = (value: boolean) => () => {
     outcome = value;
   };
-  cluster.leader().node.changeMembership(wanted).then(settle(true), settle(false));
+  cluster.leader().node.changeMembership(request).then(settle(true), settle(false));
   await cluster.clock.until(() => outcome !== undefined);
   return outcome === true;
 }

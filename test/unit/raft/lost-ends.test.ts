@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { below, chance, pick, seededRandom } from "../../../src/kernel/random.ts";
 import { CoreCluster, logOf, numberOf } from "./support/core-cluster.ts";
-import { calm, proposeAnywhere, rest } from "./support/schedule.ts";
+import { proposeAnywhere, runTicks, stabilize } from "./support/schedule.ts";
 
 const SEEDS = 30;
 const STEPS = 1500;
@@ -12,17 +12,17 @@ const STEPS = 1500;
 function run(name: string): "kept by all" | "stopped" {
   const random = seededRandom(name);
   const cluster = new CoreCluster(3, { seed: name });
-  calm(cluster);
+  stabilize(cluster);
   for (let i = 0; i < 12; i++) {
     proposeAnywhere(cluster, `p${i}`);
-    rest(cluster, below(random, 4));
+    runTicks(cluster, below(random, 4));
   }
-  rest(cluster, 60);
+  runTicks(cluster, 60);
   const keeper = pick(random, [1, 2, 3]);
   const promised = logOf(cluster.core(keeper));
   for (const number of [1, 2, 3]) cluster.crash(number);
   cluster.network = [];
-  for (const number of [1, 2, 3]) if (number !== keeper) cluster.loseEnd(number, 2 + below(random, 10));
+  for (const number of [1, 2, 3]) if (number !== keeper) cluster.loseTail(number, 2 + below(random, 10));
   let stopped = false;
   cluster.watch = ({ id }, { conflict }) => {
     if (conflict === null) return;
@@ -40,7 +40,7 @@ function run(name: string): "kept by all" | "stopped" {
     if (i >= back) expect(held.slice(0, promised.length), name).toEqual(promised);
   }
   if (stopped) return "stopped";
-  rest(cluster, 100);
+  runTicks(cluster, 100);
   for (const { core } of cluster.members.values())
     expect(logOf(core).slice(0, promised.length), `${name} ${core.self}`).toEqual(promised);
   return "kept by all";

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import type { MemberId } from "../../../src/kernel/ids.ts";
-import { everyMember, isVoter, quorumValue, voteResult } from "../../../src/raft/membership/membership.ts";
+import { allMembers, isVoter, quorumValue, voteResult } from "../../../src/raft/membership/membership.ts";
 import type { Membership } from "../../../src/raft/types.ts";
 import { fc } from "../../support/seeded.ts";
 import { memberId } from "./support/core-cluster.ts";
@@ -61,7 +61,7 @@ describe("members", () => {
   it("are listed once each, and the voters of both configurations vote", () => {
     fc.assert(
       fc.property(membership, (config) => {
-        const all = everyMember(config);
+        const all = allMembers(config);
         expect(new Set(all).size).toBe(all.length);
         for (const member of [...config.voters, ...config.outgoing, ...config.learners]) {
           expect(all).toContain(member);

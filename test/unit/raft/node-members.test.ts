@@ -17,11 +17,11 @@ function addition(number: number): MembershipChange {
 }
 
 /** Runs the change on the leader, in virtual time. Rejects if the node does. */
-async function change(cluster: NodeCluster, wanted: MembershipChange): Promise<Membership> {
+async function change(cluster: NodeCluster, request: MembershipChange): Promise<Membership> {
   let outcome: { ok: true; value: Membership } | { ok: false; error: MembershipError } | undefined;
   cluster
     .leader()
-    .node.changeMembership(wanted)
+    .node.changeMembership(request)
     .then(
       (value) => {
         outcome = { ok: true, value };

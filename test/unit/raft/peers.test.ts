@@ -1,7 +1,7 @@
 // The transport between members: dialing, responding to non-members, and detecting dead peers.
 import { describe, expect, it } from "vitest";
 import { asId, asTerm, type GroupId, type MemberId } from "../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import {
   HANDSHAKE_TIMEOUT_MS,
@@ -11,7 +11,7 @@ import {
 } from "../../../src/raft/limits.ts";
 import type { Message } from "../../../src/raft/messages.ts";
 import { decodeMessage, encodeMessage } from "../../../src/raft/peers/codec.ts";
-import { acceptHandshake, encodeHandshake } from "../../../src/raft/peers/handshake.ts";
+import { encodeHandshake, parseHandshake } from "../../../src/raft/peers/handshake.ts";
 import { Peers } from "../../../src/raft/peers/peers.ts";
 import { memberId } from "./support/core-cluster.ts";
 import { MemoryNetwork } from "./support/memory-network.ts";
@@ -22,7 +22,7 @@ const CLUSTER = "test";
 const BLUE = asId<GroupId>("1".repeat(32));
 const GREEN = asId<GroupId>("2".repeat(32));
 
-interface Party {
+interface TestPeer {
   readonly peers: Peers;
   readonly got: Message[];
   readonly gone: MemberId[];
@@ -38,15 +38,21 @@ function harness() {
   const errors: string[] = [];
 
   /** Starts a member with these peers. Its address is its name. */
-  async function party(
+  async function startPeer(
     number: number,
     others: readonly number[],
     answers = false,
     format = 3,
-  ): Promise<Party> {
+  ): Promise<TestPeer> {
     const self = memberId(number);
     const process = clock.ofProcess();
-    const made: Omit<Party, "peers"> = { got: [], gone: [], founded: [], unreachable: [], die: process.die };
+    const made: Omit<TestPeer, "peers"> = {
+      got: [],
+      gone: [],
+      founded: [],
+      unreachable: [],
+      die: process.die,
+    };
     const peers = new Peers({
       self,
       address: self,
@@ -57,12 +63,12 @@ function harness() {
       clock: process.clock,
       random: seededRandom(`peers ${number}`),
       network: network.host(self),
-      tracer: {
-        ...silentTracer,
+      logger: {
+        ...silentLogger,
         warn: (_, facts) => warnings.push(String(facts?.reason)),
         error: (_, facts) => errors.push(String(facts?.reason)),
       },
-      faultOf: () => null,
+      validateMessage: () => null,
       onMessage: (message) => {
         made.got.push(message);
         if (answers && message.kind === "heartbeat")
@@ -71,7 +77,7 @@ function harness() {
       onUnreachable: (member) => made.unreachable.push(member),
       onGone: (member) => made.gone.push(member),
       onConnected: () => undefined,
-      onFounded: (by) => made.founded.push(by),
+      onExistingGroup: (by) => made.founded.push(by),
     });
     peers.update(addresses(others));
     await peers.start();
@@ -79,19 +85,19 @@ function harness() {
     return { ...made, peers };
   }
 
-  function killed(number: number, party: Party): void {
-    party.die();
-    network.vanish(memberId(number));
+  function killed(number: number, startPeer: TestPeer): void {
+    startPeer.die();
+    network.killProcess(memberId(number));
   }
 
-  async function chatter(from: Party, self: number, to: number, ms: number): Promise<void> {
+  async function chatter(from: TestPeer, self: number, to: number, ms: number): Promise<void> {
     for (let at = 0; at < ms; at += 50) {
       from.peers.send(heartbeat(memberId(self), memberId(to)));
       await clock.advance(50);
     }
   }
 
-  return { clock, network, warnings, errors, party, killed, chatter };
+  return { clock, network, warnings, errors, party: startPeer, killed, chatter };
 }
 
 function addresses(numbers: readonly number[]) {
@@ -106,9 +112,9 @@ function heartbeat(from: MemberId, to: MemberId, reply: "" | "-reply" = ""): Mes
 }
 
 it("a non-member gets responses on its own connection and is never dialed", async () => {
-  const { clock, network, party, chatter } = harness();
-  const joining = await party(4, [], true);
-  const leader = await party(1, [4], true);
+  const { clock, network, party: startPeer, chatter } = harness();
+  const joining = await startPeer(4, [], true);
+  const leader = await startPeer(1, [4], true);
   await chatter(leader, 1, 4, 200);
   await clock.advance(20);
   expect(joining.got.length).toBeGreaterThan(0);
@@ -162,9 +168,9 @@ describe("an older-version peer that reads no responses on its own connection", 
 });
 
 it("a removed member still receives messages until its link is idle", async () => {
-  const { clock, network, party } = harness();
-  const one = await party(1, [2]);
-  const two = await party(2, [1]);
+  const { clock, network, party: startPeer } = harness();
+  const one = await startPeer(1, [2]);
+  const two = await startPeer(2, [1]);
   one.peers.update(addresses([1]));
   one.peers.send(heartbeat(memberId(1), memberId(2)));
   await clock.advance(10);
@@ -174,9 +180,9 @@ it("a removed member still receives messages until its link is idle", async () =
 });
 
 it("new members and changed addresses are dialed", async () => {
-  const { network, clock, party } = harness();
-  const one = await party(1, [2]);
-  const two = await party(2, [1]);
+  const { network, clock, party: startPeer } = harness();
+  const one = await startPeer(1, [2]);
+  const two = await startPeer(2, [1]);
   one.peers.update([
     { id: memberId(2), address: "m2" },
     { id: memberId(3), address: "elsewhere" },
@@ -200,11 +206,11 @@ it("new members and changed addresses are dialed", async () => {
 
 describe("groups", () => {
   it("members with different group ids reject each other, and each logs it once", async () => {
-    const { clock, errors, party, chatter } = harness();
-    const one = await party(1, [2]);
-    const two = await party(2, [1]);
-    one.peers.joinGroup(BLUE);
-    two.peers.joinGroup(GREEN);
+    const { clock, errors, party: startPeer, chatter } = harness();
+    const one = await startPeer(1, [2]);
+    const two = await startPeer(2, [1]);
+    one.peers.setGroupId(BLUE);
+    two.peers.setGroupId(GREEN);
     await clock.advance(20);
     await chatter(one, 1, 2, 5000);
     await chatter(two, 2, 1, 5000);
@@ -216,18 +222,18 @@ describe("groups", () => {
   });
 
   it("a member without a group id is accepted until it gets a different one", async () => {
-    const { clock, network, party, chatter } = harness();
-    const one = await party(1, [2]);
-    const two = await party(2, [1]);
-    one.peers.joinGroup(BLUE);
+    const { clock, network, party: startPeer, chatter } = harness();
+    const one = await startPeer(1, [2]);
+    const two = await startPeer(2, [1]);
+    one.peers.setGroupId(BLUE);
     await chatter(two, 2, 1, 100);
     const heard = one.got.length;
     expect([heard > 0, one.founded, two.founded]).toEqual([true, [], ["m1"]]);
-    two.peers.joinGroup(BLUE);
+    two.peers.setGroupId(BLUE);
     await chatter(two, 2, 1, 100);
     expect([one.got.length > heard, one.founded]).toEqual([true, ["m2"]]);
     expect([network.count("m1", "m2"), network.count("m2", "m1")]).toEqual([1, 1]);
-    two.peers.joinGroup(GREEN);
+    two.peers.setGroupId(GREEN);
     await clock.advance(20);
     expect([one.founded, two.founded]).toEqual([
       ["m2", null],
@@ -236,11 +242,11 @@ describe("groups", () => {
   });
 
   it("a rejected non-member is notified of the mismatch too", async () => {
-    const { clock, network, errors, party } = harness();
-    const recovered = await party(1, []);
-    recovered.peers.joinGroup(BLUE);
-    const old = await party(2, [1]);
-    old.peers.joinGroup(GREEN);
+    const { clock, network, errors, party: startPeer } = harness();
+    const recovered = await startPeer(1, []);
+    recovered.peers.setGroupId(BLUE);
+    const old = await startPeer(2, [1]);
+    old.peers.setGroupId(GREEN);
     await clock.advance(3000);
     expect(errors.sort()).toEqual([
       expect.stringContaining("refused: the data directory of m1 (m1) belongs to another cluster, 1111"),
@@ -252,8 +258,8 @@ describe("groups", () => {
   });
 
   it("a peer cannot change its name on a connection", async () => {
-    const { clock, network, warnings, party } = harness();
-    const one = await party(1, [2, 3]);
+    const { clock, network, warnings, party: startPeer } = harness();
+    const one = await startPeer(1, [2, 3]);
     const names = { clusterName: CLUSTER, to: memberId(1), address: "m2", groupId: null };
     const closed: string[] = [];
     const connection = network.host("m2").dial("m1", {
@@ -274,10 +280,10 @@ describe("formats", () => {
   const all = [memberId(1), memberId(2)];
 
   it("members announce the format that they can read", async () => {
-    const { clock, party } = harness();
-    const one = await party(1, [2], false, 5);
+    const { clock, party: startPeer } = harness();
+    const one = await startPeer(1, [2], false, 5);
     const before = one.peers.commonFormat(all);
-    const two = await party(2, [1], false, 4);
+    const two = await startPeer(2, [1], false, 4);
     await clock.advance(2000);
     expect([before, one.peers.commonFormat(all), two.peers.commonFormat(all)]).toEqual([3, 4, 4]);
     expect([one.peers.commonFormat([memberId(1)]), one.peers.commonFormat([...all, memberId(3)])]).toEqual([
@@ -287,9 +293,9 @@ describe("formats", () => {
   });
 
   it("a member's format is remembered while it is down, until an older version connects in its place", async () => {
-    const { clock, network, warnings, party } = harness();
-    const one = await party(1, [2], false, 4);
-    const two = await party(2, [1], false, 4);
+    const { clock, network, warnings, party: startPeer } = harness();
+    const one = await startPeer(1, [2], false, 4);
+    const two = await startPeer(2, [1], false, 4);
     await clock.advance(1000);
     await two.peers.stop();
     await clock.advance(1000);
@@ -312,25 +318,25 @@ describe("formats", () => {
   });
 
   it("an older-version member receives only handshakes and messages", async () => {
-    const { clock, network, party } = harness();
+    const { clock, network, party: startPeer } = harness();
     const frames: Uint8Array[] = [];
     await network.host("m2").listen("m2", () => ({
       onFrame: (frame) => frames.push(frame),
       onClose: () => undefined,
     }));
-    const one = await party(1, [2], false, 4);
+    const one = await startPeer(1, [2], false, 4);
     one.peers.send(heartbeat(memberId(1), memberId(2)));
     await clock.advance(1000);
     const expected = { clusterName: CLUSTER, self: memberId(2) };
-    expect(frames.map((frame) => acceptHandshake(frame, expected).ok)).toEqual([true, true, false]);
+    expect(frames.map((frame) => parseHandshake(frame, expected).ok)).toEqual([true, true, false]);
     expect(decodeMessage(frames[2] ?? new Uint8Array(0), memberId(1), memberId(2)).ok).toBe(true);
     expect(one.peers.commonFormat(all)).toBe(3);
   });
 });
 
 it("a member's new connection closes its previous one", async () => {
-  const { clock, network, party } = harness();
-  const one = await party(1, [2]);
+  const { clock, network, party: startPeer } = harness();
+  const one = await startPeer(1, [2]);
   const greeting = encodeHandshake({
     clusterName: CLUSTER,
     from: memberId(2),
@@ -352,9 +358,9 @@ it("a member's new connection closes its previous one", async () => {
 });
 
 it("a dead process is reported within milliseconds once both connections have closed", async () => {
-  const { clock, party, killed } = harness();
-  const one = await party(1, [2]);
-  const two = await party(2, [1]);
+  const { clock, party: startPeer, killed } = harness();
+  const one = await startPeer(1, [2]);
+  const two = await startPeer(2, [1]);
   await clock.advance(1000);
   killed(2, two);
   await clock.advance(5);
@@ -362,13 +368,13 @@ it("a dead process is reported within milliseconds once both connections have cl
 });
 
 it("an unreachable or partitioned member is not reported as dead", async () => {
-  const { clock, network, party } = harness();
-  const one = await party(1, [2, 3]);
-  const two = await party(2, [1]);
-  const three = await party(3, [1]);
+  const { clock, network, party: startPeer } = harness();
+  const one = await startPeer(1, [2, 3]);
+  const two = await startPeer(2, [1]);
+  const three = await startPeer(3, [1]);
   await clock.advance(1000);
   two.die();
-  network.goDark("m2");
+  network.powerOff("m2");
   network.cut("m1", "m3");
   await clock.advance(10_000);
   expect(one.gone).toEqual([]);
@@ -376,8 +382,8 @@ it("an unreachable or partitioned member is not reported as dead", async () => {
 });
 
 it("a connected member is not reported as dead, even if its address refuses connections", async () => {
-  const { clock, network, party } = harness();
-  const one = await party(1, [2]);
+  const { clock, network, party: startPeer } = harness();
+  const one = await startPeer(1, [2]);
   const greeting = encodeHandshake({
     clusterName: CLUSTER,
     from: memberId(2),
@@ -398,22 +404,22 @@ it("a connected member is not reported as dead, even if its address refuses conn
 });
 
 it("a member that lost power is redialed as soon as it is back", async () => {
-  const { network, party, chatter } = harness();
-  const one = await party(1, [2], true);
-  const two = await party(2, [1], true);
+  const { network, party: startPeer, chatter } = harness();
+  const one = await startPeer(1, [2], true);
+  const two = await startPeer(2, [1], true);
   await chatter(one, 1, 2, 500);
   two.die();
-  network.goDark("m2");
+  network.powerOff("m2");
   await chatter(one, 1, 2, 1000);
-  const again = await party(2, [1], true);
+  const again = await startPeer(2, [1], true);
   await chatter(one, 1, 2, 300);
   expect(again.got.length).toBeGreaterThan(0);
 });
 
 it("a half-open connection is replaced when the peer reconnects", async () => {
-  const { network, party, chatter } = harness();
-  const one = await party(1, [2], true);
-  const two = await party(2, [1], true);
+  const { network, party: startPeer, chatter } = harness();
+  const one = await startPeer(1, [2], true);
+  const two = await startPeer(2, [1], true);
   await chatter(two, 2, 1, 500);
   network.stall("m1", "m2");
   two.got.length = 0;
@@ -423,10 +429,10 @@ it("a half-open connection is replaced when the peer reconnects", async () => {
 });
 
 it("two members with high latency do not keep triggering each other's reconnects", async () => {
-  const { network, party, chatter } = harness();
+  const { network, party: startPeer, chatter } = harness();
   network.delayMs = 150;
-  const one = await party(1, [2], true);
-  const two = await party(2, [1], true);
+  const one = await startPeer(1, [2], true);
+  const two = await startPeer(2, [1], true);
   await chatter(two, 2, 1, 2000);
   network.stall("m1", "m2");
   await chatter(two, 2, 1, 2 * SILENCE_MS);
@@ -438,23 +444,23 @@ it("two members with high latency do not keep triggering each other's reconnects
 });
 
 it("a silent connection is redialed, unless this process was only paused", async () => {
-  const { clock, network, party, chatter } = harness();
-  const one = await party(1, [2], true);
-  const two = await party(2, [1], true);
+  const { clock, network, party: startPeer, chatter } = harness();
+  const one = await startPeer(1, [2], true);
+  const two = await startPeer(2, [1], true);
   await chatter(one, 1, 2, 500);
   one.peers.send(heartbeat(memberId(1), memberId(2)));
   clock.pause(10 * SILENCE_MS);
   await chatter(one, 1, 2, 500);
   expect(one.unreachable).toEqual([]);
-  network.goDark("m2");
+  network.powerOff("m2");
   await chatter(one, 1, 2, SILENCE_MS + 500);
   expect(one.unreachable).toEqual(["m2"]);
   await two.peers.stop();
 });
 
 it("invalid, partial and missing handshakes are limited and disconnected", async () => {
-  const { clock, network, warnings, party } = harness();
-  const one = await party(1, [2]);
+  const { clock, network, warnings, party: startPeer } = harness();
+  const one = await startPeer(1, [2]);
   let closed = 0;
   const dial = (frame: Uint8Array | null) => {
     const connection = network.host("stranger").dial("m1", {
@@ -495,8 +501,8 @@ it("invalid, partial and missing handshakes are limited and disconnected", async
 });
 
 it("connections from non-members are limited", async () => {
-  const { clock, network, warnings, party } = harness();
-  const one = await party(1, []);
+  const { clock, network, warnings, party: startPeer } = harness();
+  const one = await startPeer(1, []);
   for (let i = 0; i < NON_MEMBER_CONNECTIONS_MAX + 2; i++) {
     const from = memberId(100 + i);
     const greeting = encodeHandshake({

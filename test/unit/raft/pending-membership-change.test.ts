@@ -17,13 +17,15 @@ it("a membership that the leader appends on its own does not resolve a change th
   changing.settle(before);
   await Promise.resolve();
   expect(handed).toEqual([promote]);
-  changing.answer({ ok: true, index: asIndex(5) });
+  changing.onOutcome({ ok: true, index: asIndex(5) });
   changing.settle(after);
   expect(await outcome).toEqual(after);
 });
 
 it("a rejected change is no longer pending", async () => {
-  const changing = new PendingMembershipChange(() => changing.answer({ ok: false, reason: "not-caught-up" }));
+  const changing = new PendingMembershipChange(() =>
+    changing.onOutcome({ ok: false, reason: "not-caught-up" }),
+  );
   await expect(changing.add(promote)).rejects.toMatchObject({ reason: "not-caught-up" });
   const again = changing.add(promote);
   await expect(changing.add(promote)).rejects.toMatchObject({ reason: "busy" });

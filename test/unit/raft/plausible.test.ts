@@ -5,7 +5,7 @@ import { TERM_JUMP_MAX, TERM_MAX } from "../../../src/raft/limits.ts";
 import type { Message } from "../../../src/raft/messages.ts";
 import { encodeMessage } from "../../../src/raft/peers/codec.ts";
 import { encodeHandshake } from "../../../src/raft/peers/handshake.ts";
-import { faultOf } from "../../../src/raft/peers/plausible.ts";
+import { validateMessage } from "../../../src/raft/peers/plausible.ts";
 import { bytes, memberId } from "./support/core-cluster.ts";
 import { NodeCluster } from "./support/node-cluster.ts";
 import { append, heartbeat, preVote, vote } from "./support/one-core.ts";
@@ -14,15 +14,15 @@ const own = asTerm(10);
 
 it("accepts terms far ahead of ours, up to a limit", () => {
   for (const term of [1, 10, 11, 1_000_000, 10 + TERM_JUMP_MAX]) {
-    expect(faultOf(heartbeat(2, term), own)).toBeNull();
-    expect(faultOf(vote(2, term, [3, 1]), own)).toBeNull();
-    expect(faultOf(preVote(2, term, [3, 1]), own)).toBeNull();
+    expect(validateMessage(heartbeat(2, term), own)).toBeNull();
+    expect(validateMessage(vote(2, term, [3, 1]), own)).toBeNull();
+    expect(validateMessage(preVote(2, term, [3, 1]), own)).toBeNull();
   }
   for (const term of [11 + TERM_JUMP_MAX, Number.MAX_SAFE_INTEGER]) {
-    expect(faultOf(heartbeat(2, term), own)).toContain("faulty");
-    expect(faultOf(preVote(2, term, [3, 1]), own)).toContain("faulty");
+    expect(validateMessage(heartbeat(2, term), own)).toContain("faulty");
+    expect(validateMessage(preVote(2, term, [3, 1]), own)).toContain("faulty");
   }
-  expect(faultOf(heartbeat(2, TERM_MAX + 1), asTerm(TERM_MAX))).toContain("faulty");
+  expect(validateMessage(heartbeat(2, TERM_MAX + 1), asTerm(TERM_MAX))).toContain("faulty");
 });
 
 it("rejects logs and snapshots with a term newer than the sender's", () => {
@@ -45,7 +45,7 @@ it("rejects logs and snapshots with a term newer than the sender's", () => {
       done: true,
     },
   ];
-  for (const message of faulty) expect(faultOf(message, own)).toContain("refers to term");
+  for (const message of faulty) expect(validateMessage(message, own)).toContain("refers to term");
 });
 
 it("disconnects a member that sends an implausible term, and the cluster keeps its term", async () => {

@@ -1,7 +1,7 @@
 // A second snapshot arrives before the first is restored.
 import { describe, expect, it } from "vitest";
 import { asIndex, asTerm, type MemberId } from "../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { createRaftNode } from "../../../src/raft/index.ts";
 import { votersOnly } from "../../../src/raft/membership/membership.ts";
@@ -36,7 +36,7 @@ async function follower() {
     network: network.host("m1"),
     storage,
     stateMachine: machine,
-    tracer: silentTracer,
+    logger: silentLogger,
     // Long enough that no election starts during the test.
     tuning: { electionMinMs: 50_000, electionMaxMs: 60_000 },
     onFatal: (reason) => {

@@ -1,13 +1,13 @@
 // The core's handling of a disk that was rolled back to uncommitted entries of an older term.
 import { expect, test } from "vitest";
-import { CoreCluster, logOf, memberId, show } from "./support/core-cluster.ts";
-import { rest } from "./support/schedule.ts";
+import { CoreCluster, formatEntry, logOf, memberId } from "./support/core-cluster.ts";
+import { runTicks } from "./support/schedule.ts";
 
 /** m2 is the leader, and its match index for m1 covers entries that differ in m1's restored log. */
 function restoredFollower(prepare: (cluster: CoreCluster) => void = () => undefined): CoreCluster {
   const cluster = new CoreCluster(3, { founded: true });
   cluster.elect(1);
-  rest(cluster, 4);
+  runTicks(cluster, 4);
   cluster.propose(1, "a", "b", "c", "d", "e", "f");
   cluster.network = [];
   cluster.crash(1);
@@ -15,7 +15,7 @@ function restoredFollower(prepare: (cluster: CoreCluster) => void = () => undefi
   cluster.elect(2);
   cluster.restart(1);
   cluster.propose(2, "acknowledged");
-  rest(cluster, 6);
+  runTicks(cluster, 6);
   prepare(cluster);
   cluster.member(1).disk = image;
   cluster.restart(1);
@@ -23,8 +23,8 @@ function restoredFollower(prepare: (cluster: CoreCluster) => void = () => undefi
 }
 
 function expectRepaired(cluster: CoreCluster): void {
-  rest(cluster, 60);
-  expect(cluster.member(1).applied.map(show)).toEqual(["1:.", "2:.", "2:acknowledged"]);
+  runTicks(cluster, 60);
+  expect(cluster.member(1).applied.map(formatEntry)).toEqual(["1:.", "2:.", "2:acknowledged"]);
   expect(cluster.core(1).healing).toBeNull();
   for (const { outputs } of cluster.members.values())
     expect(outputs.flatMap(({ conflict }) => conflict ?? [])).toEqual([]);
@@ -47,7 +47,7 @@ test("after a reconnect the leader's heartbeats commit nothing, and the follower
   const heartbeats = cluster.network.filter(({ kind, to }) => kind === "heartbeat" && to === memberId(1));
   expect(heartbeats).toMatchObject([{ commit: 0 }]);
   expectRepaired(cluster);
-  const events = cluster.member(1).outputs.flatMap(({ trace }) => trace.map(({ event }) => event));
+  const events = cluster.member(1).outputs.flatMap(({ logEvents: trace }) => trace.map(({ event }) => event));
   expect(events).toEqual(["raft.log-lost", "raft.log-repaired"]);
 });
 

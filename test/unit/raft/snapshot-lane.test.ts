@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import type { Input } from "../../../src/raft/io.ts";
 import type { Message } from "../../../src/raft/messages.ts";
-import { SnapshotLane } from "../../../src/raft/snapshots/snapshot-lane.ts";
+import { SnapshotQueue } from "../../../src/raft/snapshots/snapshot-lane.ts";
 import { SnapshotSave } from "../../../src/raft/snapshots/snapshot-save.ts";
 import type { SnapshotMeta } from "../../../src/raft/types.ts";
 import { bytes, memberId } from "./support/core-cluster.ts";
@@ -18,15 +18,15 @@ function harness(logReplaced = (): Promise<void> => Promise.resolve(), sending: 
   const storage = new MemoryStorage(clock);
   const fed: Input[] = [];
   const failures: unknown[] = [];
-  const lane = new SnapshotLane({
+  const queue = new SnapshotQueue({
     storage,
     chunkBytes: 4,
     sending: () => sending.map(asIndex),
-    logReplaced,
+    waitForLogReset: logReplaced,
     feed: (input) => fed.push(input),
     onFailure: (error) => failures.push(error),
   });
-  return { clock, storage, fed, failures, lane };
+  return { clock, storage, fed, failures, lane: queue };
 }
 
 function metaAt(index: number): SnapshotMeta {
@@ -57,21 +57,21 @@ function slow() {
 
 describe("the snapshot queue", () => {
   it("aborts a received snapshot that a local one has superseded", async () => {
-    const { clock, storage, fed, lane } = harness();
-    lane.receive({ kind: "begin", meta: metaAt(5) });
-    void lane.save(metaAt(8), bytes("own"), nothing);
+    const { clock, storage, fed, lane: queue } = harness();
+    queue.receive({ kind: "begin", meta: metaAt(5) });
+    void queue.save(metaAt(8), bytes("own"), nothing);
     await clock.advance(20);
-    lane.receive({ kind: "chunk", meta: metaAt(5), offset: 0, bytes: bytes("old"), done: true });
+    queue.receive({ kind: "chunk", meta: metaAt(5), offset: 0, bytes: bytes("old"), done: true });
     await clock.advance(20);
     expect(storage.snapshot()?.index).toBe(8);
     expect(fed.map(({ kind }) => kind)).toEqual(["snapshot-saved", "receive-failed"]);
   });
 
   it("skips a local snapshot if a newer one was received", async () => {
-    const { clock, storage, fed, lane } = harness();
-    lane.receive({ kind: "begin", meta: metaAt(9) });
-    lane.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
-    void lane.save(metaAt(8), bytes("own"), nothing);
+    const { clock, storage, fed, lane: queue } = harness();
+    queue.receive({ kind: "begin", meta: metaAt(9) });
+    queue.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
+    void queue.save(metaAt(8), bytes("own"), nothing);
     await clock.advance(20);
     expect(storage.snapshot()?.index).toBe(9);
     expect(fed.map(({ kind }) => kind)).toEqual(["snapshot-received"]);
@@ -82,10 +82,10 @@ describe("the snapshot queue", () => {
     const gate = new Promise<void>((resolve) => {
       open = resolve;
     });
-    const { clock, storage, lane } = harness(() => gate);
-    lane.receive({ kind: "begin", meta: metaAt(9) });
-    lane.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
-    void lane.save(metaAt(10), bytes("own"), nothing);
+    const { clock, storage, lane: queue } = harness(() => gate);
+    queue.receive({ kind: "begin", meta: metaAt(9) });
+    queue.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
+    void queue.save(metaAt(10), bytes("own"), nothing);
     await clock.advance(20);
     expect(storage.snapshot()).toBeUndefined();
     open();
@@ -94,16 +94,16 @@ describe("the snapshot queue", () => {
   });
 
   it("serves chunks of the newest snapshot only", async () => {
-    const { clock, lane } = harness();
+    const { clock, lane: queue } = harness();
     const sent: Message[] = [];
     const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
-    void lane.save(metaAt(5), bytes("12345"), nothing);
+    void queue.save(metaAt(5), bytes("12345"), nothing);
     await clock.advance(20);
-    lane.serve(request, memberId(1), (message) => sent.push(message));
-    lane.serve({ ...request, offset: 4 }, memberId(1), (message) => sent.push(message));
-    void lane.save(metaAt(6), bytes("another"), nothing);
+    queue.serve(request, memberId(1), (message) => sent.push(message));
+    queue.serve({ ...request, offset: 4 }, memberId(1), (message) => sent.push(message));
+    void queue.save(metaAt(6), bytes("another"), nothing);
     await clock.advance(20);
-    lane.serve(request, memberId(1), (message) => sent.push(message));
+    queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(30);
     const pieces = sent.map((message) =>
       message.kind === "snapshot-chunk" ? [message.offset, message.done] : [],
@@ -115,28 +115,28 @@ describe("the snapshot queue", () => {
   });
 
   it("reports a failure once and does nothing more", async () => {
-    const { clock, storage, fed, failures, lane } = harness();
+    const { clock, storage, fed, failures, lane: queue } = harness();
     storage.broken = true;
-    void lane.save(metaAt(5), bytes("x"), nothing);
-    void lane.save(metaAt(6), bytes("y"), nothing);
+    void queue.save(metaAt(5), bytes("x"), nothing);
+    void queue.save(metaAt(6), bytes("y"), nothing);
     await clock.advance(20);
     expect([fed, failures.length]).toEqual([[], 1]);
   });
 
   it("serves, receives and restores while a local snapshot is being written", async () => {
-    const { clock, storage, fed, lane } = harness();
+    const { clock, storage, fed, lane: queue } = harness();
     const sent: Message[] = [];
-    void lane.save(metaAt(5), bytes("five"), nothing);
+    void queue.save(metaAt(5), bytes("five"), nothing);
     await clock.advance(10);
     const pieces = slow();
     let saved = false;
-    void lane.save(metaAt(8), pieces.data, () => {
+    void queue.save(metaAt(8), pieces.data, () => {
       saved = true;
     });
     await clock.advance(10);
     pieces.give("eig");
     const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
-    lane.serve(request, memberId(1), (message) => sent.push(message));
+    queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(10);
     expect(sent).toHaveLength(1);
     pieces.give("ht");
@@ -149,14 +149,14 @@ describe("the snapshot queue", () => {
   });
 
   it("aborts a local snapshot as soon as a newer one is received, and saves the next", async () => {
-    const { clock, storage, fed, failures, lane } = harness();
+    const { clock, storage, fed, failures, lane: queue } = harness();
     const pieces = slow();
     let saved = 0;
-    void lane.save(metaAt(8), pieces.data, () => saved++);
+    void queue.save(metaAt(8), pieces.data, () => saved++);
     await clock.advance(10);
-    lane.receive({ kind: "begin", meta: metaAt(9) });
-    lane.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
-    void lane.save(metaAt(10), bytes("ten"), () => saved++);
+    queue.receive({ kind: "begin", meta: metaAt(9) });
+    queue.receive({ kind: "chunk", meta: metaAt(9), offset: 0, bytes: bytes("new"), done: true });
+    void queue.save(metaAt(10), bytes("ten"), () => saved++);
     await clock.advance(20);
     expect(pieces.isEnded()).toBe(true);
     expect(storage.snapshot()?.index).toBe(10);
@@ -168,13 +168,13 @@ describe("the snapshot queue", () => {
   });
 
   it("stops without waiting for a stalled state machine", async () => {
-    const { clock, storage, fed, lane } = harness();
+    const { clock, storage, fed, lane: queue } = harness();
     const pieces = slow();
-    void lane.save(metaAt(8), pieces.data, nothing);
-    void lane.save(metaAt(9), bytes("nine"), nothing);
+    void queue.save(metaAt(8), pieces.data, nothing);
+    void queue.save(metaAt(9), bytes("nine"), nothing);
     await clock.advance(10);
     let stopped = false;
-    void lane.stop().then(() => {
+    void queue.stop().then(() => {
       stopped = true;
     });
     await clock.advance(10);
@@ -182,17 +182,17 @@ describe("the snapshot queue", () => {
   });
 
   it("publishes nothing while a queued task reads the previous snapshot", async () => {
-    const { clock, storage, lane } = harness();
-    void lane.save(metaAt(5), bytes("five"), nothing);
+    const { clock, storage, lane: queue } = harness();
+    void queue.save(metaAt(5), bytes("five"), nothing);
     await clock.advance(10);
     let finish = nothing;
-    void lane.run(
+    void queue.run(
       () =>
         new Promise((resolve) => {
           finish = resolve;
         }),
     );
-    void lane.save(metaAt(8), bytes("eight"), nothing);
+    void queue.save(metaAt(8), bytes("eight"), nothing);
     await clock.advance(20);
     expect(storage.snapshot()?.index).toBe(5);
     finish();
@@ -201,16 +201,16 @@ describe("the snapshot queue", () => {
   });
 
   it("coalesces duplicate requests for a chunk", async () => {
-    const { clock, storage, lane } = harness();
-    void lane.save(metaAt(5), bytes("five"), nothing);
+    const { clock, storage, lane: queue } = harness();
+    void queue.save(metaAt(5), bytes("five"), nothing);
     await clock.advance(10);
     const sent: Message[] = [];
     const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
     storage.delayMs = 100;
-    for (let i = 0; i < 5; i++) lane.serve(request, memberId(1), (message) => sent.push(message));
+    for (let i = 0; i < 5; i++) queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(1000);
     expect(sent.length).toBe(1);
-    lane.serve(request, memberId(1), (message) => sent.push(message));
+    queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(1000);
     expect(sent.length).toBe(2);
   });

@@ -24,8 +24,8 @@ function rig(period: number) {
   const ticker = new Ticker({
     clock: counted,
     tickMs: TICK_MS,
-    quiet: () => period - 1 - seen.elapsed,
-    onQuiet: (count) => {
+    idleTicks: () => period - 1 - seen.elapsed,
+    onIdle: (count) => {
       seen.ticks += count;
       seen.elapsed += count;
     },
@@ -86,10 +86,10 @@ describe("a ticker", () => {
     ticker.start();
     for (let i = 0; i < 100; i++) {
       await clock.advance(15 * TICK_MS);
-      ticker.countQuiet();
+      ticker.advanceIdle();
       expect(seen.ticks).toBe(15 * (i + 1));
       seen.elapsed = 0;
-      ticker.plan();
+      ticker.schedule();
     }
     expect(seen.looks).toBe(0);
     expect(seen.wakes).toBeLessThanOrEqual(100);
@@ -99,7 +99,7 @@ describe("a ticker", () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     clock.pause(22 * TICK_MS);
-    ticker.countQuiet();
+    ticker.advanceIdle();
     expect(seen).toMatchObject({ ticks: 19, looks: 0 });
     await clock.advance(0);
     expect(seen).toMatchObject({ ticks: 22, looks: 1, skipped: 0 });
@@ -109,9 +109,9 @@ describe("a ticker", () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     await clock.advance(3 * TICK_MS);
-    ticker.countQuiet();
+    ticker.advanceIdle();
     seen.elapsed = 19;
-    ticker.plan();
+    ticker.schedule();
     await clock.advance(TICK_MS);
     expect(seen).toMatchObject({ ticks: 4, looks: 1 });
   });
@@ -120,12 +120,12 @@ describe("a ticker", () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     clock.pause(1_000 * TICK_MS);
-    ticker.countQuiet();
+    ticker.advanceIdle();
     expect(seen.ticks).toBe(0);
     await clock.advance(0);
     expect(seen).toMatchObject({ ticks: CATCH_UP_TICKS_MAX, looks: 0, skipped: 1 });
     await clock.advance(20 * TICK_MS);
-    ticker.countQuiet();
+    ticker.advanceIdle();
     expect(seen).toMatchObject({ ticks: CATCH_UP_TICKS_MAX + 20, looks: 1, skipped: 1 });
   });
 
@@ -138,8 +138,8 @@ describe("a ticker", () => {
       new Ticker({
         clock,
         tickMs: TICK_MS,
-        quiet: () => 0,
-        onQuiet: nothing,
+        idleTicks: () => 0,
+        onIdle: nothing,
         onTick,
         onSkipped: nothing,
       }).start();
@@ -150,9 +150,9 @@ describe("a ticker", () => {
 
   it("does nothing before start and after stop", async () => {
     const { clock, ticker, seen } = rig(1);
-    ticker.countQuiet();
-    ticker.count();
-    ticker.plan();
+    ticker.advanceIdle();
+    ticker.advance();
+    ticker.schedule();
     await clock.advance(10 * TICK_MS);
     expect(seen).toMatchObject({ ticks: 0, wakes: 0 });
     ticker.start();

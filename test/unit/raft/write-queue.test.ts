@@ -58,7 +58,7 @@ describe("the write queue", () => {
     let isReplaced = false;
     queue.issue(write(1, 1));
     queue.issue(write(2, 10, meta));
-    void queue.replaced().then(() => {
+    void queue.waitForReset().then(() => {
       isReplaced = true;
     });
     calls[0]?.resolve();

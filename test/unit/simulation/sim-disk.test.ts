@@ -30,8 +30,8 @@ function subject(): Subject {
   };
 }
 
-function interruption(moment: Interruption["moment"], action: () => void): Interruption {
-  return { operations: 0, moment, turns: 3, action };
+function interruption(moment: Interruption["phase"], action: () => void): Interruption {
+  return { operations: 0, phase: moment, microtasks: 3, action };
 }
 
 describe("an interruption", () => {

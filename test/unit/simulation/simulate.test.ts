@@ -7,24 +7,24 @@ import { afterAll, expect, expectTypeOf, test } from "vitest";
 import { describeEvent } from "../../../src/debugger/index.ts";
 import { keepRunning } from "../../../src/frameworks/examples/keep-running.ts";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
-import { contentOf, effectiveEntries } from "../../../src/host/log-folder.ts";
-import { faultOfWords } from "../../../src/simulation/faults/words.ts";
+import { decodeLogEntry, effectiveEntries } from "../../../src/host/log-folder.ts";
+import { parseFault } from "../../../src/simulation/faults/words.ts";
 import type * as Api from "../../../src/simulation/index.ts";
 import { type Cluster, type FaultName, simulate } from "../../../src/simulation/index.ts";
 import { withoutOtherListeners } from "../../../src/simulation/process/uncaught.ts";
-import { processHere } from "../../../src/simulation/process/user-process.ts";
+import { currentProcess } from "../../../src/simulation/process/user-process.ts";
 import { virtualFetch } from "../../../src/simulation/process/virtual-fetch.ts";
 
 const FAULTS: readonly FaultName[] = ["leader dies", "partition", "agent lost", "message lost", "clock jump"];
 
-const LOG_FOLDER = join(tmpdir(), `tepui-simulate-test-${process.pid}`);
-afterAll(() => rm(LOG_FOLDER, { recursive: true, force: true }));
+const LOG_DIR = join(tmpdir(), `tepui-simulate-test-${process.pid}`);
+afterAll(() => rm(LOG_DIR, { recursive: true, force: true }));
 
 /** Reads the log as `tepui log cat` does. */
-async function readEvents(folder: string): Promise<readonly string[]> {
+async function readEvents(dir: string): Promise<readonly string[]> {
   const texts: string[] = [];
-  for await (const record of effectiveEntries(folder)) {
-    const content = record.kind === "entry" ? contentOf(record.entry) : null;
+  for await (const record of effectiveEntries(dir)) {
+    const content = record.kind === "entry" ? decodeLogEntry(record.entry) : null;
     for (const event of content?.events ?? []) texts.push(describeEvent(event));
   }
   return texts;
@@ -57,7 +57,7 @@ test("the same seed gives the same trace and another seed a different one", asyn
 
 test("suggests a longer shrinkFor when shrinking times out", async () => {
   const faults: readonly FaultName[] = ["leader dies", "agent lost"];
-  const run = simulate({ seed: 1, agents: 1, shrinkFor: 1, logDir: LOG_FOLDER }, async (cluster) => {
+  const run = simulate({ seed: 1, agents: 1, shrinkFor: 1, logDir: LOG_DIR }, async (cluster) => {
     await cluster.run("1 minute", { faults });
     throw new Error("wrong");
   });
@@ -148,7 +148,7 @@ test("kills a task that is slow to stop after its grace period", async () => {
 });
 
 test("a failure reports the seed, the one fault needed, and the log directory", async () => {
-  const options = { seed: 5, logDir: LOG_FOLDER, shrinkFor: "1 minute" };
+  const options = { seed: 5, logDir: LOG_DIR, shrinkFor: "1 minute" };
   const failing = simulate(options, async (cluster) => {
     const framework = new Framework({ ...cluster.connection(), name: "brittle" });
     framework.on("disconnected", () => {
@@ -160,7 +160,7 @@ test("a failure reports the seed, the one fault needed, and the log directory", 
   await expect(failing).rejects.toThrow(
     /^it cannot bear this\n\nsimulation: seed "5", 1 fault \(shrunk from \d+\)\n {2}\{ fault: "leader dies", at: "[^"]+", for: "[^"]+", on: "m\d" \},\n/,
   );
-  expect((await readEvents(LOG_FOLDER)).join("\n")).toContain("brittle");
+  expect((await readEvents(LOG_DIR)).join("\n")).toContain("brittle");
 });
 
 test("a killed scheduler restarts with its framework id", async () => {
@@ -185,10 +185,10 @@ test("overlapping faults that kill a scheduler restart it only once", async () =
 test("runs a real fetch outside the simulated process", async () => {
   const asked: unknown[] = [];
   await simulate({ seed: 13, agents: 0 }, async () => {
-    const process = processHere();
+    const process = currentProcess();
     if (process === undefined) throw new Error("this is no process of the simulation");
     const real = async () => {
-      asked.push(processHere());
+      asked.push(currentProcess());
       return new Response("hello");
     };
     const answer = await virtualFetch(process, real, "http://elsewhere.test/");
@@ -221,26 +221,26 @@ test("an unhandled rejection between two runs does not exit the process", async 
 });
 
 test("does not overwrite an unrelated log directory", async () => {
-  const folder = await mkdtemp(join(tmpdir(), "tepui-simulate-test-"));
+  const dir = await mkdtemp(join(tmpdir(), "tepui-simulate-test-"));
   try {
-    await mkdir(join(folder, "log"));
-    await writeFile(join(folder, "log", "development.log"), "mine");
-    const failing = simulate({ seed: 15, agents: 0, shrinkFor: 0, logDir: folder }, () => {
+    await mkdir(join(dir, "log"));
+    await writeFile(join(dir, "log", "development.log"), "mine");
+    const failing = simulate({ seed: 15, agents: 0, shrinkFor: 0, logDir: dir }, () => {
       throw new Error("as it must");
     });
     const said = await failing.then(String, String);
     const [written = ""] = /\S+tepui-simulation-15-\w+/.exec(said) ?? [];
     expect(await readEvents(written)).not.toHaveLength(0);
     await rm(written, { recursive: true });
-    expect(await readFile(join(folder, "log", "development.log"), "utf8")).toBe("mine");
+    expect(await readFile(join(dir, "log", "development.log"), "utf8")).toBe("mine");
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(dir, { recursive: true });
   }
 });
 
 test("rejects an unknown fault and an invalid duration", async () => {
   const run = (span: string, fault: string) =>
-    simulate({ seed: 1, shrinkFor: 0, logDir: LOG_FOLDER }, (cluster) =>
+    simulate({ seed: 1, shrinkFor: 0, logDir: LOG_DIR }, (cluster) =>
       cluster.run(span, { faults: [fault as FaultName] }),
     );
   await expect(run("1 minute", "leader dead")).rejects.toThrow(
@@ -254,14 +254,14 @@ test.each([
   [{ fault: "agent lost", on: "a1 a9" }, 1, 'there is no machine "a9" for this fault'],
   [{ fault: "message lost", on: "a9" }, 1, 'there is no machine "a9" for this fault'],
 ] as const)("rejects a fault whose target does not exist: %j, %i agents", async (fault, agents, message) => {
-  const run = simulate({ seed: 2, agents, shrinkFor: 0, logDir: LOG_FOLDER }, (cluster) =>
+  const run = simulate({ seed: 2, agents, shrinkFor: 0, logDir: LOG_DIR }, (cluster) =>
     cluster.run("10 s", { faults: [fault] }),
   );
   await expect(run).rejects.toThrow(message);
 });
 
 test.each(["logDir", "logFolder"])("writes the log of a failed run to %s", async (option) => {
-  const target = join(LOG_FOLDER, option);
+  const target = join(LOG_DIR, option);
   const run = simulate({ seed: 17, agents: 0, shrinkFor: 0, [option]: target }, () => {
     throw new Error("expected failure");
   });
@@ -278,7 +278,7 @@ test.each([
     simulate({ seed: 18, agents: 1 }, (cluster) => cluster.run("10 s", { faults: [fault] }));
   expect(await run(deprecated)).toEqual(await run(current));
   for (const fault of [deprecated, current])
-    expect(faultOfWords(`${fault} on a1`)).toEqual({ fault, on: "a1" });
+    expect(parseFault(`${fault} on a1`)).toEqual({ fault, on: "a1" });
 });
 
 test("still exports the deprecated type names", () => {

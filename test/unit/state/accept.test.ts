@@ -3,7 +3,15 @@
 import { describe, expect, it } from "vitest";
 import { asId, type OfferId } from "../../../src/kernel/ids.ts";
 import { REFUSE_MS_MAX } from "../../../src/state/limits.ts";
-import { Cluster, customExecutor, scalars, sent, taskSpec, told, wires } from "./cluster.ts";
+import {
+  agentMessages,
+  Cluster,
+  customExecutor,
+  frameworkEvents,
+  scalars,
+  statusFields,
+  taskSpec,
+} from "./cluster.ts";
 
 function ready(parts = {}) {
   const cluster = new Cluster();
@@ -17,7 +25,7 @@ describe("an offer", () => {
     const cluster = new Cluster();
     const frameworkId = cluster.subscribe();
     const agentId = cluster.agent();
-    const events = told(cluster.do({ kind: "allocate" }), frameworkId);
+    const events = frameworkEvents(cluster.do({ kind: "allocate" }), frameworkId);
     expect(events).toMatchObject([
       {
         kind: "offers",
@@ -36,7 +44,7 @@ describe("an offer", () => {
   it("lists the framework's executors on the agent", () => {
     const { cluster, offer } = ready();
     cluster.accept([offer], [taskSpec("t1", offer.agentId, { executor: customExecutor("e1") })]);
-    const [event] = told(cluster.do({ kind: "allocate" }));
+    const [event] = frameworkEvents(cluster.do({ kind: "allocate" }));
     expect(event).toMatchObject({ offers: [{ executorIds: ["e1"] }] });
   });
 
@@ -45,7 +53,7 @@ describe("an offer", () => {
     cluster.wait(5_000);
     cluster.setPolicy({ offerTimeoutMs: 5_000 });
     const effects = cluster.do({ kind: "expire" });
-    expect(told(effects)).toEqual([{ kind: "rescind", offerId: offer.id }]);
+    expect(frameworkEvents(effects)).toEqual([{ kind: "rescind", offerId: offer.id }]);
     expect(cluster.state.offers.size).toBe(0);
   });
 });
@@ -54,8 +62,8 @@ describe("LAUNCH", () => {
   it("sends the task to its agent and records it as STAGING without an update", () => {
     const { cluster, frameworkId, offer } = ready();
     const effects = cluster.accept([offer], [taskSpec("t1", offer.agentId)]);
-    expect(told(effects)).toEqual([]);
-    expect(sent(effects)).toMatchObject([
+    expect(frameworkEvents(effects)).toEqual([]);
+    expect(agentMessages(effects)).toMatchObject([
       { kind: "run", frameworkId, task: { task_id: { value: "t1" } }, framework: { name: "test" } },
     ]);
     expect(cluster.task(frameworkId, "t1")).toMatchObject({ state: "TASK_STAGING", statuses: [] });
@@ -122,7 +130,7 @@ describe("LAUNCH", () => {
     const { cluster, frameworkId, offer } = ready();
     const tasks = [taskSpec("bad", offer.agentId, parts), taskSpec("good", offer.agentId)];
     const effects = cluster.accept([offer], tasks);
-    expect(wires(effects)).toEqual([
+    expect(statusFields(effects)).toEqual([
       {
         task_id: { value: "bad" },
         state: "TASK_ERROR",
@@ -146,33 +154,35 @@ describe("LAUNCH", () => {
         { kind: "launch", operationId: null, tasks: [taskSpec("next", offer.agentId)] },
       ],
     );
-    expect(wires(effects).map(({ task_id, state, message }) => [task_id, state, message])).toEqual([
+    expect(statusFields(effects).map(({ task_id, state, message }) => [task_id, state, message])).toEqual([
       [{ value: "same" }, "TASK_ERROR", "negative"],
       [{ value: "bad" }, "TASK_ERROR", "negative"],
     ]);
-    expect(sent(effects)).toMatchObject([{ kind: "run", task: { name: "next" } }]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "run", task: { name: "next" } }]);
   });
 
   it("rejects the id of a live or unreachable task but allows that of a completed one", () => {
     const { cluster, frameworkId, agentId, offer } = ready();
     const twice = cluster.accept([offer], [taskSpec("t1", agentId), taskSpec("t1", agentId)]);
-    expect(wires(twice)).toMatchObject([{ state: "TASK_ERROR", message: "Task has duplicate ID: t1" }]);
-    expect(wires(cluster.accept([cluster.offer()], [taskSpec("t1", agentId)]))).toHaveLength(1);
+    expect(statusFields(twice)).toMatchObject([
+      { state: "TASK_ERROR", message: "Task has duplicate ID: t1" },
+    ]);
+    expect(statusFields(cluster.accept([cluster.offer()], [taskSpec("t1", agentId)]))).toHaveLength(1);
     cluster.acknowledge(frameworkId, "t1", cluster.status(frameworkId, "t1", "TASK_FINISHED").uuid);
-    expect(wires(cluster.accept([cluster.offer()], [taskSpec("t1", agentId)]))).toEqual([]);
+    expect(statusFields(cluster.accept([cluster.offer()], [taskSpec("t1", agentId)]))).toEqual([]);
     cluster.loseAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     const other = cluster.agent();
     const unreachable = cluster.accept([cluster.offer()], [taskSpec("t1", other)]);
-    expect(wires(unreachable)).toMatchObject([{ message: "Task has duplicate ID: t1" }]);
+    expect(statusFields(unreachable)).toMatchObject([{ message: "Task has duplicate ID: t1" }]);
   });
 
   it("rejects the tasks of a LAUNCH that has an operation id", () => {
     const { cluster, offer } = ready();
     const tasks = [taskSpec("t1", offer.agentId)];
     const effects = cluster.acceptWith([offer], [{ kind: "launch", operationId: "op", tasks }]);
-    expect(wires(effects)).toMatchObject([{ state: "TASK_ERROR", reason: "REASON_TASK_INVALID" }]);
+    expect(statusFields(effects)).toMatchObject([{ state: "TASK_ERROR", reason: "REASON_TASK_INVALID" }]);
   });
 
   it("rejects unsupported operations, silently if they have no id", () => {
@@ -184,7 +194,7 @@ describe("LAUNCH", () => {
         { kind: "unsupported", type: "RESERVE", operationId: "r1" },
       ],
     );
-    expect(told(effects)).toMatchObject([
+    expect(frameworkEvents(effects)).toMatchObject([
       { kind: "operation-error", operationId: "r1", message: "RESERVE is not supported" },
     ]);
   });
@@ -205,7 +215,9 @@ describe("a custom executor", () => {
       executorId: executor.executorId,
       waitStatus: 2304,
     });
-    expect(told(failure)).toEqual([{ kind: "failure", agentId, executorId: "e1", waitStatus: 2304 }]);
+    expect(frameworkEvents(failure)).toEqual([
+      { kind: "failure", agentId, executorId: "e1", waitStatus: 2304 },
+    ]);
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 0.5 }));
   });
 
@@ -213,7 +225,7 @@ describe("a custom executor", () => {
     const { cluster, agentId, offer } = ready();
     const executor = customExecutor("e1", 1.5);
     const effects = cluster.accept([offer], [taskSpec("t1", agentId, { cpus: 1, executor })]);
-    expect(wires(effects)).toMatchObject([
+    expect(statusFields(effects)).toMatchObject([
       {
         message: expect.stringContaining(
           "Total resources cpus(allocated: dev):2.5; mem(allocated: dev):32 required",
@@ -233,7 +245,7 @@ describe("a custom executor", () => {
       [cluster.offer()],
       [taskSpec("t1", agentId, { resources: [ports(4, 5)], executor })],
     );
-    expect(wires(effects)).toMatchObject([{ state: "TASK_ERROR" }]);
+    expect(statusFields(effects)).toMatchObject([{ state: "TASK_ERROR" }]);
   });
 
   it("must match the running executor with the same id (launch-executor-info-mismatch)", () => {
@@ -246,7 +258,9 @@ describe("a custom executor", () => {
     const message = expect.stringMatching(
       /^ExecutorInfo is not compatible with existing ExecutorInfo with same ExecutorID\./,
     );
-    expect(wires(effects)).toMatchObject([{ state: "TASK_ERROR", reason: "REASON_TASK_INVALID", message }]);
+    expect(statusFields(effects)).toMatchObject([
+      { state: "TASK_ERROR", reason: "REASON_TASK_INVALID", message },
+    ]);
   });
 });
 
@@ -258,7 +272,7 @@ describe("ACCEPT with an invalid offer", () => {
     ] as const) {
       const { cluster, frameworkId, agentId } = ready({ capabilities });
       const offers = [{ id: asId<OfferId>("no-such-offer-O0"), frameworkId }];
-      expect(wires(cluster.accept(offers, [taskSpec("t1", agentId)]))).toMatchObject([
+      expect(statusFields(cluster.accept(offers, [taskSpec("t1", agentId)]))).toMatchObject([
         {
           state,
           message: "Task launched with invalid offers: Offer no-such-offer-O0 is no longer valid",
@@ -276,7 +290,7 @@ describe("ACCEPT with an invalid offer", () => {
       [taskSpec("t1", agentId)],
       99_000,
     );
-    expect(told(effects).map(({ kind }) => kind)).toEqual(["update"]);
+    expect(frameworkEvents(effects).map(({ kind }) => kind)).toEqual(["update"]);
     expect(cluster.state.offers.size).toBe(0);
     expect(cluster.offer().resources).toEqual(offer.resources);
   });
@@ -293,7 +307,7 @@ describe("ACCEPT with an invalid offer", () => {
       operations: [{ kind: "launch", operationId: null, tasks: [taskSpec("t1", agentId)] }],
       refuseMs: 0,
     });
-    expect(wires(effects)).toMatchObject([
+    expect(statusFields(effects)).toMatchObject([
       { state: "TASK_DROPPED", message: expect.stringMatching(message) },
     ]);
   });
@@ -302,7 +316,7 @@ describe("ACCEPT with an invalid offer", () => {
     const { cluster, frameworkId, agentId, offer } = ready();
     cluster.agent();
     const effects = cluster.accept([offer, cluster.offer()], [taskSpec("t1", agentId)]);
-    expect(wires(effects)).toMatchObject([{ reason: "REASON_INVALID_OFFERS" }]);
+    expect(statusFields(effects)).toMatchObject([{ reason: "REASON_INVALID_OFFERS" }]);
     expect(cluster.framework(frameworkId).offers.size).toBe(0);
   });
 
@@ -310,7 +324,9 @@ describe("ACCEPT with an invalid offer", () => {
     const { cluster, agentId, offer } = ready();
     const thief = cluster.subscribe();
     const effects = cluster.accept([{ id: offer.id, frameworkId: thief }], [taskSpec("t1", agentId)]);
-    expect(told(effects, thief)).toMatchObject([{ kind: "update", status: { state: "TASK_DROPPED" } }]);
+    expect(frameworkEvents(effects, thief)).toMatchObject([
+      { kind: "update", status: { state: "TASK_DROPPED" } },
+    ]);
     expect(cluster.state.offers.has(offer.id)).toBe(true);
   });
 
@@ -323,7 +339,7 @@ describe("ACCEPT with an invalid offer", () => {
         { kind: "unsupported", type: "RESERVE", operationId: null },
       ],
     );
-    expect(told(effects)).toMatchObject([{ kind: "operation-error", operationId: "r1" }]);
+    expect(frameworkEvents(effects)).toMatchObject([{ kind: "operation-error", operationId: "r1" }]);
   });
 });
 
@@ -360,7 +376,7 @@ describe("filters", () => {
 
   it("are skipped for 0 and otherwise clamped to between an allocation interval and a year", () => {
     const { cluster, offer } = ready();
-    const refusal = (refuseMs: number) =>
+    const rejection = (refuseMs: number) =>
       cluster.try({
         kind: "decline",
         frameworkId: offer.frameworkId,
@@ -368,10 +384,10 @@ describe("filters", () => {
         refuseMs,
       }).events;
     cluster.decline(offer.frameworkId, [offer.id], 0);
-    expect(refusal(0)).toMatchObject([{ refuseUntil: null }]);
-    expect(refusal(10)).toMatchObject([{ refuseUntil: cluster.now + 1_000 }]);
+    expect(rejection(0)).toMatchObject([{ refuseUntil: null }]);
+    expect(rejection(10)).toMatchObject([{ refuseUntil: cluster.now + 1_000 }]);
     cluster.wait(1_000);
-    expect(refusal(1e15)).toMatchObject([{ refuseUntil: cluster.now + REFUSE_MS_MAX }]);
+    expect(rejection(1e15)).toMatchObject([{ refuseUntil: cluster.now + REFUSE_MS_MAX }]);
   });
 
   it("are not added for unknown offers in a DECLINE", () => {

@@ -4,16 +4,16 @@ import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import { UNREACHABLE_AGENT_MS_MAX } from "../../../src/state/limits.ts";
 import type { FrameworkCapability, TaskStateName } from "../../../src/state/model.ts";
 import {
+  agentMessages,
   agentSpec,
   Cluster,
   customExecutor,
+  frameworkEvents,
   scalars,
-  sent,
+  sentStates,
+  statusFields,
   statusOf,
   taskSpec,
-  told,
-  toldStates,
-  wires,
 } from "./cluster.ts";
 
 function running(capabilities: readonly FrameworkCapability[] = ["MULTI_ROLE", "PARTITION_AWARE"]) {
@@ -60,7 +60,7 @@ describe("an agent that registers", () => {
       [[id, "e1"]],
     );
     expect(agentId).toBe("stranger");
-    expect(sent(effects)).toEqual([
+    expect(agentMessages(effects)).toEqual([
       { kind: "shutdown-framework", frameworkId: "gone" },
       { kind: "shutdown-executor", frameworkId: id, executorId: "e1" },
       { kind: "kill", frameworkId: id, taskId: "t9", policy: null },
@@ -135,8 +135,8 @@ describe("an agent that reregisters in time", () => {
     cluster.launch("t1", "t2");
     cluster.loseAgent(agentId);
     const { effects } = cluster.register(undefined, [[id, "t2", "TASK_STAGING"]], agentId);
-    expect(sent(effects)).toMatchObject([{ kind: "run", frameworkId: id, task: { name: "t1" } }]);
-    expect(told(effects)).toEqual([]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "run", frameworkId: id, task: { name: "t1" } }]);
+    expect(frameworkEvents(effects)).toEqual([]);
   });
 
   it.each([
@@ -146,7 +146,9 @@ describe("an agent that reregisters in time", () => {
     const { cluster, id, agentId } = running(capabilities);
     cluster.loseAgent(agentId);
     const { effects } = cluster.register(undefined, [], agentId);
-    expect(wires(effects)).toMatchObject([{ state, source: "SOURCE_MASTER", task_id: { value: "t1" } }]);
+    expect(statusFields(effects)).toMatchObject([
+      { state, source: "SOURCE_MASTER", task_id: { value: "t1" } },
+    ]);
     expect(cluster.framework(id).completedTasks).toMatchObject([{ id: "t1", holdsResources: false }]);
   });
 
@@ -154,7 +156,7 @@ describe("an agent that reregisters in time", () => {
     const { cluster, id, agentId } = running();
     const { uuid } = cluster.status(id, "t1", "TASK_FINISHED");
     cluster.loseAgent(agentId);
-    expect(told(cluster.register(undefined, [], agentId).effects)).toEqual([]);
+    expect(frameworkEvents(cluster.register(undefined, [], agentId).effects)).toEqual([]);
     cluster.acknowledge(id, "t1", uuid);
     expect(cluster.framework(id).completedTasks).toMatchObject([{ state: "TASK_FINISHED" }]);
   });
@@ -166,7 +168,7 @@ describe("an agent that reregisters in time", () => {
     cluster.acknowledge(id, "t2", cluster.status(id, "t2", "TASK_FINISHED").uuid);
     cluster.loseAgent(agentId);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId, []);
-    expect(told(effects)).toEqual([]);
+    expect(frameworkEvents(effects)).toEqual([]);
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.9, mem: 4064 }));
   });
 
@@ -176,7 +178,7 @@ describe("an agent that reregisters in time", () => {
     cluster.accept([cluster.offer()], [taskSpec("t2", agentId, { executor })]);
     cluster.loseAgent(agentId);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-    expect(sent(effects)).toMatchObject([{ kind: "run" }]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "run" }]);
     expect(cluster.framework(id).executors.get(agentId)?.size).toBe(1);
   });
 });
@@ -186,7 +188,7 @@ describe("an agent that disconnects", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.loseAgent(agentId);
-    expect(told(effects)).toEqual([{ kind: "rescind", offerId: offer.id }]);
+    expect(frameworkEvents(effects)).toEqual([{ kind: "rescind", offerId: offer.id }]);
     expect(cluster.allocate()).toEqual([]);
     expect(cluster.task(id, "t1")).toMatchObject({ state: "TASK_RUNNING", holdsResources: true });
   });
@@ -198,7 +200,7 @@ describe("an agent that stays disconnected", () => {
     [["MULTI_ROLE"], "TASK_LOST"],
   ] as const)("becomes unreachable: frameworks with %j receive %s, then FAILURE", (capabilities, state) => {
     const { cluster, id, agentId, effects } = unreachable(capabilities);
-    expect(told(effects, id)).toMatchObject([
+    expect(frameworkEvents(effects, id)).toMatchObject([
       {
         kind: "update",
         status: {
@@ -221,7 +223,7 @@ describe("an agent that stays disconnected", () => {
     const other = cluster.subscribe();
     cluster.loseAgent(agentId);
     cluster.wait(75_000);
-    expect(told(cluster.do({ kind: "expire" }), other)).toEqual([
+    expect(frameworkEvents(cluster.do({ kind: "expire" }), other)).toEqual([
       { kind: "failure", agentId, executorId: null, waitStatus: null },
     ]);
   });
@@ -237,7 +239,7 @@ describe("an agent that stays disconnected", () => {
   it("is eventually removed with its tasks", () => {
     const { cluster, id, agentId } = unreachable();
     cluster.wait(UNREACHABLE_AGENT_MS_MAX);
-    expect(told(cluster.do({ kind: "expire" }))).toEqual([]);
+    expect(frameworkEvents(cluster.do({ kind: "expire" }))).toEqual([]);
     expect(cluster.state.agents.has(agentId)).toBe(false);
     expect(cluster.framework(id).completedTasks).toMatchObject([{ id: "t1", state: "TASK_UNREACHABLE" }]);
   });
@@ -256,7 +258,7 @@ describe("an unreachable agent that reregisters", () => {
     (capabilities) => {
       const { cluster, id, agentId } = unreachable(capabilities);
       const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-      expect(wires(effects)).toMatchObject([
+      expect(statusFields(effects)).toMatchObject([
         { state: "TASK_RUNNING", reason: "REASON_AGENT_REREGISTERED", source: "SOURCE_MASTER" },
       ]);
       expect(cluster.task(id, "t1")).toMatchObject({ state: "TASK_RUNNING", holdsResources: true });
@@ -267,7 +269,7 @@ describe("an unreachable agent that reregisters", () => {
   it("delivers the remaining updates of a finished task", () => {
     const { cluster, id, agentId } = unreachable();
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_FINISHED"]], agentId);
-    expect(toldStates(effects)).toEqual(["TASK_FINISHED"]);
+    expect(sentStates(effects)).toEqual(["TASK_FINISHED"]);
     expect(cluster.task(id, "t1").holdsResources).toBe(false);
     cluster.acknowledge(id, "t1", cluster.status(id, "t1", "TASK_FINISHED").uuid);
     expect(cluster.framework(id).tasks.size).toBe(0);
@@ -284,9 +286,14 @@ describe("an unreachable agent that reregisters", () => {
     cluster.do({ kind: "expire" });
     const tasks = ["t1", "t3", "t2"].map((each): Reported => [id, each, "TASK_RUNNING"]);
     const { effects } = cluster.register(undefined, tasks, agentId);
-    expect(toldStates(effects)).toEqual(["TASK_RUNNING", "TASK_RUNNING", "TASK_GONE"]);
+    expect(sentStates(effects)).toEqual(["TASK_RUNNING", "TASK_RUNNING", "TASK_GONE"]);
     expect([...cluster.framework(id).tasks.keys()].toSorted()).toEqual(["t1", "t2"]);
-    expect(sent(effects)).toContainEqual({ kind: "kill", frameworkId: id, taskId: "t3", policy: null });
+    expect(agentMessages(effects)).toContainEqual({
+      kind: "kill",
+      frameworkId: id,
+      taskId: "t3",
+      policy: null,
+    });
   });
 
   it("may have grown, although tasks terminated and their resources were reallocated", () => {
@@ -303,12 +310,12 @@ describe("an unreachable agent that reregisters", () => {
       [id, "t3", "TASK_RUNNING"],
     ];
     const { effects } = cluster.register(scalars({ cpus: 2.5, mem: 4096 }), tasks, agentId);
-    expect(toldStates(effects)).toEqual(["TASK_RUNNING", "TASK_FINISHED", "TASK_RUNNING"]);
+    expect(sentStates(effects)).toEqual(["TASK_RUNNING", "TASK_FINISHED", "TASK_RUNNING"]);
   });
 
   it("without a task: the task completes with TASK_GONE", () => {
     const { cluster, id, agentId } = unreachable();
-    expect(toldStates(cluster.register(undefined, [], agentId).effects)).toEqual(["TASK_GONE"]);
+    expect(sentStates(cluster.register(undefined, [], agentId).effects)).toEqual(["TASK_GONE"]);
     expect(cluster.framework(id).unreachableTasks.size).toBe(0);
   });
 
@@ -338,7 +345,7 @@ describe("an agent that unregisters (stream-agent-unregisters)", () => {
     const { cluster, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "unregister-agent", agentId });
-    expect(told(effects)).toMatchObject([
+    expect(frameworkEvents(effects)).toMatchObject([
       {
         kind: "update",
         status: {
@@ -370,6 +377,6 @@ describe("an agent that unregisters (stream-agent-unregisters)", () => {
     } as const;
     expect(cluster.try(again).decision).toMatchObject({ rejection: { code: "agent-gone" } });
     const tasks = [{ taskId: asId<never>("t1"), agentId }];
-    expect(toldStates(cluster.do({ kind: "reconcile", frameworkId: id, tasks }))).toEqual(["TASK_UNKNOWN"]);
+    expect(sentStates(cluster.do({ kind: "reconcile", frameworkId: id, tasks }))).toEqual(["TASK_UNKNOWN"]);
   });
 });

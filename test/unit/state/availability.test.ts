@@ -1,11 +1,11 @@
 // Deactivating, draining and marking agents gone.
 import { describe, expect, it } from "vitest";
-import { whyText } from "../../../src/host/why-text.ts";
+import { formatWhyReport } from "../../../src/host/why-text.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import type { DrainConfig, FrameworkCapability } from "../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { why, whyJson } from "../../../src/state/why.ts";
-import { agentSpec, Cluster, sent, told, toldStates, wires } from "./cluster.ts";
+import { agentMessages, agentSpec, Cluster, frameworkEvents, sentStates, statusFields } from "./cluster.ts";
 
 const GRACE: DrainConfig = { maxGraceNanos: 2_500_000_000n, markGone: false };
 
@@ -38,7 +38,7 @@ describe("DEACTIVATE_AGENT", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "deactivate-agent", agentId });
-    expect(told(effects, id)).toEqual([{ kind: "rescind", offerId: offer.id }]);
+    expect(frameworkEvents(effects, id)).toEqual([{ kind: "rescind", offerId: offer.id }]);
     expect(cluster.allocate()).toEqual([]);
     cluster.do({ kind: "reactivate-agent", agentId });
     expect(cluster.allocate().map((each) => each.agentId)).toEqual([agentId]);
@@ -46,7 +46,7 @@ describe("DEACTIVATE_AGENT", () => {
 
   it("does not affect tasks or notify the agent", () => {
     const { cluster, id, agentId } = running();
-    expect(sent(cluster.do({ kind: "deactivate-agent", agentId }))).toEqual([]);
+    expect(agentMessages(cluster.do({ kind: "deactivate-agent", agentId }))).toEqual([]);
     expect(cluster.task(id, "t1").kill).toBeNull();
   });
 
@@ -102,7 +102,7 @@ describe("REACTIVATE_AGENT", () => {
     finish(cluster, id);
     cluster.do({ kind: "expire" });
     const effects = cluster.do({ kind: "reactivate-agent", agentId });
-    expect(sent(effects)).toEqual([{ kind: "drain", config: null }]);
+    expect(agentMessages(effects)).toEqual([{ kind: "drain", config: null }]);
   });
 });
 
@@ -111,8 +111,8 @@ describe("DRAIN_AGENT", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "drain-agent", agentId, config: GRACE });
-    expect(told(effects, id)).toEqual([{ kind: "rescind", offerId: offer.id }]);
-    expect(sent(effects)).toEqual([{ kind: "drain", config: GRACE }]);
+    expect(frameworkEvents(effects, id)).toEqual([{ kind: "rescind", offerId: offer.id }]);
+    expect(agentMessages(effects)).toEqual([{ kind: "drain", config: GRACE }]);
     expect(cluster.allocate()).toEqual([]);
     expect(deactivationOf(cluster, agentId)?.drain).toEqual({
       ...GRACE,
@@ -162,16 +162,16 @@ describe("DRAIN_AGENT", () => {
     cluster.loseAgent(agentId);
     cluster.do({ kind: "drain-agent", agentId, config: GRACE });
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-    expect(toldStates(effects, id)).toEqual(["TASK_DROPPED"]);
-    expect(wires(effects)).toMatchObject([{ reason: "REASON_AGENT_DRAINING" }]);
-    expect(sent(effects)).toEqual([]);
+    expect(sentStates(effects, id)).toEqual(["TASK_DROPPED"]);
+    expect(statusFields(effects)).toMatchObject([{ reason: "REASON_AGENT_DRAINING" }]);
+    expect(agentMessages(effects)).toEqual([]);
   });
 
   it("replaces an earlier drain, even a finished one", () => {
     const { cluster, id, agentId } = draining();
     cluster.wait(10);
     const shorter = { maxGraceNanos: 0n, markGone: false };
-    expect(sent(cluster.do({ kind: "drain-agent", agentId, config: shorter }))).toEqual([
+    expect(agentMessages(cluster.do({ kind: "drain-agent", agentId, config: shorter }))).toEqual([
       { kind: "drain", config: shorter },
     ]);
     finish(cluster, id);
@@ -202,7 +202,9 @@ describe("DRAIN_AGENT", () => {
     const { cluster, id, agentId } = draining({ ...GRACE, markGone: true });
     cluster.acknowledge(id, "t1", cluster.status(id, "t1", "TASK_GONE_BY_OPERATOR").uuid);
     const effects = cluster.do({ kind: "expire" });
-    expect(told(effects, id)).toEqual([{ kind: "failure", agentId, executorId: null, waitStatus: null }]);
+    expect(frameworkEvents(effects, id)).toEqual([
+      { kind: "failure", agentId, executorId: null, waitStatus: null },
+    ]);
     expect(effects).toContainEqual({
       to: "connection",
       connectionId: "connection-1",
@@ -220,7 +222,7 @@ describe("DRAIN_AGENT", () => {
     cluster.do({ kind: "expire" });
     expect(deactivationOf(cluster, agentId)?.drain?.state).toBe("draining");
     const { effects } = cluster.register(undefined, [], agentId);
-    expect(toldStates(effects, id)).toEqual(["TASK_GONE"]);
+    expect(sentStates(effects, id)).toEqual(["TASK_GONE"]);
     cluster.do({ kind: "expire" });
     expect(deactivationOf(cluster, agentId)?.drain?.state).toBe("drained");
   });
@@ -239,9 +241,9 @@ describe("MARK_AGENT_GONE", () => {
     const { cluster, id, agentId } = running();
     const offer = cluster.offer();
     const effects = cluster.do({ kind: "mark-agent-gone", agentId });
-    expect(told(effects, id).map(({ kind }) => kind)).toEqual(["update", "rescind", "failure"]);
-    expect(told(effects, id)).toContainEqual({ kind: "rescind", offerId: offer.id });
-    expect(wires(effects)).toMatchObject([
+    expect(frameworkEvents(effects, id).map(({ kind }) => kind)).toEqual(["update", "rescind", "failure"]);
+    expect(frameworkEvents(effects, id)).toContainEqual({ kind: "rescind", offerId: offer.id });
+    expect(statusFields(effects)).toMatchObject([
       {
         state: "TASK_GONE_BY_OPERATOR",
         reason: "REASON_AGENT_REMOVED_BY_OPERATOR",
@@ -263,7 +265,7 @@ describe("MARK_AGENT_GONE", () => {
 
   it("sends TASK_LOST to frameworks that are not partition-aware", () => {
     const { cluster, agentId } = running(["MULTI_ROLE"]);
-    expect(wires(cluster.do({ kind: "mark-agent-gone", agentId }))).toMatchObject([
+    expect(statusFields(cluster.do({ kind: "mark-agent-gone", agentId }))).toMatchObject([
       { state: "TASK_LOST", reason: "REASON_AGENT_REMOVED" },
     ]);
   });
@@ -274,7 +276,7 @@ describe("MARK_AGENT_GONE", () => {
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     const effects = cluster.do({ kind: "mark-agent-gone", agentId });
-    expect(toldStates(effects, id)).toEqual(["TASK_GONE_BY_OPERATOR"]);
+    expect(sentStates(effects, id)).toEqual(["TASK_GONE_BY_OPERATOR"]);
     expect(cluster.framework(id).unreachableTasks.size).toBe(0);
   });
 
@@ -308,7 +310,7 @@ it("why reports excluded agents and since when, scheduled maintenance, and down 
   expect(about()?.keptOut).toEqual({ kind: "draining", since: cluster.now });
   const text = () => {
     const report = why(cluster.state, asMillis(cluster.now), { frameworkId: id });
-    return report === null ? "" : whyText(JSON.parse(whyJson(report))).join("\n");
+    return report === null ? "" : formatWhyReport(JSON.parse(whyJson(report))).join("\n");
   };
   expect(text()).toContain(
     "host: has been draining for 0.0 s: its tasks are being killed, and its resources are not offered",

@@ -54,7 +54,7 @@ test("agents with many tasks become unreachable in several commands", () => {
 });
 
 /** A timed-out agent with more tasks than one command can mark unreachable. */
-function silentAgent(tasks: number) {
+function timedOutAgent(tasks: number) {
   const cluster = new Cluster();
   const frameworkId = cluster.subscribe({ capabilities: ["PARTITION_AWARE"], failoverTimeoutMs: 1e9 });
   const agentId = cluster.agent(scalars({ cpus: 10_000, mem: 1e7 }));
@@ -72,7 +72,7 @@ function silentAgent(tasks: number) {
 }
 
 test("an agent with too many tasks for one command becomes unreachable after its last task", () => {
-  const { cluster, frameworkId, agentId } = silentAgent(EXPIRY_EVENTS_MAX + 10);
+  const { cluster, frameworkId, agentId } = timedOutAgent(EXPIRY_EVENTS_MAX + 10);
   const { connection } = cluster.state.agents.get(agentId) ?? {};
   expect(connection?.kind).toBe("disconnected");
   expect(cluster.framework(frameworkId).tasks.size).toBe(10);
@@ -102,7 +102,7 @@ test("a large reconciliation is split into parts that skip tasks removed in the 
 });
 
 test("an agent that reregisters while its tasks are being marked unreachable recovers them all", () => {
-  const { cluster, frameworkId, agentId, ids } = silentAgent(EXPIRY_EVENTS_MAX + 10);
+  const { cluster, frameworkId, agentId, ids } = timedOutAgent(EXPIRY_EVENTS_MAX + 10);
   cluster.register(
     scalars({ cpus: 10_000, mem: 1e7 }),
     ids.map((id) => [frameworkId, id, "TASK_RUNNING"]),
@@ -114,7 +114,7 @@ test("an agent that reregisters while its tasks are being marked unreachable rec
 });
 
 test("the resources of partly unreachable tasks cannot be reserved before their agent returns", () => {
-  const { cluster, frameworkId, agentId, ids } = silentAgent(EXPIRY_EVENTS_MAX + 10);
+  const { cluster, frameworkId, agentId, ids } = timedOutAgent(EXPIRY_EVENTS_MAX + 10);
   const resources = scalars({ cpus: 10_000, mem: 1e7 });
   const meta = JSON.stringify({ name: "", type: "SCALAR", reservations: [{ type: "DYNAMIC", role: "dev" }] });
   const reserve = (cpus: number) => {
@@ -304,7 +304,7 @@ test("a reregistration interrupted by a leader change is repeated or undone", ()
 
 test("an unreachable agent with very many tasks is removed silently over several commands", () => {
   const tasks = 2 * EXPIRY_EVENTS_MAX + 10;
-  const { cluster, frameworkId, agentId } = silentAgent(tasks);
+  const { cluster, frameworkId, agentId } = timedOutAgent(tasks);
   for (let i = 0; i < 3; i++) cluster.do({ kind: "expire" });
   expect(cluster.framework(frameworkId).unreachableTasks.size).toBe(tasks);
   cluster.wait(UNREACHABLE_AGENT_MS_MAX);
@@ -320,7 +320,7 @@ test("an unreachable agent with very many tasks is removed silently over several
 });
 
 test("an agent that reregisters with a new leader during its removal keeps the remaining tasks and kills the rest", () => {
-  const { cluster, frameworkId, agentId, ids } = silentAgent(EXPIRY_EVENTS_MAX + 10);
+  const { cluster, frameworkId, agentId, ids } = timedOutAgent(EXPIRY_EVENTS_MAX + 10);
   cluster.do({ kind: "expire" });
   cluster.wait(UNREACHABLE_AGENT_MS_MAX);
   cluster.do({ kind: "expire" });
@@ -368,7 +368,7 @@ function taskOf(message: AgentMessage): string {
 
 /** Returns the messages sent to the agent, in order. */
 /** Volume messages are excluded. */
-function toldTo(agentId: string, effects: readonly Effect[]): readonly string[] {
+function sentTo(agentId: string, effects: readonly Effect[]): readonly string[] {
   return effects.flatMap((effect) =>
     effect.to === "agent" && effect.agentId === agentId && effect.message.kind !== "volumes"
       ? [`${effect.message.kind} ${taskOf(effect.message)}`]
@@ -391,7 +391,7 @@ test("a new agent receives its kills over several entries, all after its registr
   expect(cluster.log.length - from).toBe(3);
   for (const { events: some } of cluster.log.slice(from))
     expect(packedBytes(some)).toBeLessThan(ENTRY_BYTES_MAX / 2);
-  expect(toldTo(agentId, effects)).toEqual(strange.map((id) => `kill ${id}`));
+  expect(sentTo(agentId, effects)).toEqual(strange.map((id) => `kill ${id}`));
   expect(effects.findIndex(({ to }) => to === "connection")).toBe(0);
 });
 
@@ -406,7 +406,7 @@ test("corrections with maximum-length ids fit in their entries", () => {
   );
   for (const { events } of cluster.log.slice(from))
     expect(packedBytes(events)).toBeLessThan(ENTRY_BYTES_MAX / 2);
-  expect(toldTo(agentId, effects)).toHaveLength(3_000);
+  expect(sentTo(agentId, effects)).toHaveLength(3_000);
 });
 
 /** An agent with many custom executors, one for each of its tasks. */
@@ -456,12 +456,12 @@ test("corrections interrupted by a leader change are sent when the agent registe
   } as const;
   const half = cluster.part(command);
   expect(half.next).toMatchObject({ kind: "correct-agent", agentId });
-  expect(toldTo(agentId, half.effects)).toHaveLength(TASKS_AT_ONCE_MAX);
+  expect(sentTo(agentId, half.effects)).toHaveLength(TASKS_AT_ONCE_MAX);
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
   // A late follow-up changes nothing.
   if (half.next === undefined) throw new Error("there is more");
   expect(cluster.try(half.next).events).toEqual([]);
   const again = cluster.try({ ...command, connectionId: "whole" });
-  expect(toldTo(agentId, again.effects)).toEqual(ids.map((id) => `run ${id}`));
+  expect(sentTo(agentId, again.effects)).toEqual(ids.map((id) => `run ${id}`));
   expect(cluster.framework(frameworkId).tasks.size).toBe(count);
 });

@@ -1,7 +1,7 @@
 // Binding agent ids to certificates, and certificate revocation.
 import { expect, test } from "vitest";
 import { type AgentId, asWallMillis } from "../../../src/kernel/ids.ts";
-import { CERTIFICATE_REVOKED_MS, CERTIFICATES_REVOKED_MAX } from "../../../src/state/limits.ts";
+import { CERTIFICATE_RETENTION_MS, CERTIFICATES_REVOKED_MAX } from "../../../src/state/limits.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { Cluster } from "./cluster.ts";
@@ -12,12 +12,12 @@ function clusterOfThisFormat(): Cluster {
   return cluster;
 }
 
-function come(cluster: Cluster, agentId: AgentId | null, holder: string | null) {
+function register(cluster: Cluster, agentId: AgentId | null, holder: string | null) {
   return cluster.tryRegister(undefined, [], agentId, [], null, null, holder);
 }
 
 /** Returns the rejection, or null. */
-function refusalOf({ decision }: ReturnType<typeof come>): string | null {
+function rejectionOf({ decision }: ReturnType<typeof register>): string | null {
   return decision.kind === "rejected" ? decision.rejection.message : null;
 }
 
@@ -25,25 +25,25 @@ test("an agent id is bound to its first certificate until an operator releases i
   const cluster = clusterOfThisFormat();
   const { agentId } = cluster.register(undefined, [], null, [], null, null, "agent:a1");
   for (const other of ["agent:a2", null]) {
-    const refused = come(cluster, agentId, other);
+    const refused = register(cluster, agentId, other);
     expect(refused.decision).toMatchObject({ rejection: { code: "agent-not-admitted" } });
-    expect(refusalOf(refused)).toContain(`tepui agents release ${agentId}`);
+    expect(rejectionOf(refused)).toContain(`tepui agents release ${agentId}`);
   }
-  expect(refusalOf(come(cluster, agentId, "agent:a1"))).toBeNull();
+  expect(rejectionOf(register(cluster, agentId, "agent:a1"))).toBeNull();
   cluster.do({ kind: "release-agent", agentId, askedBy: "kim" });
   expect(cluster.state.orders).toMatchObject([{ by: "kim", kind: "AgentReleased", about: [agentId] }]);
-  expect(refusalOf(come(cluster, agentId, "agent:a2"))).toBeNull();
-  expect(refusalOf(come(cluster, agentId, "agent:a1"))).toContain("agent:a2");
+  expect(rejectionOf(register(cluster, agentId, "agent:a2"))).toBeNull();
+  expect(rejectionOf(register(cluster, agentId, "agent:a1"))).toContain("agent:a2");
 });
 
 test("an unbound agent id is claimed by the first certificate that registers with it", () => {
   const cluster = new Cluster();
   const { agentId } = cluster.register(undefined, [], null, [], null, null, "agent:a1");
-  expect(refusalOf(come(cluster, agentId, "agent:a2"))).toBeNull();
+  expect(rejectionOf(register(cluster, agentId, "agent:a2"))).toBeNull();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
-  expect(refusalOf(come(cluster, agentId, null))).toBeNull();
-  expect(refusalOf(come(cluster, agentId, "agent:a1"))).toBeNull();
-  expect(refusalOf(come(cluster, agentId, "agent:a2"))).not.toBeNull();
+  expect(rejectionOf(register(cluster, agentId, null))).toBeNull();
+  expect(rejectionOf(register(cluster, agentId, "agent:a1"))).toBeNull();
+  expect(rejectionOf(register(cluster, agentId, "agent:a2"))).not.toBeNull();
 });
 
 test("a certificate stays revoked after the wall clock jumps far ahead", () => {
@@ -64,7 +64,7 @@ test("a certificate stays revoked after the wall clock jumps far ahead", () => {
   expect(restored.ok && digest(restored.value)).toBe(digest(cluster.state));
   expect(restored.ok && restored.value.revokedCertificates).toEqual(cluster.state.revokedCertificates);
 
-  cluster.wallAhead = 400 * CERTIFICATE_REVOKED_MS;
+  cluster.wallAhead = 400 * CERTIFICATE_RETENTION_MS;
   cluster.do({ kind: "revoke-certificate", certificate: certificate("another", 1_000) });
   expect([...cluster.state.revokedCertificates.keys()]).toEqual(["lost", "another"]);
 });
@@ -84,7 +84,7 @@ test("at the limit, a revocation evicts the earliest-expiring certificate once i
   cluster.wait(3_000);
   oneMore();
   expect(revoked.has("more")).toBe(false);
-  cluster.wait(CERTIFICATE_REVOKED_MS);
+  cluster.wait(CERTIFICATE_RETENTION_MS);
   oneMore();
   expect([revoked.has("more"), revoked.has("c7"), revoked.size]).toEqual([
     true,
@@ -103,7 +103,7 @@ test("expired certificates are pruned as new ones are recorded", () => {
     }
   };
   note(1_500, "short", 1_000);
-  cluster.wait(2 * CERTIFICATE_REVOKED_MS);
-  note(1_000, "long", 10 * CERTIFICATE_REVOKED_MS);
+  cluster.wait(2 * CERTIFICATE_RETENTION_MS);
+  note(1_000, "long", 10 * CERTIFICATE_RETENTION_MS);
   expect(cluster.state.certificates.size).toBe(1_000);
 });

@@ -149,25 +149,30 @@ export class Cluster {
     this.do({ kind: "lead", memberId: asId("m1"), term: asTerm(1) });
   }
 
-  context(over: Partial<Settings> = {}): Context {
+  context(overrides: Partial<Settings> = {}): Context {
     const wall = asWallMillis(this.now + this.wallAhead);
-    return { now: asMillis(this.now), wall, newClusterId: asId("c"), settings: { ...settings, ...over } };
+    return {
+      now: asMillis(this.now),
+      wall,
+      newClusterId: asId("c"),
+      settings: { ...settings, ...overrides },
+    };
   }
 
   /** Decides and applies the command and returns its effects in order. Fails the test if it is rejected. */
-  do(command: Command, over: Partial<Settings> = {}): readonly Effect[] {
-    const { decision, effects } = this.try(command, over);
+  do(command: Command, overrides: Partial<Settings> = {}): readonly Effect[] {
+    const { decision, effects } = this.try(command, overrides);
     if (decision.kind === "rejected") throw new Error(`rejected: ${decision.rejection.message}`);
     return effects;
   }
 
   try(
     command: Command,
-    over: Partial<Settings> = {},
+    overrides: Partial<Settings> = {},
   ): { decision: Decision; effects: readonly Effect[]; events: readonly Event[] } {
-    const { decision, effects, events } = this.part(command, over);
+    const { decision, effects, events } = this.part(command, overrides);
     if (decision.kind === "rejected" || decision.next === undefined) return { decision, effects, events };
-    const rest = this.try(decision.next, over);
+    const rest = this.try(decision.next, overrides);
     return {
       decision: rest.decision,
       effects: [...effects, ...rest.effects],
@@ -178,14 +183,14 @@ export class Cluster {
   /** Runs one entry of a command that may take several. */
   part(
     command: Command,
-    over: Partial<Settings> = {},
+    overrides: Partial<Settings> = {},
   ): {
     decision: Decision;
     effects: readonly Effect[];
     events: readonly Event[];
     next?: Command | undefined;
   } {
-    const context = this.context(over);
+    const context = this.context(overrides);
     const { now, wall } = context;
     const decision = decide(this.state, command, context);
     this.onDecide(() => decide(this.state, command, context), decision);
@@ -272,8 +277,8 @@ export class Cluster {
   }
 
   /** Sets the policy as a master with these flags would. Omitted settings get their defaults. */
-  setPolicy(given: Partial<Policy>): void {
-    this.do({ kind: "set-policy", policy: policyOf(given) });
+  setPolicy(policy: Partial<Policy>): void {
+    this.do({ kind: "set-policy", policy: policyOf(policy) });
   }
 
   loseAgent(agentId: AgentId): readonly Effect[] {
@@ -429,7 +434,10 @@ export function statusOf(
 }
 
 /** Returns the events sent to the framework. */
-export function told(effects: readonly Effect[], frameworkId?: FrameworkId): readonly FrameworkEvent[] {
+export function frameworkEvents(
+  effects: readonly Effect[],
+  frameworkId?: FrameworkId,
+): readonly FrameworkEvent[] {
   return effects.flatMap((effect) =>
     effect.to === "framework" && (frameworkId === undefined || effect.frameworkId === frameworkId)
       ? [effect.event]
@@ -437,22 +445,24 @@ export function told(effects: readonly Effect[], frameworkId?: FrameworkId): rea
   );
 }
 
-export function toldStates(effects: readonly Effect[], frameworkId?: FrameworkId): readonly TaskStateName[] {
-  return told(effects, frameworkId).flatMap((event) => (event.kind === "update" ? [event.status.state] : []));
+export function sentStates(effects: readonly Effect[], frameworkId?: FrameworkId): readonly TaskStateName[] {
+  return frameworkEvents(effects, frameworkId).flatMap((event) =>
+    event.kind === "update" ? [event.status.state] : [],
+  );
 }
 
 /** Returns the messages sent to agents, except the empty volume list of an agent that never had volumes. */
-export function sent(effects: readonly Effect[]): readonly AgentMessage[] {
-  return sentAtAll(effects).filter((message) => message.kind !== "volumes" || message.asOf > 0);
+export function agentMessages(effects: readonly Effect[]): readonly AgentMessage[] {
+  return allAgentMessages(effects).filter((message) => message.kind !== "volumes" || message.asOf > 0);
 }
 
-export function sentAtAll(effects: readonly Effect[]): readonly AgentMessage[] {
+export function allAgentMessages(effects: readonly Effect[]): readonly AgentMessage[] {
   return effects.flatMap((effect) => (effect.to === "agent" ? [effect.message] : []));
 }
 
 /** Returns the fields of the statuses that are not encoded. */
-export function wires(effects: readonly Effect[]): readonly Opaque[] {
-  return told(effects).flatMap((event) => {
+export function statusFields(effects: readonly Effect[]): readonly Opaque[] {
+  return frameworkEvents(effects).flatMap((event) => {
     if (event.kind !== "update") return [];
     const { wire } = event.status;
     return typeof wire === "string" || wire instanceof Uint8Array ? [] : [wire];

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
-import { preambleOf } from "../../../src/state/checkpoint/frames.ts";
+import { createPreamble } from "../../../src/state/checkpoint/frames.ts";
 import { packValue } from "../../../src/state/codec/packing.ts";
 import { decodeEntry, type Entry, encodeEntry } from "../../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
@@ -165,7 +165,7 @@ describe("a snapshot", () => {
   });
 
   it("of a newer format or with other data is rejected", () => {
-    expect(decodeSnapshot(preambleOf(FORMAT_VERSION + 1))).toMatchObject({
+    expect(decodeSnapshot(createPreamble(FORMAT_VERSION + 1))).toMatchObject({
       error: { kind: "unknown-format" },
     });
     expect(decodeSnapshot(packValue([FORMAT_VERSION, { clusterId: null }]))).toMatchObject({
@@ -179,5 +179,5 @@ it.each([1, 2])("rejects entries and snapshots of the unreleased format %i", (ve
   const message = `written in format ${version} by a development build; this program reads formats 3 to ${FORMAT_VERSION}`;
   const error = { kind: "unknown-format", version, message };
   expect(decodeEntry(packValue([version, 7, []]))).toMatchObject({ error });
-  expect(decodeSnapshot(preambleOf(version))).toMatchObject({ error });
+  expect(decodeSnapshot(createPreamble(version))).toMatchObject({ error });
 });

@@ -5,7 +5,7 @@ import { asId, asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
 import { unpackValue } from "../../../src/state/codec/packing.ts";
 import { decodeEntry, encodeEntry } from "../../../src/state/codec.ts";
 import { accepted } from "../../../src/state/decide/decision.ts";
-import { refusedUnlessReadable } from "../../../src/state/decide/format.ts";
+import { enforceFormat } from "../../../src/state/decide/format.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../../src/state/migrations/index.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
@@ -43,7 +43,7 @@ describe("the active format", () => {
   it("rejects commands whose events an older master cannot read", () => {
     const { state } = new Cluster();
     const older = { ...state, format: 2 };
-    expect(refusedUnlessReadable(older, accepted([weights]))).toMatchObject({
+    expect(enforceFormat(older, accepted([weights]))).toMatchObject({
       kind: "rejected",
       rejection: { code: "masters-too-old" },
     });
@@ -51,7 +51,7 @@ describe("the active format", () => {
       [state, [weights]],
       [older, [{ kind: "FiltersExpired", until: asMillis(1) }]],
     ] as const)
-      expect(refusedUnlessReadable(known, accepted(events)).kind).toBe("accepted");
+      expect(enforceFormat(known, accepted(events)).kind).toBe("accepted");
   });
 });
 

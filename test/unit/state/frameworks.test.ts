@@ -2,7 +2,15 @@
 import { describe, expect, it } from "vitest";
 import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import { COMPLETED_FRAMEWORKS_MAX } from "../../../src/state/limits.ts";
-import { Cluster, frameworkSpec, sent, statusOf, taskSpec, told, toldStates } from "./cluster.ts";
+import {
+  agentMessages,
+  Cluster,
+  frameworkEvents,
+  frameworkSpec,
+  sentStates,
+  statusOf,
+  taskSpec,
+} from "./cluster.ts";
 
 function rejection(cluster: Cluster, frameworkId: FrameworkId | null, parts = {}, suppressed: string[] = []) {
   const { decision } = cluster.try({
@@ -70,7 +78,7 @@ describe("a framework that subscribes", () => {
       suppressedRoles: [],
       streamId: cluster.newStream(),
     });
-    const [subscribed, update] = told(effects, id);
+    const [subscribed, update] = frameworkEvents(effects, id);
     expect(subscribed).toMatchObject({ kind: "subscribed" });
     expect(update).toMatchObject({ kind: "update", taskId: "t1", status: { uuid, state: "TASK_RUNNING" } });
   });
@@ -134,8 +142,10 @@ describe("a framework that disconnects", () => {
     const agentId = cluster.agent();
     cluster.launch("t1");
     cluster.loseFramework(id);
-    expect(told(cluster.update(id, "t1", statusOf("TASK_RUNNING", "01", cluster.now)))).toEqual([]);
-    expect(told(cluster.do({ kind: "unregister-agent", agentId }))).toEqual([]);
+    expect(frameworkEvents(cluster.update(id, "t1", statusOf("TASK_RUNNING", "01", cluster.now)))).toEqual(
+      [],
+    );
+    expect(frameworkEvents(cluster.do({ kind: "unregister-agent", agentId }))).toEqual([]);
   });
 
   it("is never removed if its failover timeout is infinite", () => {
@@ -169,8 +179,8 @@ describe("a framework that is removed", () => {
     cluster.status(id, "t1", "TASK_RUNNING");
     const effects = cluster.do({ kind: "teardown", frameworkId: id });
     expect(effects[0]).toEqual({ to: "stream", streamId: "stream-1", error: null });
-    expect(told(effects)).toEqual([]);
-    expect(sent(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);
+    expect(frameworkEvents(effects)).toEqual([]);
+    expect(agentMessages(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);
     const [task] = cluster.state.completedFrameworks.get(id)?.completedTasks ?? [];
     expect(task).toMatchObject({ state: "TASK_KILLED", agentId });
     expect(task?.statuses.at(-1)?.wire).toMatchObject({ reason: "REASON_FRAMEWORK_REMOVED" });
@@ -207,9 +217,9 @@ describe("a framework that is removed", () => {
     const agentId = cluster.agent();
     cluster.launch("t1");
     cluster.loseAgent(agentId);
-    expect(sent(cluster.do({ kind: "teardown", frameworkId: id }))).toEqual([]);
+    expect(agentMessages(cluster.do({ kind: "teardown", frameworkId: id }))).toEqual([]);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-    expect(sent(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);
+    expect(agentMessages(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);
   });
 });
 
@@ -294,10 +304,10 @@ describe("a new leader", () => {
     cluster.status(id, "t1", "TASK_RUNNING");
     cluster.do({ kind: "lead", memberId: asId("m2"), term: 2 as never });
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-    expect(sent(effects)).toEqual([]);
-    expect(toldStates(effects)).toEqual([]);
+    expect(agentMessages(effects)).toEqual([]);
+    expect(sentStates(effects)).toEqual([]);
     const tasks = [taskSpec("t2", agentId)];
     cluster.subscribe({}, id);
-    expect(sent(cluster.accept([cluster.offer()], tasks))).toMatchObject([{ kind: "run" }]);
+    expect(agentMessages(cluster.accept([cluster.offer()], tasks))).toMatchObject([{ kind: "run" }]);
   });
 });

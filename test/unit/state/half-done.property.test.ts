@@ -9,7 +9,7 @@ import { hasExpired } from "../../../src/state/decide/deadlines.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
 import { Cluster } from "./cluster.ts";
-import { begin, type Step, steps, take } from "./random-commands.ts";
+import { populate, runStep, type Step, steps } from "./random-commands.ts";
 
 vi.mock("../../../src/state/limits.ts", async (original) => ({
   ...(await original<object>()),
@@ -21,13 +21,13 @@ vi.mock("../../../src/state/limits.ts", async (original) => ({
 
 const EXPIRES_MAX = 400;
 /** Steps (see random-commands.ts) for operator actions on agents and machines, and for agents joining and leaving. */
-const DUTY = 79;
-const COMINGS_AND_GOINGS = [81, 85, 93, 95];
+const OPERATOR_STEP = 79;
+const AGENT_CHURN_STEPS = [81, 85, 93, 95];
 
 type Tried = ReturnType<Cluster["try"]>;
 
 /** Changes the leader in the middle of some multi-entry commands. */
-class FickleCluster extends Cluster {
+class LeaderChangingCluster extends Cluster {
   /** A bit mask, consumed in order, of the entries after which the leader changes. */
   changes = 0;
   private parts = 0;
@@ -47,7 +47,7 @@ class FickleCluster extends Cluster {
 /** Skips steps that a leader change has made impossible. */
 function takeIfPossible(cluster: Cluster, step: Step): void {
   try {
-    take(cluster, step);
+    runStep(cluster, step);
   } catch (error) {
     const expected = /^rejected: |leadership was lost|^not registered|^not subscribed|^it is not connected/;
     if (!(error instanceof Error) || !expected.test(error.message)) throw error;
@@ -55,18 +55,18 @@ function takeIfPossible(cluster: Cluster, step: Step): void {
 }
 
 /** Makes operator actions much more frequent than in other histories. */
-function withDuties(step: Step): Step {
-  if (step.b % 5 === 0) return { ...step, what: DUTY };
-  return step.b % 11 === 0 ? { ...step, what: COMINGS_AND_GOINGS[step.a % 4] ?? DUTY } : step;
+function withOperatorActions(step: Step): Step {
+  if (step.b % 5 === 0) return { ...step, what: OPERATOR_STEP };
+  return step.b % 11 === 0 ? { ...step, what: AGENT_CHURN_STEPS[step.a % 4] ?? OPERATOR_STEP } : step;
 }
 
 it("can be interrupted safely, and the remaining work finishes", () => {
   fc.assert(
     fc.property(steps, fc.nat({ max: 0xffff }), (all, changes) => {
-      const cluster = new FickleCluster();
-      begin(cluster);
+      const cluster = new LeaderChangingCluster();
+      populate(cluster);
       cluster.changes = changes;
-      for (const step of all) takeIfPossible(cluster, withDuties(step));
+      for (const step of all) takeIfPossible(cluster, withOperatorActions(step));
       cluster.changes = 0;
       const { now } = cluster.context();
       for (let count = 0; hasExpired(cluster.state, now); count++) {

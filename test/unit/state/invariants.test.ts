@@ -1,12 +1,12 @@
 // The invariant checker detects each kind of corruption applied to a valid state.
 import { expect, it } from "vitest";
-import { recover } from "../../../src/allocator/index.ts";
+import { recoverResources } from "../../../src/allocator/index.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import { checkInvariants } from "../../../src/state/check-invariants.ts";
 import type { ClusterState, Framework, Task } from "../../../src/state/model.ts";
 import { Cluster, scalars, taskSpec } from "./cluster.ts";
 
-function sound() {
+function validState() {
   const cluster = new Cluster();
   const id = cluster.subscribe();
   const agentId = cluster.agent();
@@ -22,9 +22,9 @@ function sound() {
   };
 }
 
-type Damage = (state: ClusterState, framework: Framework, task: Task) => void;
+type Corruption = (state: ClusterState, framework: Framework, task: Task) => void;
 
-const damages: readonly (readonly [string, Damage])[] = [
+const corruptions: readonly (readonly [string, Corruption])[] = [
   [
     "a task with wrong resources",
     (_s, _f, task) => {
@@ -62,7 +62,8 @@ const damages: readonly (readonly [string, Damage])[] = [
   ],
   [
     "an allocator that counts less",
-    (s, framework, task) => recover(s.allocator, framework.id, task.role, task.agentId, task.resources),
+    (s, framework, task) =>
+      recoverResources(s.allocator, framework.id, task.role, task.agentId, task.resources),
   ],
   [
     "a task that is both live and unreachable",
@@ -81,8 +82,8 @@ const damages: readonly (readonly [string, Damage])[] = [
   ],
 ];
 
-it.each(damages)("finds %s", (_name, damage) => {
-  const { state, framework, task } = sound();
+it.each(corruptions)("finds %s", (_name, damage) => {
+  const { state, framework, task } = validState();
   damage(state, framework, task);
   expect(() => checkInvariants(state)).toThrow();
 });

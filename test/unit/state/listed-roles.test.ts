@@ -1,13 +1,13 @@
 // The `--roles` allowlist restricts frameworks, weights and quotas.
 import { describe, expect, it } from "vitest";
-import { rolesOf } from "../../../src/api/operator/roles.ts";
+import { collectRoles } from "../../../src/api/operator/roles.ts";
 import { asId, type RoleName } from "../../../src/kernel/ids.ts";
-import { Moment } from "../../../src/state/checkpoint/moment.ts";
+import { ReadView } from "../../../src/state/checkpoint/moment.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import { Cluster, frameworkSpec } from "./cluster.ts";
 
 /** Returns the rejection, or null if the command was accepted. */
-function refusal(cluster: Cluster, command: Command): string | null {
+function rejection(cluster: Cluster, command: Command): string | null {
   const events = cluster.state.eventCount;
   const { decision } = cluster.try(command);
   if (decision.kind !== "rejected") return null;
@@ -36,10 +36,10 @@ describe("a list of roles", () => {
   it("admits frameworks in its roles and *, but not in other roles, including ancestors and descendants", () => {
     const cluster = listing("dev", "eng/ads");
     for (const roles of [["dev"], ["*"], ["eng/ads", "dev"]]) {
-      expect(refusal(cluster, subscribe(cluster, roles))).toBeNull();
+      expect(rejection(cluster, subscribe(cluster, roles))).toBeNull();
     }
     for (const role of ["ops", "eng", "dev/web"]) {
-      expect(refusal(cluster, subscribe(cluster, ["dev", role]))).toBe(
+      expect(rejection(cluster, subscribe(cluster, ["dev", role]))).toBe(
         `subscription-invalid: Roles { ${role} } are not in the masters' --roles`,
       );
     }
@@ -49,13 +49,13 @@ describe("a list of roles", () => {
     const cluster = listing("dev", "web");
     const frameworkId = cluster.subscribe({ roles: [asId("dev")] });
     const spec = frameworkSpec({ roles: [asId("ops")] });
-    expect(refusal(cluster, { kind: "update-framework", frameworkId, spec, suppressedRoles: [] })).toContain(
-      "Roles { ops } are not in the masters' --roles",
-    );
+    expect(
+      rejection(cluster, { kind: "update-framework", frameworkId, spec, suppressedRoles: [] }),
+    ).toContain("Roles { ops } are not in the masters' --roles");
     cluster.setPolicy({ listedRoles: new Set(["web"]) });
     expect(cluster.framework(frameworkId).spec.roles).toEqual(["dev"]);
     const again = { ...subscribe(cluster, ["dev"]), frameworkId } as Command;
-    expect(refusal(cluster, again)).toContain("Roles { dev }");
+    expect(rejection(cluster, again)).toContain("Roles { dev }");
   });
 
   it("rejects weights and quotas for unlisted roles", () => {
@@ -75,20 +75,18 @@ describe("a list of roles", () => {
       guarantees: [],
       force: true,
     });
-    expect(refusal(cluster, weights("ops"))).toBe("weights-refused: Unknown role 'ops'");
+    expect(rejection(cluster, weights("ops"))).toBe("weights-refused: Unknown role 'ops'");
     for (const command of [quotas, legacy]) {
-      expect(refusal(cluster, command("ops"))).toBe("quota-refused: Unknown role 'ops'");
+      expect(rejection(cluster, command("ops"))).toBe("quota-refused: Unknown role 'ops'");
     }
-    for (const command of [weights, quotas]) expect(refusal(cluster, command("dev"))).toBeNull();
+    for (const command of [weights, quotas]) expect(rejection(cluster, command("dev"))).toBeNull();
   });
 
   it("is included in the known roles; without a list, every role is allowed", () => {
-    expect(allOf(rolesOf(new Moment(listing("dev", "eng/ads").state))).map(({ name }) => name)).toEqual([
-      "dev",
-      "eng",
-      "eng/ads",
-    ]);
+    expect(
+      allOf(collectRoles(new ReadView(listing("dev", "eng/ads").state))).map(({ name }) => name),
+    ).toEqual(["dev", "eng", "eng/ads"]);
     const cluster = new Cluster();
-    expect(refusal(cluster, subscribe(cluster, ["anything"]))).toBeNull();
+    expect(rejection(cluster, subscribe(cluster, ["anything"]))).toBeNull();
   });
 });

@@ -1,10 +1,10 @@
 // Scheduling machine maintenance, and taking machines down and up.
 import { describe, expect, it } from "vitest";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
-import { INVERSE_OFFERS_KEPT_MAX, MACHINES_MAX, TASKS_AT_ONCE_MAX } from "../../../src/state/limits.ts";
+import { INVERSE_OFFERS_TRACKED_MAX, MACHINES_MAX, TASKS_AT_ONCE_MAX } from "../../../src/state/limits.ts";
 import type { MachineId, MaintenanceWindow } from "../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { Cluster, scalars, taskSpec, told, toldStates, wires } from "./cluster.ts";
+import { Cluster, frameworkEvents, scalars, sentStates, statusFields, taskSpec } from "./cluster.ts";
 
 /** The test agents' hostname in different case. */
 const HOST: MachineId = { hostname: "HOST" };
@@ -48,7 +48,7 @@ function schedule(cluster: Cluster, ...windows: MaintenanceWindow[]) {
   return cluster.do({ kind: "update-maintenance-schedule", windows });
 }
 
-function refusal(cluster: Cluster, kind: "start-maintenance" | "stop-maintenance", machine: MachineId) {
+function rejection(cluster: Cluster, kind: "start-maintenance" | "stop-maintenance", machine: MachineId) {
   const { decision } = cluster.try({ kind, machines: [machine] });
   return decision.kind === "rejected" ? decision.rejection.message : null;
 }
@@ -57,8 +57,10 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
   it("rescinds the agents' offers, and new offers include the unavailability", () => {
     const { cluster, id } = running();
     const offer = cluster.offer();
-    expect(told(schedule(cluster, window(7n, HOST)), id)).toEqual([{ kind: "rescind", offerId: offer.id }]);
-    const [again] = told(cluster.do({ kind: "allocate" }), id);
+    expect(frameworkEvents(schedule(cluster, window(7n, HOST)), id)).toEqual([
+      { kind: "rescind", offerId: offer.id },
+    ]);
+    const [again] = frameworkEvents(cluster.do({ kind: "allocate" }), id);
     expect(again).toMatchObject({
       kind: "offers",
       offers: [{ unavailability: { start: 7n, duration: 5n } }],
@@ -69,14 +71,14 @@ describe("UPDATE_MAINTENANCE_SCHEDULE", () => {
     const { cluster, id } = running();
     const rescinds = (...windows: MaintenanceWindow[]) => {
       cluster.allocate();
-      return told(schedule(cluster, ...windows), id).length;
+      return frameworkEvents(schedule(cluster, ...windows), id).length;
     };
     expect(rescinds(window(7n, OTHER))).toBe(0);
     expect(rescinds(window(7n, HOST), window(9n, OTHER))).toBe(1);
     expect(rescinds(window(7n, HOST))).toBe(0);
     expect(rescinds(window(8n, HOST))).toBe(1);
     expect(rescinds()).toBe(1);
-    const [offered] = told(cluster.do({ kind: "allocate" }), id);
+    const [offered] = frameworkEvents(cluster.do({ kind: "allocate" }), id);
     expect(offered).toMatchObject({ offers: [{ unavailability: null }] });
   });
 
@@ -121,23 +123,23 @@ describe("START_MAINTENANCE", () => {
   it("requires scheduled machines that are not down", () => {
     const { cluster } = running();
     const about = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
-    expect(refusal(cluster, "start-maintenance", OTHER)).toBe(
+    expect(rejection(cluster, "start-maintenance", OTHER)).toBe(
       `${about} is not part of a maintenance schedule`,
     );
     schedule(cluster, window(7n, OTHER));
     cluster.do({ kind: "start-maintenance", machines: [OTHER] });
     const again = `${about} is not in DRAINING mode and cannot be brought down`;
-    expect(refusal(cluster, "start-maintenance", OTHER)).toBe(again);
+    expect(rejection(cluster, "start-maintenance", OTHER)).toBe(again);
   });
 
   it("shuts down the machine's agents and reports their tasks as removed by the operator", () => {
     const { cluster, id, agentId } = running();
     schedule(cluster, window(7n, HOST));
     const effects = cluster.do({ kind: "start-maintenance", machines: [HOST] });
-    expect(wires(effects)).toMatchObject([
+    expect(statusFields(effects)).toMatchObject([
       { state: "TASK_GONE_BY_OPERATOR", reason: "REASON_AGENT_REMOVED_BY_OPERATOR" },
     ]);
-    expect(told(effects, id).map(({ kind }) => kind)).toEqual(["update", "failure"]);
+    expect(frameworkEvents(effects, id).map(({ kind }) => kind)).toEqual(["update", "failure"]);
     expect(effects).toContainEqual({
       to: "connection",
       connectionId: "connection-1",
@@ -164,7 +166,7 @@ describe("START_MAINTENANCE", () => {
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
     schedule(cluster, window(7n, HOST));
-    expect(toldStates(cluster.do({ kind: "start-maintenance", machines: [HOST] }), id)).toEqual([]);
+    expect(sentStates(cluster.do({ kind: "start-maintenance", machines: [HOST] }), id)).toEqual([]);
     expect(() => cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId)).toThrow(
       "Machine is `DOWN`",
     );
@@ -176,7 +178,7 @@ describe("START_MAINTENANCE", () => {
     const before = cluster.log.length;
     const effects = cluster.do({ kind: "start-maintenance", machines: [HOST] });
     expect(cluster.log.length - before).toBe(2);
-    expect(toldStates(effects, id)).toHaveLength(TASKS_AT_ONCE_MAX + 200);
+    expect(sentStates(effects, id)).toHaveLength(TASKS_AT_ONCE_MAX + 200);
     expect(effects.filter((effect) => effect.to === "connection")).toHaveLength(2);
     expect(cluster.state.agents.size).toBe(0);
   });
@@ -189,7 +191,7 @@ describe("START_MAINTENANCE", () => {
     expect(cluster.part({ kind: "start-maintenance", machines: [HOST] }).next).toBeDefined();
     expect(cluster.state.agents.size).toBe(2);
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
-    expect(refusal(cluster, "start-maintenance", HOST)).toBeNull();
+    expect(rejection(cluster, "start-maintenance", HOST)).toBeNull();
     expect(cluster.state.agents.size).toBe(0);
     expect(cluster.framework(id).tasks.size).toBe(0);
     expect([...cluster.state.maintenance.machines.values()].map(({ mode }) => mode)).toEqual(["down"]);
@@ -201,7 +203,7 @@ describe("STOP_MAINTENANCE", () => {
     const { cluster } = running();
     schedule(cluster, window(7n, OTHER, HOST));
     const about = `Machine '{"hostname":"other","ip":"10.0.0.9"}'`;
-    expect(refusal(cluster, "stop-maintenance", OTHER)).toBe(
+    expect(rejection(cluster, "stop-maintenance", OTHER)).toBe(
       `${about} is not in DOWN mode and cannot be brought up`,
     );
     cluster.do({ kind: "start-maintenance", machines: [OTHER] });
@@ -226,7 +228,7 @@ describe("inverse offers", () => {
   function asked() {
     const { cluster, id, agentId } = running();
     schedule(cluster, window(7n, HOST));
-    const [event] = told(cluster.do({ kind: "expire" }), id);
+    const [event] = frameworkEvents(cluster.do({ kind: "expire" }), id);
     if (event?.kind !== "inverse-offers") throw new Error("nobody is asked");
     const [offer] = event.offers;
     if (offer === undefined) throw new Error("nothing is asked");
@@ -243,7 +245,7 @@ describe("inverse offers", () => {
   }
 
   function questions(cluster: Cluster) {
-    return told(cluster.do({ kind: "expire" })).filter(({ kind }) => kind === "inverse-offers");
+    return frameworkEvents(cluster.do({ kind: "expire" })).filter(({ kind }) => kind === "inverse-offers");
   }
 
   it("are sent once, and only to frameworks with resources on a scheduled agent", () => {
@@ -273,7 +275,7 @@ describe("inverse offers", () => {
     const { cluster, agentId } = running();
     schedule(cluster, window(7n, HOST));
     const asked = cluster.state.maintenance.inverse.get(agentId);
-    for (let n = 0; n < INVERSE_OFFERS_KEPT_MAX; n++) {
+    for (let n = 0; n < INVERSE_OFFERS_TRACKED_MAX; n++) {
       asked?.set(asId(`other-${n}`), { offerId: null, answer: null, askAgainAt: null });
     }
     expect(questions(cluster)).toEqual([]);
@@ -292,7 +294,7 @@ describe("inverse offers", () => {
     const parts = asked();
     const { cluster, id, agentId } = parts;
     const effects = schedule(cluster, window(8n, HOST));
-    expect(told(effects, id)).toEqual([{ kind: "rescind-inverse", offerId: parts.offer.offerId }]);
+    expect(frameworkEvents(effects, id)).toEqual([{ kind: "rescind-inverse", offerId: parts.offer.offerId }]);
     answer(parts, 0);
     expect(cluster.state.maintenance.inverse.get(agentId)?.get(id)).toBeUndefined();
     expect(questions(cluster)).toHaveLength(1);
@@ -303,11 +305,11 @@ describe("inverse offers", () => {
   it("are rescinded when the agent is removed, deactivated or disconnected, and resent when it returns", () => {
     const { cluster, id, agentId, offer } = asked();
     const rescinded = { kind: "rescind-inverse", offerId: offer.offerId };
-    expect(told(cluster.loseAgent(agentId), id)).toEqual([rescinded]);
+    expect(frameworkEvents(cluster.loseAgent(agentId), id)).toEqual([rescinded]);
     expect(questions(cluster)).toEqual([]);
     cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
     expect(questions(cluster)).toHaveLength(1);
-    const deactivated = told(cluster.do({ kind: "deactivate-agent", agentId }), id);
+    const deactivated = frameworkEvents(cluster.do({ kind: "deactivate-agent", agentId }), id);
     expect(deactivated.map(({ kind }) => kind)).toEqual(["rescind-inverse"]);
     expect(questions(cluster)).toEqual([]);
   });

@@ -8,17 +8,17 @@ import type { Offer } from "../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
 import { Cluster, scalars, taskSpec } from "./cluster.ts";
-import { clusterAfter, steps, take } from "./random-commands.ts";
-import { PatientCluster } from "./waiting.ts";
+import { clusterAfter, runStep, steps } from "./random-commands.ts";
+import { StarvationCheckingCluster } from "./waiting.ts";
 
-const patience = fc.constantFrom(0, 1_000, 5_000, 30_000);
+const timeout = fc.constantFrom(0, 1_000, 5_000, 30_000);
 
 describe("over every history", () => {
   it("a framework without an offer for the configured time gets one it can use, and the invariants hold", () => {
     let served = 0;
     fc.assert(
-      fc.property(steps, patience, (all, afterMs) => {
-        const cluster = new PatientCluster(afterMs);
+      fc.property(steps, timeout, (all, afterMs) => {
+        const cluster = new StarvationCheckingCluster(afterMs);
         clusterAfter(all, cluster);
         served += cluster.served;
       }),
@@ -29,16 +29,16 @@ describe("over every history", () => {
 
   it("gives the same digest when it is replayed from the log's bytes, and from a snapshot at any point", () => {
     fc.assert(
-      fc.property(steps, patience, fc.nat(), (all, afterMs, point) => {
-        const whole = clusterAfter(all, new PatientCluster(afterMs));
+      fc.property(steps, timeout, fc.nat(), (all, afterMs, point) => {
+        const whole = clusterAfter(all, new StarvationCheckingCluster(afterMs));
         const replayed = replay(undefined, whole.entries());
         expect(replayed.ok && digest(replayed.value)).toBe(digest(whole.state));
         const cut = point % (all.length + 1);
-        const cluster = clusterAfter(all.slice(0, cut), new PatientCluster(afterMs));
+        const cluster = clusterAfter(all.slice(0, cut), new StarvationCheckingCluster(afterMs));
         const restored = decodeSnapshot(encodeSnapshot(cluster.state));
         if (!restored.ok) throw new Error(restored.error.message);
         cluster.state = restored.value;
-        for (const step of all.slice(cut)) take(cluster, step);
+        for (const step of all.slice(cut)) runStep(cluster, step);
         expect(digest(cluster.state)).toBe(digest(whole.state));
       }),
       { numRuns: 40 },
@@ -75,7 +75,7 @@ interface Rival {
 }
 
 const CYCLE_MS = 1_000;
-const PATIENCE_MS = 5_000;
+const TIMEOUT_MS = 5_000;
 const SLOW_MS = 60_000;
 
 class Contest {
@@ -133,7 +133,7 @@ class Contest {
     };
     if (habit === "churns") decline(offers, 0);
     if (habit === "declines-for-5s") decline(offers, 5_000);
-    if (habit === "holds-almost") decline(agedAtLeast(PATIENCE_MS - CYCLE_MS), 0);
+    if (habit === "holds-almost") decline(agedAtLeast(TIMEOUT_MS - CYCLE_MS), 0);
     if (habit === "is-slow") for (const offer of agedAtLeast(SLOW_MS)) this.#takeCrumb(id, offer);
     if (habit === "nibbles") for (const offer of offers) this.#takeCrumb(id, offer);
   }
@@ -158,7 +158,7 @@ class Contest {
 }
 
 function contest(afterMs: number | null, rivals: readonly Habit[], agents: number, cycles: number): Contest {
-  const cluster = afterMs === null ? new Cluster() : new PatientCluster(afterMs);
+  const cluster = afterMs === null ? new Cluster() : new StarvationCheckingCluster(afterMs);
   const made = new Contest(cluster, rivals, agents);
   for (let n = 0; n < cycles; n++) made.cycle();
   return made;
@@ -174,9 +174,9 @@ describe("a framework that has the largest share and wants most of an agent", ()
   ])("is starved by %s as in Mesos, but not with optimistic offers", (_, rivals, agents) => {
     const starved = contest(null, rivals, agents, 100);
     expect(starved.offeredAt.length).toBeLessThanOrEqual(1);
-    const fed = contest(PATIENCE_MS, rivals, agents, 100);
+    const fed = contest(TIMEOUT_MS, rivals, agents, 100);
     expect(fed.offeredAt.length).toBeGreaterThan(10);
-    expect(fed.longestGap()).toBeLessThanOrEqual(PATIENCE_MS + 2 * CYCLE_MS);
+    expect(fed.longestGap()).toBeLessThanOrEqual(TIMEOUT_MS + 2 * CYCLE_MS);
   });
 
   it("is not starved by any combination or number of rivals", () => {
@@ -184,7 +184,7 @@ describe("a framework that has the largest share and wants most of an agent", ()
       fc.property(
         fc.array(habits, { minLength: 1, maxLength: 8 }),
         fc.integer({ min: 1, max: 3 }),
-        fc.constantFrom(0, PATIENCE_MS),
+        fc.constantFrom(0, TIMEOUT_MS),
         (rivals, agents, afterMs) => {
           const { offeredAt } = contest(afterMs, rivals, agents, 25);
           expect(offeredAt.length).toBeGreaterThan(1);
@@ -198,7 +198,7 @@ describe("a framework that has the largest share and wants most of an agent", ()
     const masters = Array.from({ length: 200 }, (): Habit => "declines-for-5s");
     const starved = contest(null, masters, 3, 15);
     expect(starved.offeredAt).toEqual([]);
-    const fed = contest(PATIENCE_MS, masters, 3, 15);
+    const fed = contest(TIMEOUT_MS, masters, 3, 15);
     expect(fed.offeredAt.length).toBeGreaterThan(1);
   });
 });

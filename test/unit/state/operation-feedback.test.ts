@@ -1,8 +1,8 @@
 // Operation feedback: retries until acknowledged (also across leader changes), reconciliation, and volume resizing.
 import { describe, expect, it } from "vitest";
-import { format, type Resources } from "../../../src/allocator/index.ts";
+import { formatResources, type Resources } from "../../../src/allocator/index.ts";
 import { type AgentId, asId, asTerm, type FrameworkId } from "../../../src/kernel/ids.ts";
-import { totalOf } from "../../../src/state/agent-resources.ts";
+import { agentTotal } from "../../../src/state/agent-resources.ts";
 import type { Conversion } from "../../../src/state/commands.ts";
 import type { FrameworkEvent } from "../../../src/state/effects.ts";
 import {
@@ -12,7 +12,7 @@ import {
 } from "../../../src/state/limits.ts";
 import { numberOfStatus, uuidOf } from "../../../src/state/operation-uuids.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { Cluster, scalars, told } from "./cluster.ts";
+import { Cluster, frameworkEvents, scalars } from "./cluster.ts";
 
 const RESERVED = meta({});
 const VOLUME = meta({ disk: { persistence: { id: "v" }, volume: { mode: "RW", container_path: "data" } } });
@@ -38,7 +38,7 @@ function withAgent(): { cluster: Cluster; agentId: AgentId; frameworkId: Framewo
 
 function reserve(cluster: Cluster, operationId: string, millis = 1): readonly FrameworkEvent[] {
   const operation = convert("RESERVE", disk(millis, RESERVED), { operationId });
-  return told(cluster.acceptWith([cluster.offer()], [operation]));
+  return frameworkEvents(cluster.acceptWith([cluster.offer()], [operation]));
 }
 
 function uuidIn([event]: readonly FrameworkEvent[]): string {
@@ -62,14 +62,14 @@ describe("the status of an operation with an id", () => {
     const begin = cluster.now;
     while (tells.length < 12) {
       cluster.wait(1_000);
-      if (told(cluster.do({ kind: "expire" })).length > 0) tells.push(cluster.now - begin);
+      if (frameworkEvents(cluster.do({ kind: "expire" })).length > 0) tells.push(cluster.now - begin);
     }
     const waits = tells.map((at, n) => at - (tells[n - 1] ?? 0));
     expect(waits.slice(0, 3)).toEqual([1, 2, 4].map((times) => times * OPERATION_RETRY_MS_MIN));
     expect(Math.max(...waits)).toBe(OPERATION_RETRY_MS_MAX);
     cluster.do({ kind: "acknowledge-operation", frameworkId, operationId: "op", uuid });
     cluster.wait(OPERATION_RETRY_MS_MAX);
-    expect(told(cluster.do({ kind: "expire" }))).toEqual([]);
+    expect(frameworkEvents(cluster.do({ kind: "expire" }))).toEqual([]);
     expect(cluster.state.operations.size).toBe(0);
   });
 
@@ -87,7 +87,7 @@ describe("the status of an operation with an id", () => {
       suppressedRoles: [],
       streamId: cluster.newStream(),
     });
-    expect(told(effects).filter(({ kind }) => kind === "operation-finished")).toEqual([first]);
+    expect(frameworkEvents(effects).filter(({ kind }) => kind === "operation-finished")).toEqual([first]);
     expect(first).toMatchObject({ operationId: "op", agentId });
   });
 
@@ -132,13 +132,13 @@ describe("the status of an operation with an id", () => {
     const { cluster, agentId } = withAgent();
     const one = (n: number) => convert("RESERVE", disk(0.001, RESERVED), { operationId: `op-${n}` });
     const all = Array.from({ length: OPERATIONS_PER_FRAMEWORK_MAX + 1 }, (_each, n) => one(n));
-    const events = told(cluster.acceptWith([cluster.offer()], all));
+    const events = frameworkEvents(cluster.acceptWith([cluster.offer()], all));
     expect(events.filter(({ kind }) => kind === "operation-finished")).toHaveLength(
       OPERATIONS_PER_FRAMEWORK_MAX,
     );
     expect(events.at(-1)).toMatchObject({ kind: "operation-error" });
     const agent = cluster.state.agents.get(agentId);
-    expect(agent === undefined ? "" : format(totalOf(agent))).toContain("disk:99");
+    expect(agent === undefined ? "" : formatResources(agentTotal(agent))).toContain("disk:99");
   });
 });
 
@@ -147,7 +147,7 @@ describe("reconciliation of operations", () => {
     const { cluster, agentId, frameworkId } = withAgent();
     reserve(cluster, "a");
     reserve(cluster, "b");
-    const events = told(cluster.do({ kind: "reconcile-operations", frameworkId, operations: [] }));
+    const events = frameworkEvents(cluster.do({ kind: "reconcile-operations", frameworkId, operations: [] }));
     const finished = { kind: "operation-finished", agentId, uuid: null };
     expect(events).toEqual([
       { ...finished, operationId: "a" },
@@ -165,7 +165,9 @@ describe("reconciliation of operations", () => {
       operationId: "x",
       agentId: on,
     }));
-    const events = told(cluster.do({ kind: "reconcile-operations", frameworkId, operations: asked }));
+    const events = frameworkEvents(
+      cluster.do({ kind: "reconcile-operations", frameworkId, operations: asked }),
+    );
     expect(events.map((event) => ("state" in event ? event.state : event.kind))).toEqual([
       "OPERATION_UNKNOWN",
       "OPERATION_UNKNOWN",
@@ -191,7 +193,7 @@ describe("a volume", () => {
     operationId: "shrink",
   });
   const sizes = (cluster: Cluster, agentId: AgentId) => {
-    const total = totalOf(cluster.state.agents.get(agentId) as never);
+    const total = agentTotal(cluster.state.agents.get(agentId) as never);
     return [VOLUME, RESERVED].map((of) => {
       const value = total.find((resource) => resource.meta === of)?.value;
       return value?.kind === "scalar" ? value.millis / 1_000 : 0;
@@ -201,7 +203,7 @@ describe("a volume", () => {
   it("grows through an offer by disk with the same reservation", () => {
     const { cluster, agentId } = withVolume();
     const effects = cluster.acceptWith([cluster.offer()], [grow]);
-    expect(told(effects)).toMatchObject([{ kind: "operation-finished", operationId: "grow" }]);
+    expect(frameworkEvents(effects)).toMatchObject([{ kind: "operation-finished", operationId: "grow" }]);
     expect(sizes(cluster, agentId)).toEqual([25, 5]);
   });
 
@@ -224,7 +226,7 @@ describe("a volume", () => {
       resources: disk(35, VOLUME),
     };
     const effects = cluster.acceptWith([cluster.offer()], [wrong, tooMuch]);
-    expect(told(effects).map(({ kind }) => kind)).toEqual(["operation-error", "operation-error"]);
+    expect(frameworkEvents(effects).map(({ kind }) => kind)).toEqual(["operation-error", "operation-error"]);
     expect(sizes(cluster, agentId)).toEqual([10, 20]);
   });
 

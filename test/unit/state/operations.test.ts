@@ -1,13 +1,13 @@
 // RESERVE, UNRESERVE, CREATE and DESTROY, by frameworks and by operators.
 import { describe, expect, it } from "vitest";
-import { type ConversionType, format, type Resources, sum } from "../../../src/allocator/index.ts";
+import { type ConversionType, formatResources, type Resources, sum } from "../../../src/allocator/index.ts";
 import { type AgentId, asId, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
-import { totalOf } from "../../../src/state/agent-resources.ts";
+import { agentTotal } from "../../../src/state/agent-resources.ts";
 import type { Conversion } from "../../../src/state/commands.ts";
 import { CONVERSIONS_PER_ACCEPT_MAX, MESSAGE_CHARACTERS_MAX } from "../../../src/state/limits.ts";
 import type { FrameworkSpec } from "../../../src/state/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { agentSpec, Cluster, scalars, taskSpec, told, toldStates } from "./cluster.ts";
+import { agentSpec, Cluster, frameworkEvents, scalars, sentStates, taskSpec } from "./cluster.ts";
 
 const OWN = scalars({ cpus: 2, disk: 100, mem: 4096 });
 
@@ -51,7 +51,7 @@ function operate(cluster: Cluster, agentId: AgentId, ...args: Parameters<typeof 
 
 function textOfTotal(cluster: Cluster, agentId: AgentId): string {
   const agent = cluster.state.agents.get(agentId);
-  return agent === undefined ? "none" : format(totalOf(agent));
+  return agent === undefined ? "none" : formatResources(agentTotal(agent));
 }
 
 describe("operations of ACCEPT", () => {
@@ -70,7 +70,7 @@ describe("operations of ACCEPT", () => {
         { kind: "launch", operationId: null, tasks: [task] },
       ],
     );
-    expect(toldStates(effects)).toEqual([]);
+    expect(sentStates(effects)).toEqual([]);
     expect(cluster.framework(offer.frameworkId).tasks.size).toBe(1);
     expect(textOfTotal(cluster, agentId)).toBe(
       "cpus:1; cpus(reservations: [(DYNAMIC,dev,op)]):1; disk:36; " +
@@ -86,7 +86,7 @@ describe("operations of ACCEPT", () => {
     expect(cluster.state.agents.get(agentId)?.conversions).toBeDefined();
     cluster.acceptWith([cluster.offer()], [operation("DESTROY", volume), operation("UNRESERVE", reserved)]);
     expect(cluster.state.agents.get(agentId)?.conversions).toBeUndefined();
-    expect(textOfTotal(cluster, agentId)).toBe(format(OWN));
+    expect(textOfTotal(cluster, agentId)).toBe(formatResources(OWN));
   });
 
   it("are limited per call, with error messages of bounded length", () => {
@@ -98,7 +98,7 @@ describe("operations of ACCEPT", () => {
     const many = Array.from({ length: CONVERSIONS_PER_ACCEPT_MAX }, (_, at) => bad(`op-${at}`));
     const launch = { kind: "launch", operationId: null, tasks: [taskSpec("t", agentId)] } as const;
     const effects = cluster.acceptWith([cluster.offer()], [reserve, ...many, launch]);
-    const messages = told(effects).flatMap((event) =>
+    const messages = frameworkEvents(effects).flatMap((event) =>
       event.kind === "operation-error" ? [event.message] : [],
     );
     expect(messages).toHaveLength(CONVERSIONS_PER_ACCEPT_MAX);
@@ -112,7 +112,7 @@ describe("operations of ACCEPT", () => {
   it("filter the unused resources but not the converted ones", () => {
     const { cluster } = withAgent();
     cluster.acceptWith([cluster.offer()], [operation("RESERVE", special({ cpus: 1 }))], 60_000);
-    expect(format(cluster.offer().resources)).toBe(
+    expect(formatResources(cluster.offer().resources)).toBe(
       "cpus:1; cpus(reservations: [(DYNAMIC,dev,op)]):1; disk:100; mem:4096",
     );
   });
@@ -127,7 +127,7 @@ describe("operations of ACCEPT", () => {
         operation("RESERVE", special({ cpus: 2 })),
       ],
     );
-    expect(told(effects)).toEqual([
+    expect(frameworkEvents(effects)).toEqual([
       { kind: "operation-finished", operationId: "good", agentId, uuid: expect.any(String) as string },
       {
         kind: "operation-error",
@@ -165,7 +165,7 @@ describe("operations of ACCEPT", () => {
       [cluster.offer()],
       [operation("RESERVE", special({ cpus: 1 }, parts), { operationId: "x" })],
     );
-    expect(told(effects)).toMatchObject([
+    expect(frameworkEvents(effects)).toMatchObject([
       { kind: "operation-error", message: expect.stringMatching(message) },
     ]);
   });
@@ -202,7 +202,7 @@ describe("operations of ACCEPT", () => {
         operation("CREATE", special({ disk: 10 }, parts), { operationId: "x" }),
       ],
     );
-    expect(told(effects)).toMatchObject([
+    expect(frameworkEvents(effects)).toMatchObject([
       { kind: "operation-error", message: expect.stringMatching(message) },
     ]);
   });
@@ -222,8 +222,8 @@ describe("operations of ACCEPT", () => {
         operation("DESTROY", special({ disk: 10 }, { disk: VOLUME }), { operationId: "x" }),
       ],
     );
-    expect(toldStates(effects)).toEqual(["TASK_ERROR"]);
-    expect(told(effects).at(-1)).toMatchObject({ message: "Persistent volumes not found" });
+    expect(sentStates(effects)).toEqual(["TASK_ERROR"]);
+    expect(frameworkEvents(effects).at(-1)).toMatchObject({ message: "Persistent volumes not found" });
   });
 
   it("refine a reservation of an ancestor role", () => {
@@ -248,11 +248,11 @@ describe("operations of an operator", () => {
     const other = cluster.agent(OWN);
     cluster.allocate();
     const { effects } = operate(cluster, agentId, "RESERVE", special({ cpus: 1 }));
-    expect(told(effects).map(({ kind }) => kind)).toEqual(["rescind"]);
+    expect(frameworkEvents(effects).map(({ kind }) => kind)).toEqual(["rescind"]);
     expect([...cluster.state.offers.values()].map((offer) => offer.agentId)).toEqual([other]);
     cluster.decline(cluster.offer().frameworkId, [...cluster.state.offers.keys()], 0);
     const reserved = cluster.allocate().filter((offer) => offer.agentId === agentId);
-    expect(reserved.map(({ resources }) => format(resources)).join()).toContain("(DYNAMIC,dev,op)");
+    expect(reserved.map(({ resources }) => formatResources(resources)).join()).toContain("(DYNAMIC,dev,op)");
   });
 
   it("rescind nothing if the resources are free", () => {

@@ -1,14 +1,14 @@
 // Optimistic offers: resources that are offered but unused may also be offered to other frameworks. The first ACCEPT in
 // the log wins, and resources in use are never offered.
 import { describe, expect, it } from "vitest";
-import { format } from "../../../src/allocator/index.ts";
+import { formatResources } from "../../../src/allocator/index.ts";
 import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import type { Conversion } from "../../../src/state/commands.ts";
 import type { Offer } from "../../../src/state/model.ts";
 import { policyOf } from "../../../src/state/policy.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { why } from "../../../src/state/why.ts";
-import { Cluster, scalars, taskSpec, told, toldStates } from "./cluster.ts";
+import { Cluster, frameworkEvents, scalars, sentStates, taskSpec } from "./cluster.ts";
 
 const AGENT = scalars({ cpus: 4, mem: 4_096 });
 
@@ -38,8 +38,13 @@ function onlyOfferTo(cluster: Cluster, frameworkId: FrameworkId): Offer {
   return offer;
 }
 
-function rescinded(effects: Parameters<typeof told>[0], frameworkId: FrameworkId): readonly string[] {
-  return told(effects, frameworkId).flatMap((event) => (event.kind === "rescind" ? [event.offerId] : []));
+function rescinded(
+  effects: Parameters<typeof frameworkEvents>[0],
+  frameworkId: FrameworkId,
+): readonly string[] {
+  return frameworkEvents(effects, frameworkId).flatMap((event) =>
+    event.kind === "rescind" ? [event.offerId] : [],
+  );
 }
 
 function reserve(cpus: number, role: string): Conversion {
@@ -116,7 +121,7 @@ describe("a framework without an offer for the configured time", () => {
     cluster.wait(1_000);
     cluster.allocate();
     const [offer] = offersTo(cluster, other);
-    expect(offer === undefined ? "" : format(offer.resources)).toBe("cpus:1; mem:4064");
+    expect(offer === undefined ? "" : formatResources(offer.resources)).toBe("cpus:1; mem:4064");
   });
 
   it("is offered its minimum from free and held resources combined", () => {
@@ -137,7 +142,9 @@ describe("a framework without an offer for the configured time", () => {
     cluster.status(hoarder, "t", "TASK_FINISHED");
     cluster.wait(1_000);
     cluster.allocate();
-    expect(offersTo(cluster, other).map(({ resources }) => format(resources))).toEqual(["cpus:4; mem:4096"]);
+    expect(offersTo(cluster, other).map(({ resources }) => formatResources(resources))).toEqual([
+      "cpus:4; mem:4096",
+    ]);
   });
 
   it("does not change shares or free resources", () => {
@@ -177,7 +184,7 @@ describe("the first ACCEPT in the log wins", () => {
     expect(rescinded(effects, hoarder)).toEqual([held.id]);
     expect(cluster.task(other, "quick").state).toBe("TASK_STAGING");
     const late = cluster.accept([held], [taskSpec("late", agentId)]);
-    expect(toldStates(late, hoarder)).toEqual(["TASK_DROPPED"]);
+    expect(sentStates(late, hoarder)).toEqual(["TASK_DROPPED"]);
     expect(cluster.framework(hoarder).tasks.size).toBe(0);
   });
 
@@ -237,7 +244,7 @@ describe("quotas", () => {
     cluster.do({ kind: "update-quotas", quotas: [{ role: asId("other"), quota }], force: true });
     cluster.wait(1_000);
     cluster.allocate();
-    expect(format(onlyOfferTo(cluster, other).resources)).toBe("cpus:1; mem:4096");
+    expect(formatResources(onlyOfferTo(cluster, other).resources)).toBe("cpus:1; mem:4096");
     cluster.agent(AGENT);
     cluster.wait(1_000);
     cluster.allocate();

@@ -1,7 +1,7 @@
 // The size bound is never below the actual packed size.
 
 import { expect, test } from "vitest";
-import { packedBytesAtMost } from "../../../src/state/codec/packed-size.ts";
+import { maxPackedBytes } from "../../../src/state/codec/packed-size.ts";
 import { packValue } from "../../../src/state/codec/packing.ts";
 import { fc } from "../../support/seeded.ts";
 
@@ -28,7 +28,7 @@ const { value } = fc.letrec((tie) => ({
 test("no value packs into more bytes than the bound", () => {
   fc.assert(
     fc.property(value, (one) => {
-      expect(packedBytesAtMost(one)).toBeGreaterThanOrEqual(packValue(one).length);
+      expect(maxPackedBytes(one)).toBeGreaterThanOrEqual(packValue(one).length);
     }),
     { numRuns: 500 },
   );

@@ -9,7 +9,7 @@ import { createClusterState, decodeSnapshot, digest, encodeSnapshot } from "../.
 import { isTerminal } from "../../../src/state/statuses.ts";
 import { fc } from "../../support/seeded.ts";
 import { Cluster } from "./cluster.ts";
-import { clusterAfter, steps, take } from "./random-commands.ts";
+import { clusterAfter, runStep, steps } from "./random-commands.ts";
 
 describe("every history", () => {
   it("keeps the invariants after each command", () => {
@@ -42,7 +42,7 @@ describe("every history", () => {
         const restored = decodeSnapshot(encodeSnapshot(cluster.state));
         if (!restored.ok) throw new Error(restored.error.message);
         cluster.state = restored.value;
-        for (const step of all.slice(cut)) take(cluster, step);
+        for (const step of all.slice(cut)) runStep(cluster, step);
         expect(digest(cluster.state)).toBe(digest(whole.state));
       }),
       { numRuns: 80 },

@@ -6,7 +6,7 @@ import { QUOTAS_MAX } from "../../../src/state/limits.ts";
 import type { Offer } from "../../../src/state/model.ts";
 import { decodeSnapshot, digestOf, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
-import { Cluster, scalars, taskSpec, told } from "./cluster.ts";
+import { Cluster, frameworkEvents, scalars, taskSpec } from "./cluster.ts";
 
 type Amounts = Readonly<Record<string, number>>;
 
@@ -85,7 +85,7 @@ describe("UPDATE_QUOTA", () => {
     const cluster = withAgents([1, 1, 1, 1], ["dev"]);
     const before = cluster.allocate();
     const effects = set(cluster, quota("dev", { cpus: 2 }));
-    expect(told(effects)).toMatchObject([
+    expect(frameworkEvents(effects)).toMatchObject([
       { kind: "rescind", offerId: before[0]?.id },
       { kind: "rescind", offerId: before[1]?.id },
     ]);
@@ -99,7 +99,7 @@ describe("UPDATE_QUOTA", () => {
     cluster.allocate();
     expect(offered(cluster)).toEqual({ dev: 2, web: 2 });
     const effects = set(cluster, quota("dev", {}, { cpus: 3 }));
-    expect(told(effects)).toHaveLength(1);
+    expect(frameworkEvents(effects)).toHaveLength(1);
     expect(offered(cluster)).toEqual({ dev: 2, web: 1 });
     cluster.allocate();
     expect(offered(cluster)).toEqual({ dev: 3, web: 1 });
@@ -109,8 +109,8 @@ describe("UPDATE_QUOTA", () => {
     const cluster = withAgents([1, 1], ["dev", "web"]);
     cluster.allocate();
     cluster.agent(scalars({ cpus: 1, mem: 64 }));
-    expect(told(set(cluster, quota("dev", {}, { cpus: 2 })))).toEqual([]);
-    expect(told(set(cluster, quota("web", { cpus: 1 }, { cpus: 1 })))).toEqual([]);
+    expect(frameworkEvents(set(cluster, quota("dev", {}, { cpus: 2 })))).toEqual([]);
+    expect(frameworkEvents(set(cluster, quota("web", { cpus: 1 }, { cpus: 1 })))).toEqual([]);
   });
 
   it("rejects a limit below current consumption, excluding offers, unless forced", () => {
@@ -122,7 +122,7 @@ describe("UPDATE_QUOTA", () => {
     expect(refused(cluster, quota("dev", { cpus: 1 }))).toBe(
       "quota-refused: Role 'dev' is already consuming 'cpus:2; mem:32'; this exceeds the requested limits 'cpus:1' (use 'force' flag to bypass this check)",
     );
-    expect(told(set(cluster, quota("dev", { cpus: 2 })))).toHaveLength(1);
+    expect(frameworkEvents(set(cluster, quota("dev", { cpus: 2 })))).toHaveLength(1);
     force(cluster, quota("dev", { cpus: 1 }));
     expect(offered(cluster)).toEqual({});
   });

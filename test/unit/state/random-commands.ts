@@ -17,7 +17,7 @@ import {
   type FrameworkId,
   type RoleName,
 } from "../../../src/kernel/ids.ts";
-import { totalOf } from "../../../src/state/agent-resources.ts";
+import { agentTotal } from "../../../src/state/agent-resources.ts";
 import type { Conversion, Operation, TaskSpec } from "../../../src/state/commands.ts";
 import { isDown } from "../../../src/state/machines.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
@@ -74,19 +74,19 @@ function nth<Item>(items: Iterable<Item>, index: number): Item | undefined {
 
 /** Returns a populated cluster after the given steps. */
 export function clusterAfter(all: readonly Step[], cluster = new Cluster()): Cluster {
-  begin(cluster);
-  for (const step of all) take(cluster, step);
+  populate(cluster);
+  for (const step of all) runStep(cluster, step);
   return cluster;
 }
 
-export function begin(cluster: Cluster): void {
+export function populate(cluster: Cluster): void {
   cluster.do({ kind: "lead", memberId: asId("m1"), term: asTerm(1) }, { domain: domainOf(0) });
   for (const seed of [0, 1]) subscribe(cluster, seed + 1, seed);
   for (const seed of [0, 1, 2]) register(cluster, seed + 1);
 }
 
 /** Runs a step. A step with nothing to act on advances time instead. */
-export function take(cluster: Cluster, { what, a, b, c }: Step): void {
+export function runStep(cluster: Cluster, { what, a, b, c }: Step): void {
   cluster.wait(c % 4 === 0 ? 0 : c % 3_000);
   for (const [below, action] of ACTIONS) {
     if (what >= below) continue;
@@ -107,18 +107,18 @@ const ACTIONS: readonly (readonly [number, Action])[] = [
   [67, update],
   [77, acknowledge],
   [79, kill],
-  [80, (cluster, a, b, c) => (c % 4 === 0 ? maintain(cluster, a, b) : changeDuty(cluster, a, b, c))],
+  [80, (cluster, a, b, c) => (c % 4 === 0 ? maintain(cluster, a, b) : changeAvailability(cluster, a, b, c))],
   [83, loseAgent],
   [89, returnAgent],
   [90, loseFramework],
   [93, (cluster, a, b, c) => (c % 3 === 0 ? updateFramework(cluster, a, b) : returnFramework(cluster, a, b))],
   [94, lead],
-  [95, requota],
+  [95, changeQuotas],
   [96, expire],
   [
     97,
     (cluster, a, b, c) =>
-      [suppressOrRevive, reweigh, changeTokens, changeStores, changeCertificates][c % 5]?.(
+      [suppressOrRevive, changeWeights, changeTokens, changeStores, changeCertificates][c % 5]?.(
         cluster,
         a,
         b,
@@ -195,13 +195,13 @@ function groupOf(tasks: readonly TaskSpec[], b: number): Operation {
 }
 
 /** Occasionally returns the shared volumes among the resources. */
-function volumesOf(there: Resources, n: number): Resources {
-  return n % 3 === 0 ? [] : there.filter(({ meta }) => meta.includes('"shared"'));
+function volumesOf(available: Resources, n: number): Resources {
+  return n % 3 === 0 ? [] : available.filter(({ meta }) => meta.includes('"shared"'));
 }
 
 /** Resizes an existing volume using disk with the same reservation. Returns null if there is no volume. */
-function resizeSome(there: Resources, b: number): Conversion | null {
-  const volume = there.find(({ meta }) => meta.includes("persistence"));
+function resizeSome(available: Resources, b: number): Conversion | null {
+  const volume = available.find(({ meta }) => meta.includes("persistence"));
   if (volume?.value.kind !== "scalar") return null;
   const { millis } = volume.value;
   const [plain] = conversionsOf("DESTROY", [volume]).map(({ to }) => to);
@@ -220,7 +220,7 @@ function resizeSome(there: Resources, b: number): Conversion | null {
 }
 
 /** Reserves some resources, or unreserves reserved ones or creates a volume on them, where possible. */
-function convertSome(role: RoleName, there: Resources, b: number, c: number): Conversion {
+function convertSome(role: RoleName, available: Resources, b: number, c: number): Conversion {
   const stack = [{ type: "DYNAMIC", role, principal: `p${c % 2}` }];
   const reserved = JSON.stringify({ name: "", type: "SCALAR", reservations: stack });
   const disk = {
@@ -229,10 +229,12 @@ function convertSome(role: RoleName, there: Resources, b: number, c: number): Co
   };
   const shared = c % 2 === 0 ? { shared: {} } : {};
   const volume = JSON.stringify({ name: "", type: "SCALAR", reservations: stack, disk, ...shared });
-  const resize = b % 7 === 0 ? resizeSome(there, c) : null;
+  const resize = b % 7 === 0 ? resizeSome(available, c) : null;
   if (resize !== null) return resize;
   const type = (["RESERVE", "CREATE", "RESERVE", "UNRESERVE", "DESTROY"] as const)[b % 5] ?? "RESERVE";
-  const own = there.filter(({ meta }) => (type === "DESTROY" ? meta.includes("persistence") : meta !== ""));
+  const own = available.filter(({ meta }) =>
+    type === "DESTROY" ? meta.includes("persistence") : meta !== "",
+  );
   const made = [
     ...(type === "RESERVE" ? scalars({ cpus: 0.1 + (c % 5) / 10 }) : []),
     ...scalars({ disk: 1 + (c % 8) }),
@@ -256,7 +258,7 @@ function operate(cluster: Cluster, a: number, b: number, c: number): void {
   cluster.try({
     kind: "operate",
     agentId: agent.id,
-    operation: convertSome(roleName(a), totalOf(agent), b, c),
+    operation: convertSome(roleName(a), agentTotal(agent), b, c),
   });
 }
 
@@ -360,7 +362,7 @@ function lead(cluster: Cluster, a: number, b: number, c: number): void {
 }
 
 /** An operator action on one agent. Some are rejected. */
-function changeDuty(cluster: Cluster, a: number, b: number, c: number): void {
+function changeAvailability(cluster: Cluster, a: number, b: number, c: number): void {
   const agentId = nth(cluster.state.agents.keys(), a);
   if (agentId === undefined) return;
   const config = { maxGraceNanos: c % 2 === 0 ? null : BigInt(c) * 1_000_000n, markGone: c % 5 === 0 };
@@ -417,7 +419,7 @@ function suppressOrRevive(cluster: Cluster, a: number, b: number): void {
   cluster.do({ kind: b % 3 === 0 ? "revive" : "suppress", frameworkId: framework.id, roles });
 }
 
-function reweigh(cluster: Cluster, a: number, b: number): void {
+function changeWeights(cluster: Cluster, a: number, b: number): void {
   const weights = [
     { role: roleName(a), weightMillis: [500, 1_000, 2_500][b % 3] ?? 1_000 },
     { role: roleName(b), weightMillis: 1_000 },
@@ -494,7 +496,7 @@ function updateFramework(cluster: Cluster, a: number, b: number): void {
 }
 
 /** Some updates are rejected, which tests the validation too. */
-function requota(cluster: Cluster, a: number, b: number, c: number): void {
+function changeQuotas(cluster: Cluster, a: number, b: number, c: number): void {
   if (c % 5 === 0) {
     cluster.try({ kind: "remove-quota", role: roleName(a) });
     return;

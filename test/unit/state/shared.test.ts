@@ -1,12 +1,12 @@
 // Shared persistent volumes: any number of tasks and offers hold one at a time, and it counts once.
 import { describe, expect, it } from "vitest";
-import { allocatedOf, format, type Resources } from "../../../src/allocator/index.ts";
+import { allocatedOf, formatResources, type Resources } from "../../../src/allocator/index.ts";
 import { type AgentId, asId, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
-import { totalOf } from "../../../src/state/agent-resources.ts";
+import { agentTotal } from "../../../src/state/agent-resources.ts";
 import type { Conversion } from "../../../src/state/commands.ts";
 import type { FrameworkCapability, Offer } from "../../../src/state/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { Cluster, scalars, taskSpec, told, toldStates } from "./cluster.ts";
+import { Cluster, frameworkEvents, scalars, sentStates, taskSpec } from "./cluster.ts";
 
 const TAKING: readonly FrameworkCapability[] = ["MULTI_ROLE", "PARTITION_AWARE", "SHARED_RESOURCES"];
 const RESERVED = meta({});
@@ -57,7 +57,7 @@ describe("a shared volume", () => {
   it("can be used by several tasks of one LAUNCH and is included in the next offer", () => {
     const { cluster, agentId, frameworkId } = withVolume();
     const tasks = ["a", "b", "c"].map((id) => onVolume(id, agentId));
-    expect(toldStates(cluster.accept([cluster.offer()], tasks))).toEqual([]);
+    expect(sentStates(cluster.accept([cluster.offer()], tasks))).toEqual([]);
     expect(cluster.framework(frameworkId).tasks.size).toBe(3);
     expect(hasVolume(cluster.offer())).toBe(true);
   });
@@ -73,7 +73,7 @@ describe("a shared volume", () => {
     }
     const [theirs] = [...offers, ...cluster.allocate()].filter(({ frameworkId }) => frameworkId === other);
     if (theirs === undefined) throw new Error("no offer");
-    expect(toldStates(cluster.accept([theirs], [onVolume("b", agentId)]))).toEqual([]);
+    expect(sentStates(cluster.accept([theirs], [onVolume("b", agentId)]))).toEqual([]);
     expect(cluster.framework(other).tasks.size).toBe(1);
   });
 
@@ -102,7 +102,7 @@ describe("a shared volume", () => {
     cluster.accept([cluster.offer()], [onVolume("a", agentId)]);
     const offer = cluster.offer();
     const effects = cluster.acceptWith([offer], [convert("DESTROY", disk(10, VOLUME), "op")]);
-    expect(told(effects)).toEqual([
+    expect(frameworkEvents(effects)).toEqual([
       { kind: "operation-error", operationId: "op", message: "Persistent volumes in use" },
     ]);
     const operation = convert("DESTROY", disk(10, VOLUME));
@@ -110,7 +110,7 @@ describe("a shared volume", () => {
     expect(decision).toMatchObject({ kind: "rejected", rejection: { code: "operation-invalid" } });
     cluster.status(frameworkId, "a", "TASK_FINISHED");
     cluster.do({ kind: "operate", agentId, operation });
-    expect(format(totalOf(cluster.state.agents.get(agentId) as never))).not.toContain("SHARED");
+    expect(formatResources(agentTotal(cluster.state.agents.get(agentId) as never))).not.toContain("SHARED");
   });
 
   it("cannot be destroyed after a launch on it in the same call", () => {
@@ -118,7 +118,9 @@ describe("a shared volume", () => {
     const launch = { kind: "launch", operationId: null, tasks: [onVolume("a", agentId)] } as const;
     const destroy = convert("DESTROY", disk(10, VOLUME), "op");
     const effects = cluster.acceptWith([cluster.offer()], [launch, destroy]);
-    expect(told(effects)).toMatchObject([{ kind: "operation-error", message: "Persistent volumes in use" }]);
+    expect(frameworkEvents(effects)).toMatchObject([
+      { kind: "operation-error", message: "Persistent volumes in use" },
+    ]);
   });
 
   it("has other frameworks' offers rescinded when it is destroyed", () => {
@@ -134,7 +136,7 @@ describe("a shared volume", () => {
     expect(hasVolume(held)).toBe(true);
     const operation = convert("DESTROY", disk(10, VOLUME));
     const effects = cluster.do({ kind: "operate", agentId, operation });
-    expect(told(effects)).toEqual([{ kind: "rescind", offerId: held.id }]);
+    expect(frameworkEvents(effects)).toEqual([{ kind: "rescind", offerId: held.id }]);
     expect(other).toBeDefined();
   });
 
@@ -150,7 +152,7 @@ describe("a shared volume", () => {
     expect([first, second].every(hasVolume)).toBe(true);
     const again = [convert("DESTROY", disk(10, VOLUME)), convert("CREATE", disk(10, VOLUME))];
     const effects = cluster.acceptWith([first], again);
-    expect(told(effects)).toEqual([{ kind: "rescind", offerId: second.id }]);
+    expect(frameworkEvents(effects)).toEqual([{ kind: "rescind", offerId: second.id }]);
     expect(cluster.state.agents.get(agentId)?.volumes).toHaveLength(1);
   });
 

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from "vitest";
 import { asId, asMillis, asWallMillis, type FrameworkId } from "../../../src/kernel/ids.ts";
-import { decodeEntry, encodeEntry, eventsBytesAtMost } from "../../../src/state/codec.ts";
+import { decodeEntry, encodeEntry, maxEventBytes } from "../../../src/state/codec.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import type { ClusterState, TaskStateName } from "../../../src/state/model.ts";
@@ -98,7 +98,7 @@ describe("statuses in an entry", () => {
     const empty = encodeEntry({ time, wall, events: [] }, FORMAT_VERSION).length;
     fc.assert(
       fc.property(events, (all) => {
-        const most = empty + eventsBytesAtMost(all) + 32;
+        const most = empty + maxEventBytes(all) + 32;
         expect(encodeEntry({ time, wall, events: all }, FORMAT_VERSION).length).toBeLessThanOrEqual(most);
       }),
     );

@@ -5,16 +5,16 @@ import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import type { AgentSpec } from "../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import {
+  agentMessages,
   agentSpec,
   Cluster,
   customExecutor,
+  frameworkEvents,
   launchGroup,
   scalars,
-  sent,
+  sentStates,
+  statusFields,
   taskSpec,
-  told,
-  toldStates,
-  wires,
 } from "./cluster.ts";
 
 function ready(format = FORMAT_VERSION) {
@@ -35,8 +35,8 @@ function undelivered(...ids: string[]) {
   return context;
 }
 
-function refusal(effects: readonly Effect[]) {
-  return wires(effects).map(({ state, reason, message }) => [state, reason, message]);
+function rejection(effects: readonly Effect[]) {
+  return statusFields(effects).map(({ state, reason, message }) => [state, reason, message]);
 }
 
 function restored({ state }: Cluster) {
@@ -49,14 +49,14 @@ describe("LAUNCH_GROUP", () => {
   it("sends all tasks to the agent at once, and charges their executor once", () => {
     const { cluster, frameworkId, agentId, offer, tasks } = ready();
     const effects = cluster.acceptWith([offer], [launchGroup(tasks("a", "b"))]);
-    expect(sent(effects)).toMatchObject([
+    expect(agentMessages(effects)).toMatchObject([
       {
         kind: "run-group",
         ...{ frameworkId, joinsExecutor: false, role: "dev", tasks: ["\na\u00ff", "\nb\u00ff"] },
         executor: { executor_id: { value: "pod" }, framework_id: { value: frameworkId } },
       },
     ]);
-    expect(told(effects)).toEqual([]);
+    expect(frameworkEvents(effects)).toEqual([]);
     expect(cluster.task(frameworkId, "b")).toMatchObject({ state: "TASK_STAGING", executorId: "pod" });
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.7, mem: 4032 }));
     const added = effects.flatMap((effect) => (effect.to === "operators" ? [effect.event] : []));
@@ -71,7 +71,7 @@ describe("LAUNCH_GROUP", () => {
     const { cluster, offer, tasks } = ready();
     cluster.acceptWith([offer], [launchGroup(tasks("a"))]);
     const same = cluster.acceptWith([cluster.offer()], [launchGroup(tasks("b"))]);
-    expect(sent(same)).toMatchObject([{ kind: "run-group", joinsExecutor: true }]);
+    expect(agentMessages(same)).toMatchObject([{ kind: "run-group", joinsExecutor: true }]);
     const left = cluster.offer();
     expect(left.resources).toEqual(scalars({ cpus: 1.7, mem: 4032 }));
     const pod = customExecutor("pod");
@@ -82,7 +82,7 @@ describe("LAUNCH_GROUP", () => {
         launchGroup(tasks("d"), pod, { executor: { ...pod, limitsEachTask: true } }),
       ],
     );
-    expect(wires(effects).map(({ message }) => message)).toEqual([
+    expect(statusFields(effects).map(({ message }) => message)).toEqual([
       expect.stringMatching(/^ExecutorInfo is not compatible with existing ExecutorInfo/),
       expect.stringContaining("'share_cgroups' must be the same"),
     ]);
@@ -114,7 +114,7 @@ describe("LAUNCH_GROUP", () => {
       const next = { kind: "launch", operationId: null, tasks: tasks("a") } as const;
       const effects = cluster.acceptWith([cluster.offer()], [launchGroup(bad), next]);
       const refused = ["TASK_ERROR", "REASON_TASK_GROUP_INVALID", expect.stringMatching(message)];
-      expect(refusal(effects)).toEqual([refused, refused]);
+      expect(rejection(effects)).toEqual([refused, refused]);
       expect([...cluster.framework(frameworkId).tasks.keys()]).toEqual(["old", "a"]);
       expect(cluster.offer().resources).toEqual(scalars({ cpus: 1.8, mem: 4032 }));
     },
@@ -126,18 +126,20 @@ describe("LAUNCH_GROUP", () => {
     const pod = customExecutor("pod");
     const withId = cluster.acceptWith([offer], [launchGroup(tasks("a"), pod, { operationId: "op" })]);
     const invalid = ["TASK_ERROR", "REASON_TASK_GROUP_INVALID"];
-    expect(refusal(withId)).toEqual([[...invalid, "A LAUNCH_GROUP operation must not have an id"]]);
-    come(cluster, older);
+    expect(rejection(withId)).toEqual([[...invalid, "A LAUNCH_GROUP operation must not have an id"]]);
+    reregister(cluster, older);
     const olderAgent = cluster.acceptWith([cluster.offer()], [launchGroup(tasks("a"))]);
-    expect(wires(olderAgent)[0]?.message).toBe("Agent c-S0 (host, version 1) does not support task groups");
+    expect(statusFields(olderAgent)[0]?.message).toBe(
+      "Agent c-S0 (host, version 1) does not support task groups",
+    );
     const old = ready(4);
     const olderMaster = old.cluster.acceptWith([old.offer], [launchGroup(old.tasks("a"))]);
-    expect(wires(olderMaster)[0]?.message).toMatch(/^The cluster has a master of an older version/);
+    expect(statusFields(olderMaster)[0]?.message).toMatch(/^The cluster has a master of an older version/);
   });
 });
 
 /** Reregisters the agent with the given tasks. */
-function come(cluster: Cluster, spec: AgentSpec = agentSpec(), known: readonly string[] = []) {
+function reregister(cluster: Cluster, spec: AgentSpec = agentSpec(), known: readonly string[] = []) {
   const [frameworkId] = [...cluster.state.frameworks.keys()];
   const [agentId] = [...cluster.state.agents.keys()];
   if (frameworkId === undefined || agentId === undefined) throw new Error("nobody is there");
@@ -154,15 +156,15 @@ describe("a group that never reached its reregistering agent", () => {
   it("is resent as a whole", () => {
     const { cluster } = undelivered("a", "b");
     const again = { kind: "run-group", joinsExecutor: false, tasks: ["\na\u00ff", "\nb\u00ff"] };
-    expect(sent(come(cluster))).toMatchObject([again]);
+    expect(agentMessages(reregister(cluster))).toMatchObject([again]);
   });
 
   it("is killed as a whole if one task was killed", () => {
     const { cluster, frameworkId, offer } = undelivered("a", "b");
     cluster.kill(frameworkId, "b");
-    const effects = come(cluster);
-    expect(sent(effects)).toEqual([]);
-    expect(refusal(effects).map((row) => row.slice(0, 2))).toEqual([
+    const effects = reregister(cluster);
+    expect(agentMessages(effects)).toEqual([]);
+    expect(rejection(effects).map((row) => row.slice(0, 2))).toEqual([
       ["TASK_KILLED", "REASON_TASK_KILLED_DURING_LAUNCH"],
       ["TASK_KILLED", "REASON_TASK_KILLED_DURING_LAUNCH"],
     ]);
@@ -172,15 +174,15 @@ describe("a group that never reached its reregistering agent", () => {
   it("is dropped if the agent no longer supports groups", () => {
     const { cluster } = undelivered("a", "b");
     const { takesGroups: _none, ...older } = agentSpec();
-    const effects = come(cluster, older);
-    expect(sent(effects)).toEqual([]);
-    expect(toldStates(effects)).toEqual(["TASK_DROPPED", "TASK_DROPPED"]);
+    const effects = reregister(cluster, older);
+    expect(agentMessages(effects)).toEqual([]);
+    expect(sentStates(effects)).toEqual(["TASK_DROPPED", "TASK_DROPPED"]);
   });
 
   it("is never resent in part: the tasks that the agent lost are gone", () => {
     const { cluster } = undelivered("a", "b");
-    const effects = come(cluster, agentSpec(), ["a"]);
-    expect(sent(effects)).toEqual([]);
-    expect(toldStates(effects)).toEqual(["TASK_GONE"]);
+    const effects = reregister(cluster, agentSpec(), ["a"]);
+    expect(agentMessages(effects)).toEqual([]);
+    expect(sentStates(effects)).toEqual(["TASK_GONE"]);
   });
 });

@@ -4,15 +4,15 @@ import { asId, type TaskId } from "../../../src/kernel/ids.ts";
 import { COMPLETED_TASKS_MAX, STATUSES_MAX } from "../../../src/state/limits.ts";
 import type { FrameworkCapability } from "../../../src/state/model.ts";
 import {
+  agentMessages,
   Cluster,
   customExecutor,
+  frameworkEvents,
   scalars,
-  sent,
+  sentStates,
+  statusFields,
   statusOf,
   taskSpec,
-  told,
-  toldStates,
-  wires,
 } from "./cluster.ts";
 
 function running(capabilities: readonly FrameworkCapability[] = ["MULTI_ROLE", "PARTITION_AWARE"]) {
@@ -27,7 +27,7 @@ describe("a status update", () => {
   it("reaches the framework, and its acknowledgement reaches the agent", () => {
     const { cluster, id, agentId } = running();
     const { uuid, effects } = cluster.status(id, "t1", "TASK_RUNNING");
-    expect(toldStates(effects, id)).toEqual(["TASK_RUNNING"]);
+    expect(sentStates(effects, id)).toEqual(["TASK_RUNNING"]);
     const acknowledged = cluster.acknowledge(id, "t1", uuid);
     expect(acknowledged).toEqual([
       { to: "agent", agentId, message: { kind: "acknowledge", frameworkId: id, taskId: "t1", uuid } },
@@ -39,7 +39,7 @@ describe("a status update", () => {
     const { uuid } = cluster.status(id, "t1", "TASK_RUNNING");
     const before = cluster.log.length;
     const effects = cluster.update(id, "t1", statusOf("TASK_RUNNING", uuid, cluster.now));
-    expect(toldStates(effects)).toEqual(["TASK_RUNNING"]);
+    expect(sentStates(effects)).toEqual(["TASK_RUNNING"]);
     expect(cluster.log.length).toBe(before);
   });
 
@@ -48,15 +48,17 @@ describe("a status update", () => {
     const { uuid } = cluster.status(id, "t1", "TASK_RUNNING");
     cluster.acknowledge(id, "t1", uuid);
     const effects = cluster.update(id, "t1", statusOf("TASK_RUNNING", uuid, cluster.now));
-    expect(told(effects)).toEqual([]);
-    expect(sent(effects)).toMatchObject([{ kind: "acknowledge", uuid }]);
+    expect(frameworkEvents(effects)).toEqual([]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "acknowledge", uuid }]);
   });
 
   it("for an unknown task is acknowledged so that the agent stops retrying", () => {
     const { cluster, id, agentId } = running();
     const effects = cluster.update(id, "stray", statusOf("TASK_RUNNING", "aa", 1), "TASK_RUNNING", agentId);
-    expect(told(effects)).toEqual([]);
-    expect(sent(effects)).toEqual([{ kind: "acknowledge", frameworkId: id, taskId: "stray", uuid: "aa" }]);
+    expect(frameworkEvents(effects)).toEqual([]);
+    expect(agentMessages(effects)).toEqual([
+      { kind: "acknowledge", frameworkId: id, taskId: "stray", uuid: "aa" },
+    ]);
   });
 
   it("from an agent that the task is not on changes nothing", () => {
@@ -70,7 +72,7 @@ describe("a status update", () => {
     const { cluster, id, agentId } = running();
     cluster.do({ kind: "teardown", frameworkId: id });
     const effects = cluster.update(id, "t1", statusOf("TASK_RUNNING", "aa", 1), "TASK_RUNNING", agentId);
-    expect(sent(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);
+    expect(agentMessages(effects)).toEqual([{ kind: "shutdown-framework", frameworkId: id }]);
   });
 
   it("from an unregistered agent is rejected", () => {
@@ -98,8 +100,8 @@ describe("a status update", () => {
     const updates = [update("t1", "aa"), update("nobody's", "bb"), update("t1", "cc")];
     const effects = cluster.do({ kind: "update-statuses", agentId, updates });
     expect(cluster.task(id, "t1").unacknowledged?.uuid).toBe("aa");
-    expect(toldStates(effects)).toEqual(["TASK_RUNNING"]);
-    expect(sent(effects)).toMatchObject([{ kind: "acknowledge", taskId: "nobody's", uuid: "bb" }]);
+    expect(sentStates(effects)).toEqual(["TASK_RUNNING"]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "acknowledge", taskId: "nobody's", uuid: "bb" }]);
     const { decision } = cluster.try({ kind: "update-statuses", agentId: asId("nobody"), updates });
     expect(decision).toMatchObject({ rejection: { code: "agent-unknown" } });
   });
@@ -109,12 +111,12 @@ describe("a status update", () => {
     const { uuid } = cluster.status(id, "t1", "TASK_RUNNING");
     const again = statusOf("TASK_RUNNING", uuid, cluster.now);
     const effects = cluster.update(id, "t1", again, "TASK_FINISHED");
-    expect(toldStates(effects, id)).toEqual(["TASK_RUNNING"]);
+    expect(sentStates(effects, id)).toEqual(["TASK_RUNNING"]);
     expect(cluster.task(id, "t1")).toMatchObject({ state: "TASK_FINISHED", holdsResources: false });
     const before = cluster.log.length;
     cluster.update(id, "t1", again, "TASK_FINISHED");
     expect(cluster.log.length).toBe(before);
-    expect(sent(cluster.acknowledge(id, "t1", uuid))).toMatchObject([{ kind: "acknowledge", uuid }]);
+    expect(agentMessages(cluster.acknowledge(id, "t1", uuid))).toMatchObject([{ kind: "acknowledge", uuid }]);
   });
 
   it("frees the resources once the latest state is terminal, before the framework receives that state", () => {
@@ -122,7 +124,7 @@ describe("a status update", () => {
     cluster.status(id, "t1", "TASK_RUNNING", "TASK_FINISHED");
     expect(cluster.task(id, "t1")).toMatchObject({ state: "TASK_FINISHED", holdsResources: false });
     expect(cluster.offer().resources).toEqual(scalars({ cpus: 2, mem: 4096 }));
-    const [latest] = wires(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
+    const [latest] = statusFields(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
     expect(latest).toMatchObject({ state: "TASK_RUNNING" });
   });
 
@@ -146,7 +148,7 @@ describe("a status update", () => {
     const { cluster, id } = running();
     const data = new Uint8Array([1, 2]);
     const { effects } = cluster.status(id, "t1", "TASK_RUNNING", "TASK_RUNNING", undefined, { data });
-    expect(wires(effects)[0]).toMatchObject({ data });
+    expect(statusFields(effects)[0]).toMatchObject({ data });
     cluster.status(id, "t1", "TASK_RUNNING", "TASK_RUNNING", undefined, { message: "again" });
     expect(cluster.task(id, "t1").statuses.map(({ wire }) => wire)).toEqual([
       { state: "TASK_RUNNING", source: "SOURCE_EXECUTOR", message: "again" },
@@ -172,7 +174,7 @@ describe("a status update", () => {
     expect(cluster.acknowledge(id, "t1", uuid)).toEqual([]);
     cluster.register(undefined, [[id, "t1", "TASK_FINISHED"]], agentId);
     const effects = cluster.update(id, "t1", statusOf("TASK_FINISHED", uuid, 1), "TASK_FINISHED", agentId);
-    expect(sent(effects)).toMatchObject([{ kind: "acknowledge", uuid }]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "acknowledge", uuid }]);
   });
 });
 
@@ -192,7 +194,7 @@ describe("KILL", () => {
     const { cluster, id, agentId } = running();
     const policy = { grace_period: { nanoseconds: 5n } };
     const effects = cluster.do({ kind: "kill", frameworkId: id, taskId: asId("t1"), agentId, policy });
-    expect(sent(effects)).toEqual([{ kind: "kill", frameworkId: id, taskId: "t1", policy }]);
+    expect(agentMessages(effects)).toEqual([{ kind: "kill", frameworkId: id, taskId: "t1", policy }]);
   });
 
   it("with another agent's id is dropped", () => {
@@ -209,7 +211,7 @@ describe("KILL", () => {
 
   it("of an unknown task triggers reconciliation (kill-unknown-task, kill-unknown-task-no-agent)", () => {
     const { cluster, id, agentId } = running();
-    expect(wires(cluster.kill(id, "t-never", agentId))).toEqual([
+    expect(statusFields(cluster.kill(id, "t-never", agentId))).toEqual([
       {
         task_id: { value: "t-never" },
         state: "TASK_GONE",
@@ -220,7 +222,7 @@ describe("KILL", () => {
         timestamp: cluster.now / 1_000,
       },
     ]);
-    expect(wires(cluster.kill(id, "t-never"))).toMatchObject([
+    expect(statusFields(cluster.kill(id, "t-never"))).toMatchObject([
       { state: "TASK_UNKNOWN", message: "Reconciliation: Task is unknown" },
     ]);
   });
@@ -229,9 +231,9 @@ describe("KILL", () => {
     const { cluster, id, agentId } = running();
     cluster.status(id, "t1", "TASK_RUNNING");
     cluster.loseAgent(agentId);
-    expect(sent(cluster.kill(id, "t1"))).toEqual([]);
+    expect(agentMessages(cluster.kill(id, "t1"))).toEqual([]);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-    expect(sent(effects)).toMatchObject([{ kind: "kill", taskId: "t1" }]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "kill", taskId: "t1" }]);
   });
 
   it("before delivery gives TASK_KILLED, and the task is not sent again", () => {
@@ -239,8 +241,8 @@ describe("KILL", () => {
     cluster.loseAgent(agentId);
     cluster.kill(id, "t1");
     const { effects } = cluster.register(undefined, [], agentId);
-    expect(sent(effects)).toEqual([]);
-    expect(wires(effects)).toMatchObject([
+    expect(agentMessages(effects)).toEqual([]);
+    expect(statusFields(effects)).toMatchObject([
       { state: "TASK_KILLED", reason: "REASON_TASK_KILLED_DURING_LAUNCH", source: "SOURCE_MASTER" },
     ]);
     expect(cluster.framework(id).tasks.size).toBe(0);
@@ -252,9 +254,9 @@ describe("KILL", () => {
     cluster.loseAgent(agentId);
     cluster.wait(75_000);
     cluster.do({ kind: "expire" });
-    expect(toldStates(cluster.kill(id, "t1"))).toEqual(["TASK_UNREACHABLE"]);
+    expect(sentStates(cluster.kill(id, "t1"))).toEqual(["TASK_UNREACHABLE"]);
     const { effects } = cluster.register(undefined, [[id, "t1", "TASK_RUNNING"]], agentId);
-    expect(sent(effects)).toMatchObject([{ kind: "kill", taskId: "t1" }]);
+    expect(agentMessages(effects)).toMatchObject([{ kind: "kill", taskId: "t1" }]);
   });
 });
 
@@ -274,7 +276,7 @@ describe("reconciliation", () => {
       { taskId: asId<never>("t-unknown-3"), agentId: asId<never>("no-such-agent") },
     ];
     const effects = cluster.do({ kind: "reconcile", frameworkId: id, tasks });
-    const answers = wires(effects);
+    const answers = statusFields(effects);
     const common = {
       source: "SOURCE_MASTER",
       reason: "REASON_RECONCILIATION",
@@ -314,7 +316,7 @@ describe("reconciliation", () => {
   it("carries no uuid and changes nothing", () => {
     const { cluster, id } = running();
     const before = cluster.log.length;
-    const [event] = told(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
+    const [event] = frameworkEvents(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
     expect(event).toMatchObject({ kind: "update", status: { uuid: null, state: "TASK_STAGING" } });
     expect(cluster.log.length).toBe(before);
   });
@@ -324,7 +326,7 @@ describe("reconciliation", () => {
     cluster.accept([cluster.offer()], [taskSpec("bad", agentId, { cpus: 99 }), taskSpec("t2", agentId)]);
     cluster.status(id, "t1", "TASK_FINISHED");
     cluster.acknowledge(id, "t2", cluster.status(id, "t2", "TASK_FAILED").uuid);
-    const asked = () => wires(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
+    const asked = () => statusFields(cluster.do({ kind: "reconcile", frameworkId: id, tasks: [] }));
     expect(asked()).toMatchObject([{ task_id: { value: "t1" }, state: "TASK_FINISHED" }]);
     cluster.accept([cluster.offer()], [taskSpec("t3", agentId)]);
     cluster.loseAgent(agentId);
@@ -345,7 +347,7 @@ describe("reconciliation", () => {
       ["stray", agentId],
     ] as const) {
       const tasks = [{ taskId: asId<never>(taskId), agentId: on }];
-      expect(wires(cluster.do({ kind: "reconcile", frameworkId: id, tasks }))).toMatchObject([
+      expect(statusFields(cluster.do({ kind: "reconcile", frameworkId: id, tasks }))).toMatchObject([
         {
           state: "TASK_UNREACHABLE",
           agent_id: { value: agentId },
@@ -361,7 +363,7 @@ describe("reconciliation", () => {
       { taskId: asId<never>("a"), agentId: null },
       { taskId: asId<never>("b"), agentId },
     ];
-    expect(toldStates(cluster.do({ kind: "reconcile", frameworkId: id, tasks }))).toEqual([
+    expect(sentStates(cluster.do({ kind: "reconcile", frameworkId: id, tasks }))).toEqual([
       "TASK_LOST",
       "TASK_LOST",
     ]);
@@ -377,11 +379,13 @@ describe("messages", () => {
     const down = { kind: "message-executor", frameworkId: id, agentId, executorId, data } as const;
     const up = { kind: "message-framework", frameworkId: id, agentId, executorId, data } as const;
     const stop = { kind: "shutdown-executor", frameworkId: id, agentId, executorId } as const;
-    expect(sent(cluster.do(down))).toEqual([
+    expect(agentMessages(cluster.do(down))).toEqual([
       { kind: "framework-message", frameworkId: id, executorId, data },
     ]);
-    expect(sent(cluster.do(stop))).toEqual([{ kind: "shutdown-executor", frameworkId: id, executorId }]);
-    expect(told(cluster.do(up))).toEqual([{ kind: "message", agentId, executorId, data }]);
+    expect(agentMessages(cluster.do(stop))).toEqual([
+      { kind: "shutdown-executor", frameworkId: id, executorId },
+    ]);
+    expect(frameworkEvents(cluster.do(up))).toEqual([{ kind: "message", agentId, executorId, data }]);
     cluster.loseAgent(agentId);
     expect([...cluster.do(down), ...cluster.do(stop)]).toEqual([]);
     cluster.loseFramework(id);

@@ -1,17 +1,17 @@
 // Converting bytes to a string and copying a string are both lossless.
 
 import { expect, it } from "vitest";
-import { bytesOf, encodedOf } from "../../../src/kernel/encoded.ts";
-import { ownText } from "../../../src/kernel/own-text.ts";
+import { encodedMessageBytes, toEncodedMessage } from "../../../src/kernel/encoded.ts";
+import { detachString } from "../../../src/kernel/own-text.ts";
 import { fc } from "../../support/seeded.ts";
 
 it("bytes round-trip through an encoded string", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), fc.nat(50), (piece, times) => {
       const bytes = new Uint8Array(piece.length * times).map((_, at) => piece[at % piece.length] ?? 0);
-      const text = encodedOf(bytes);
+      const text = toEncodedMessage(bytes);
       expect(text).toBe(Buffer.from(bytes).toString("latin1"));
-      expect(bytesOf(text)).toEqual(bytes);
+      expect(encodedMessageBytes(text)).toEqual(bytes);
     }),
   );
 });
@@ -21,7 +21,7 @@ it("a copied string equals the original for any characters and length", () => {
   fc.assert(
     fc.property(texts, fc.constantFrom(1, 1, 1, 300), (text, times) => {
       const long = text.repeat(times);
-      expect(ownText(long)).toBe(long);
+      expect(detachString(long)).toBe(long);
     }),
   );
 });

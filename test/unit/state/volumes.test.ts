@@ -6,7 +6,7 @@ import type { AgentId } from "../../../src/kernel/ids.ts";
 import type { Conversion, Operation } from "../../../src/state/commands.ts";
 import type { Effect } from "../../../src/state/effects.ts";
 import { withKnownVolumes } from "../../../src/state/volumes.ts";
-import { Cluster, scalars, sent, sentAtAll, taskSpec, told } from "./cluster.ts";
+import { agentMessages, allAgentMessages, Cluster, frameworkEvents, scalars, taskSpec } from "./cluster.ts";
 
 const OWN = scalars({ cpus: 2, disk: 100, mem: 4096 });
 const RESERVED = [{ type: "DYNAMIC", role: "dev" }];
@@ -48,8 +48,8 @@ function accept(cluster: Cluster, ...operations: readonly Operation[]): readonly
   return cluster.acceptWith([cluster.offer()], operations);
 }
 
-function volumesTold(effects: readonly Effect[]) {
-  return sentAtAll(effects).flatMap((message) => (message.kind === "volumes" ? [message] : []));
+function sentVolumes(effects: readonly Effect[]) {
+  return allAgentMessages(effects).flatMap((message) => (message.kind === "volumes" ? [message] : []));
 }
 
 describe("an agent receives its volume list", () => {
@@ -63,21 +63,21 @@ describe("an agent receives its volume list", () => {
       operation("CREATE", disk(10, "b")),
       { kind: "launch", operationId: null, tasks: [task] },
     );
-    expect(sent(effects).map(({ kind }) => kind)).toEqual(["volumes", "volumes", "run"]);
-    const [first, second] = volumesTold(effects);
+    expect(agentMessages(effects).map(({ kind }) => kind)).toEqual(["volumes", "volumes", "run"]);
+    const [first, second] = sentVolumes(effects);
     expect(first?.volumes.map(({ role, id, source }) => [role, id, source])).toEqual([["dev", "a", null]]);
     expect(second?.volumes.map(({ id }) => id)).toEqual(["a", "b"]);
     const later = accept(cluster, operation("DESTROY", disk(10, "b")));
-    expect(volumesTold(later).map(({ volumes }) => volumes.map(({ id }) => id))).toEqual([["a"]]);
+    expect(sentVolumes(later).map(({ volumes }) => volumes.map(({ id }) => id))).toEqual([["a"]]);
   });
 
   it("with a stamp that distinguishes volumes with the same id", () => {
     const { cluster } = withAgent();
     accept(cluster, operation("RESERVE", disk(30)));
     const make = operation("CREATE", disk(10, "a"));
-    const [before] = volumesTold(accept(cluster, make));
+    const [before] = sentVolumes(accept(cluster, make));
     const effects = accept(cluster, operation("DESTROY", disk(10, "a")), make);
-    const [none, after] = volumesTold(effects);
+    const [none, after] = sentVolumes(effects);
     expect(none?.volumes).toEqual([]);
     expect(after?.volumes[0]?.since).toBeGreaterThan(before?.volumes[0]?.since ?? Number.NaN);
   });
@@ -98,19 +98,19 @@ describe("an agent receives its volume list", () => {
       [offer],
       [operation("RESERVE", disk(10, undefined, { source })), operation("CREATE", disk(10, "a", { source }))],
     );
-    expect(volumesTold(effects)[0]?.volumes[0]?.source).toEqual({ type: "MOUNT", root: "/mnt/d" });
+    expect(sentVolumes(effects)[0]?.volumes[0]?.source).toEqual({ type: "MOUNT", root: "/mnt/d" });
   });
 
   it("on reregistration, even if empty, because the cluster may have lost some", () => {
     const { cluster, agentId } = withAgent();
     cluster.loseAgent(agentId);
-    const [first] = volumesTold(cluster.register(OWN, [], agentId).effects);
+    const [first] = sentVolumes(cluster.register(OWN, [], agentId).effects);
     expect(first).toMatchObject({ volumes: [], asOf: 0 });
     accept(cluster, operation("RESERVE", disk(10)), operation("CREATE", disk(10, "a")));
     cluster.loseAgent(agentId);
     const away = cluster.try({ kind: "operate", agentId, operation: operation("DESTROY", disk(10, "a")) });
     expect(away.decision.kind).toBe("accepted");
-    const [message] = volumesTold(cluster.register(OWN, [], agentId).effects);
+    const [message] = sentVolumes(cluster.register(OWN, [], agentId).effects);
     expect(message).toMatchObject({
       agentId,
       volumes: [],
@@ -130,7 +130,7 @@ describe("a volume is identified by role and id, not by mount settings", () => {
       [offer],
       [{ kind: "launch", operationId: null, tasks: [taskSpec("t", agentId, { resources })] }],
     );
-    expect(told(effects)).toEqual([]);
+    expect(frameworkEvents(effects)).toEqual([]);
     const held = cluster.task(offer.frameworkId, "t").resources;
     expect(held).toEqual(sum([scalars({ cpus: 1, mem: 32 }), disk(10, "a", { principal: "op" })]));
   });

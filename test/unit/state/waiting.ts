@@ -1,11 +1,11 @@
 // A cluster with optimistic offers that checks for starvation after each allocation cycle, using the simulator's
 // checker.
-import { couldHaveSomething, hasOffer, WaitingList } from "../../../simulations/checkers/no-starvation.ts";
+import { hasIdleResources, hasOffer, WaitingList } from "../../../simulations/checkers/no-starvation.ts";
 import type { Command, Settings } from "../../../src/state/commands.ts";
 import type { Policy } from "../../../src/state/policy.ts";
 import { Cluster } from "./cluster.ts";
 
-export class PatientCluster extends Cluster {
+export class StarvationCheckingCluster extends Cluster {
   readonly afterMs: number;
   /** How often a framework got an offer because it had waited long enough. */
   served = 0;
@@ -24,13 +24,13 @@ export class PatientCluster extends Cluster {
   override part(command: Command, over: Partial<Settings> = {}): ReturnType<Cluster["part"]> {
     if (!(#list in this)) return super.part(command, over);
     const patient = this.#list.clients.filter(({ since }) => since + this.afterMs <= this.now);
-    const due = patient.filter((client) => couldHaveSomething(this.state, client, this.now));
+    const due = patient.filter((client) => hasIdleResources(this.state, client, this.now));
     const result = super.part(command, over);
     this.#list.note(this.state, this.now);
     if (command.kind !== "allocate") return result;
     for (const client of due) {
       if (hasOffer(this.state, client)) this.served++;
-      else if (couldHaveSomething(this.state, client, this.now)) {
+      else if (hasIdleResources(this.state, client, this.now)) {
         throw new Error(`starved at ${this.now}: ${JSON.stringify(client)}`);
       }
     }

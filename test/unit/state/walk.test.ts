@@ -5,7 +5,7 @@ import { nodeHash } from "../../../src/host/node-hash.ts";
 import { asId, type ExecutorId, type Millis, type TaskId } from "../../../src/kernel/ids.ts";
 import { checkInvariants } from "../../../src/state/check-invariants.ts";
 import { createSnapshotDecoder } from "../../../src/state/checkpoint/decoder.ts";
-import { beginWalk, type Walk } from "../../../src/state/checkpoint/walk.ts";
+import { type SnapshotWalk, startSnapshotWalk } from "../../../src/state/checkpoint/walk.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import { UNREACHABLE_TASKS_MAX } from "../../../src/state/limits.ts";
@@ -20,30 +20,30 @@ import {
 import { fc } from "../../support/seeded.ts";
 import { Cluster, customExecutor, encodedStatusOf, settings, taskSpec } from "./cluster.ts";
 import { clusterAfter, type Step, steps } from "./random-commands.ts";
-import { PatientCluster } from "./waiting.ts";
+import { StarvationCheckingCluster } from "./waiting.ts";
 
-interface Moment {
+interface TimedEvent {
   readonly event: Event;
   readonly time: Millis;
 }
 
 /** Every second cluster has optimistic offers enabled. */
 function clusterFor(all: readonly Step[]): Cluster {
-  return all.length % 2 === 0 ? new Cluster() : new PatientCluster(1_000);
+  return all.length % 2 === 0 ? new Cluster() : new StarvationCheckingCluster(1_000);
 }
 
-function momentsOf(cluster: ReturnType<typeof clusterAfter>): Moment[] {
+function timedEvents(cluster: ReturnType<typeof clusterAfter>): TimedEvent[] {
   return cluster.log.flatMap(({ time, events }) => events.map((event) => ({ event, time })));
 }
 
-function rest(walk: Walk): Uint8Array[] {
+function rest(walk: SnapshotWalk): Uint8Array[] {
   const chunks: Uint8Array[] = [];
   for (let chunk = walk.next(); chunk !== null; chunk = walk.next()) chunks.push(chunk);
   return chunks;
 }
 
-function inOneGo(state: ClusterState, unitsMax: number): Buffer {
-  return Buffer.concat(rest(beginWalk(state, unitsMax)));
+function walkUninterrupted(state: ClusterState, unitsMax: number): Buffer {
+  return Buffer.concat(rest(startSnapshotWalk(state, unitsMax)));
 }
 
 /** A cluster with a task on a lost agent, and the events that make both unreachable. */
@@ -55,7 +55,7 @@ function beforeUnreachable() {
   cluster.loseAgent([...cluster.state.agents.keys()][0] ?? asId("none"));
   cluster.wait(settings.agentReconnectMs);
   const state = createClusterState();
-  for (const { event, time } of momentsOf(cluster)) evolve(state, event, time);
+  for (const { event, time } of timedEvents(cluster)) evolve(state, event, time);
   const known = cluster.log.length;
   cluster.do({ kind: "expire" });
   const later = cluster.log.slice(known);
@@ -63,7 +63,7 @@ function beforeUnreachable() {
 }
 
 /** Applies the event as a replica does during a walk. */
-function happen(walk: Walk, state: ClusterState, { event, time }: Moment): void {
+function applyDuringWalk(walk: SnapshotWalk, state: ClusterState, { event, time }: TimedEvent): void {
   walk.before(event);
   evolve(state, event, time);
 }
@@ -74,10 +74,10 @@ describe("a walk", () => {
     fc.assert(
       fc.property(steps, (all) => {
         const state = createClusterState();
-        for (const moment of momentsOf(clusterAfter(all, clusterFor(all)))) {
-          const expected = inOneGo(state, 1);
-          const walk = beginWalk(state, 1);
-          happen(walk, state, moment);
+        for (const moment of timedEvents(clusterAfter(all, clusterFor(all)))) {
+          const expected = walkUninterrupted(state, 1);
+          const walk = startSnapshotWalk(state, 1);
+          applyDuringWalk(walk, state, moment);
           expect(Buffer.concat(rest(walk)).equals(expected), moment.event.kind).toBe(true);
           seen.add(moment.event.kind);
         }
@@ -96,14 +96,14 @@ describe("a walk", () => {
         fc.array(fc.nat({ max: 3 })),
         (all, from, units, pace) => {
           const state = createClusterState();
-          const moments = momentsOf(clusterAfter(all, clusterFor(all)));
+          const moments = timedEvents(clusterAfter(all, clusterFor(all)));
           const start = from % moments.length;
           for (const { event, time } of moments.slice(0, start)) evolve(state, event, time);
-          const expected = inOneGo(state, units + 1);
-          const walk = beginWalk(state, units + 1);
+          const expected = walkUninterrupted(state, units + 1);
+          const walk = startSnapshotWalk(state, units + 1);
           const chunks: Uint8Array[] = [];
           for (const [index, moment] of moments.slice(start).entries()) {
-            if (!walk.over()) happen(walk, state, moment);
+            if (!walk.isDone()) applyDuringWalk(walk, state, moment);
             for (let i = pace[index % pace.length] ?? 1; i > 0; i--)
               chunks.push(walk.next() ?? new Uint8Array());
           }
@@ -125,9 +125,9 @@ describe("a walk", () => {
       const away = { ...task, id: asId<TaskId>(`away-${i}`), holdsResources: false, statuses: [] };
       framework.unreachableTasks.set(away.id, away);
     }
-    const expected = digestOf(inOneGo(state, 256));
-    const walk = beginWalk(state);
-    for (const moment of moments) happen(walk, state, moment);
+    const expected = digestOf(walkUninterrupted(state, 256));
+    const walk = startSnapshotWalk(state);
+    for (const moment of moments) applyDuringWalk(walk, state, moment);
     expect(framework.completedTasks.map(({ id }) => id)).toEqual(["away-0"]);
     expect(digestOf(Buffer.concat(rest(walk)))).toBe(expected);
   });
@@ -151,9 +151,9 @@ describe("a walk", () => {
       { kind: "AgentHistoryForgotten", agentId, tasks: 2, executors: 1 },
     ];
     for (const event of events) {
-      const expected = inOneGo(state, 1);
-      const walk = beginWalk(state, 1);
-      happen(walk, state, { event, time: state.time });
+      const expected = walkUninterrupted(state, 1);
+      const walk = startSnapshotWalk(state, 1);
+      applyDuringWalk(walk, state, { event, time: state.time });
       expect(Buffer.concat(rest(walk)).equals(expected), event.kind).toBe(true);
       checkInvariants(state);
     }
@@ -177,7 +177,7 @@ describe("a walk", () => {
       return { update, digest: () => hash.digest() };
     };
     expect(digest(cluster.state, 1, counted)).toBe(digest(cluster.state, 1));
-    expect(bytes).toBe(inOneGo(cluster.state, 1).length);
+    expect(bytes).toBe(walkUninterrupted(cluster.state, 1).length);
   });
 
   it("puts fewer tasks in a chunk when they are large", () => {
@@ -189,14 +189,14 @@ describe("a walk", () => {
       const [bytes, state] = [new Uint8Array(60_000).fill(i), "TASK_RUNNING" as const];
       cluster.task(id, `t${i}`).statuses = [encodedStatusOf(state, null, 1, bytes)];
     }
-    const longest = Math.max(...rest(beginWalk(cluster.state)).map(({ length }) => length));
+    const longest = Math.max(...rest(startSnapshotWalk(cluster.state)).map(({ length }) => length));
     expect(longest).toBeGreaterThan(60_000);
     expect(longest).toBeLessThan(400_000);
   });
 
   it("has no chunks after the last one", () => {
-    const walk = beginWalk(createClusterState());
-    expect(walk.over()).toBe(true);
+    const walk = startSnapshotWalk(createClusterState());
+    expect(walk.isDone()).toBe(true);
     expect(walk.next()).not.toBeNull();
     expect(walk.next()).toBeNull();
   });
@@ -207,7 +207,7 @@ describe("a snapshot's decoder", () => {
     fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 20 }), (all, length, units) => {
         const { state } = clusterAfter(all);
-        const bytes = inOneGo(state, units + 1);
+        const bytes = walkUninterrupted(state, units + 1);
         const decoder = createSnapshotDecoder();
         for (let at = 0; at < bytes.length; at += length) {
           decoder.push(bytes.subarray(at, at + length));

@@ -5,25 +5,28 @@ import { expect, it } from "vitest";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { fc } from "../../support/seeded.ts";
 import { Cluster } from "./cluster.ts";
-import { begin, steps, take } from "./random-commands.ts";
+import { populate, runStep, steps } from "./random-commands.ts";
 
 /** Display timestamps in statuses, tokens and inverse offer responses. */
-const FOR_PEOPLE: ReadonlySet<string> = new Set(["at", "createdAt", "timestamp", "unreachable_time"]);
+const DISPLAY_FIELDS: ReadonlySet<string> = new Set(["at", "createdAt", "timestamp", "unreachable_time"]);
 
-function lived(walk: readonly Parameters<typeof take>[1][], jumps: readonly number[]): readonly string[] {
+function runHistory(
+  walk: readonly Parameters<typeof runStep>[1][],
+  jumps: readonly number[],
+): readonly string[] {
   const cluster = new Cluster();
-  begin(cluster);
+  populate(cluster);
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   walk.forEach((step, i) => {
     cluster.wallAhead = jumps[i % jumps.length] ?? 0;
-    take(cluster, step);
+    runStep(cluster, step);
     cluster.do({ kind: "expire" });
   });
   return cluster.log.map(({ time, events }) => JSON.stringify([time, events], withoutWallTimes));
 }
 
 function withoutWallTimes(name: string, value: unknown): unknown {
-  if (FOR_PEOPLE.has(name)) return undefined;
+  if (DISPLAY_FIELDS.has(name)) return undefined;
   return typeof value === "bigint" ? String(value) : value;
 }
 
@@ -32,7 +35,7 @@ it("wall clocks that jump both ways move no deadline", () => {
   const jumps = fc.array(fc.integer({ min: -400 * day, max: 400 * day }), { minLength: 1, maxLength: 10 });
   fc.assert(
     fc.property(steps, jumps, (walk, some) => {
-      expect(lived(walk, some)).toEqual(lived(walk, [0]));
+      expect(runHistory(walk, some)).toEqual(runHistory(walk, [0]));
     }),
     { numRuns: 40 },
   );

@@ -7,7 +7,7 @@ import type { RoleWeight } from "../../../src/state/events.ts";
 import { RESCINDED_OFFERS_MAX, WEIGHTS_MAX } from "../../../src/state/limits.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
-import { Cluster, scalars, told } from "./cluster.ts";
+import { Cluster, frameworkEvents, scalars } from "./cluster.ts";
 
 function weight(role: string, weightMillis: number): RoleWeight {
   return { role: asId(role), weightMillis };
@@ -36,7 +36,9 @@ describe("UPDATE_WEIGHTS", () => {
     const cluster = withAgents(8, ["dev", "web"]);
     expect(offered(cluster)).toEqual({ dev: 4, web: 4 });
     const effects = set(cluster, weight("dev", 3_000));
-    expect(told(effects).map(({ kind }) => kind)).toEqual(Array.from({ length: 8 }, () => "rescind"));
+    expect(frameworkEvents(effects).map(({ kind }) => kind)).toEqual(
+      Array.from({ length: 8 }, () => "rescind"),
+    );
     expect(cluster.state.offers.size).toBe(0);
     expect(offered(cluster)).toEqual({ dev: 6, web: 2 });
   });
@@ -44,9 +46,9 @@ describe("UPDATE_WEIGHTS", () => {
   it("rescinds nothing if no framework is in the roles or their descendants", () => {
     const cluster = withAgents(2, ["dev/web"]);
     cluster.allocate();
-    expect(told(set(cluster, weight("ops", 2_000), weight("dev/mail", 2_000)))).toEqual([]);
-    expect(told(set(cluster, weight("dev/web/x", 2_000)))).toEqual([]);
-    expect(told(set(cluster, weight("dev", 2_000)))).toHaveLength(2);
+    expect(frameworkEvents(set(cluster, weight("ops", 2_000), weight("dev/mail", 2_000)))).toEqual([]);
+    expect(frameworkEvents(set(cluster, weight("dev/web/x", 2_000)))).toEqual([]);
+    expect(frameworkEvents(set(cluster, weight("dev", 2_000)))).toHaveLength(2);
   });
 
   it("leaves no filter behind", () => {
@@ -89,7 +91,7 @@ describe("UPDATE_WEIGHTS", () => {
     set(cluster, ...many);
     const { decision } = cluster.try({ kind: "update-weights", weights: [weight("one-more", 2_000)] });
     expect(decision).toMatchObject({ kind: "rejected", rejection: { code: "weights-refused" } });
-    expect(told(set(cluster, weight("r0", 1_000)))).toEqual([]);
+    expect(frameworkEvents(set(cluster, weight("r0", 1_000)))).toEqual([]);
   });
 
   it("rescinds the oldest offers when there are very many", () => {

@@ -1,8 +1,8 @@
 // How `tepui why` resolves its subject and explains quota effects.
 import { describe, expect, it } from "vitest";
 import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
-import { isTaskCalled } from "../../../src/contract/task-name.ts";
-import { whyText } from "../../../src/host/why-text.ts";
+import { taskNameMatcher } from "../../../src/contract/task-name.ts";
+import { formatWhyReport } from "../../../src/host/why-text.ts";
 import { asId, asMillis, type FrameworkId, type RoleName, type TaskId } from "../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
 import { findSubjects, why, whyJson } from "../../../src/state/why.ts";
@@ -10,7 +10,7 @@ import { Cluster, launchGroup, scalars, taskSpec } from "./cluster.ts";
 
 function textOf(cluster: Cluster, frameworkId: FrameworkId): string {
   const report = why(cluster.state, asMillis(cluster.now), { frameworkId }, scalars({ cpus: 2 }));
-  return report === null ? "" : whyText(JSON.parse(whyJson(report))).join("\n");
+  return report === null ? "" : formatWhyReport(JSON.parse(whyJson(report))).join("\n");
 }
 
 function withGuarantee(cpus: number) {
@@ -51,7 +51,7 @@ it("a task in a group needs room for the whole group", () => {
   cluster.acceptWith([cluster.offer()], [launchGroup(tasks)]);
   const report = why(cluster.state, asMillis(cluster.now), { frameworkId, taskId: asId<TaskId>("b") });
   expect(report?.wanted).toEqual(scalars({ cpus: 0.3, mem: 64 }));
-  const text = report === null ? [] : whyText(JSON.parse(whyJson(report)));
+  const text = report === null ? [] : formatWhyReport(JSON.parse(whyJson(report)));
   expect(text).toContain("  it belongs to a task group (a, b), which needs cpus:0.3; mem:64");
 });
 
@@ -77,9 +77,9 @@ describe("a search text", () => {
   it.each(["big", "größer", "x".repeat(300)])("a task is matched by name, encoded or not: %.10s", (name) => {
     const info = { name, task_id: { value: "t" }, agent_id: { value: "a" } };
     for (const wire of [info, encodedTaskInfo(info)]) {
-      expect(isTaskCalled(name)(wire)).toBe(true);
-      expect(isTaskCalled(name.slice(1))(wire)).toBe(false);
-      expect(isTaskCalled(`${name}x`)(wire)).toBe(false);
+      expect(taskNameMatcher(name)(wire)).toBe(true);
+      expect(taskNameMatcher(name.slice(1))(wire)).toBe(false);
+      expect(taskNameMatcher(`${name}x`)(wire)).toBe(false);
     }
   });
 });

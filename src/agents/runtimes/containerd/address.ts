@@ -5,7 +5,7 @@
 export const DEFAULT_CONTAINERD_ADDRESS = "/run/containerd/containerd.sock";
 
 /** containerd's default `config_path` for the hosts.toml files of registries. */
-export const DEFAULT_HOSTS_FOLDER = "/etc/containerd/certs.d";
+export const DEFAULT_HOSTS_DIR = "/etc/containerd/certs.d";
 
 /** CDI spec directories. Later ones take precedence. */
-export const DEFAULT_CDI_FOLDERS: readonly string[] = ["/etc/cdi", "/var/run/cdi"];
+export const DEFAULT_CDI_DIRS: readonly string[] = ["/etc/cdi", "/var/run/cdi"];

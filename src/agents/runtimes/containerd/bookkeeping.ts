@@ -6,7 +6,7 @@ import { mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 
-export type ContainerBook =
+export type LifecycleRecord =
   /** The container has not started, although containerd may already have resources for it. */
   | { readonly stage: "preparing" }
   /** The stage is unknown: the file is empty after a power loss, or because an agent of version 0.1.0 created it. */
@@ -21,30 +21,30 @@ export type ContainerBook =
       readonly isUnseen?: true;
     };
 
-export interface Bookkeeping {
+export interface RecordStore {
   /** Returns false if a record with this ID already exists. */
   create(id: ContainerId): Promise<boolean>;
-  write(id: ContainerId, book: ContainerBook): Promise<void>;
+  write(id: ContainerId, record: LifecycleRecord): Promise<void>;
   /** Updates the record only if it still exists, since the container may be removed concurrently. */
-  complete(id: ContainerId, book: ContainerBook): Promise<void>;
-  read(id: ContainerId): Promise<ContainerBook | undefined>;
+  complete(id: ContainerId, record: LifecycleRecord): Promise<void>;
+  read(id: ContainerId): Promise<LifecycleRecord | undefined>;
   remove(id: ContainerId): Promise<void>;
   list(): Promise<readonly ContainerId[]>;
 }
 
 const SUFFIX = ".json";
 /** Records are padded with spaces to this length. It is less than a disk sector, so writes are atomic. */
-const BOOK_BYTES = 128;
+const RECORD_BYTES = 128;
 
 /** @param directory absolute path; created if missing */
-export async function openBookkeeping(directory: string): Promise<Bookkeeping> {
+export async function openRecordStore(directory: string): Promise<RecordStore> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const pathOf = (id: ContainerId) => join(directory, `${id}${SUFFIX}`);
   return {
-    create: (id) => createBook(pathOf(id)),
-    write: (id, book) => writeBook(pathOf(id), constants.O_RDWR | constants.O_CREAT, book),
-    complete: (id, book) => writeBook(pathOf(id), constants.O_RDWR, book).catch(ignoreMissing),
-    read: (id) => readBook(pathOf(id)),
+    create: (id) => createRecord(pathOf(id)),
+    write: (id, record) => writeRecord(pathOf(id), constants.O_RDWR | constants.O_CREAT, record),
+    complete: (id, record) => writeRecord(pathOf(id), constants.O_RDWR, record).catch(ignoreMissing),
+    read: (id) => readRecord(pathOf(id)),
     remove: (id) => rm(pathOf(id), { force: true }),
     list: async () =>
       (await readdir(directory))
@@ -53,9 +53,9 @@ export async function openBookkeeping(directory: string): Promise<Bookkeeping> {
   };
 }
 
-async function createBook(path: string): Promise<boolean> {
+async function createRecord(path: string): Promise<boolean> {
   try {
-    await writeBook(path, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL, { stage: "preparing" });
+    await writeRecord(path, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL, { stage: "preparing" });
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
@@ -63,10 +63,10 @@ async function createBook(path: string): Promise<boolean> {
   }
 }
 
-async function writeBook(path: string, flags: number, book: ContainerBook): Promise<void> {
+async function writeRecord(path: string, flags: number, record: LifecycleRecord): Promise<void> {
   const file = await open(path, flags, 0o600);
   try {
-    await file.write(JSON.stringify(book).padEnd(BOOK_BYTES), 0);
+    await file.write(JSON.stringify(record).padEnd(RECORD_BYTES), 0);
   } finally {
     await file.close();
   }
@@ -76,11 +76,11 @@ function ignoreMissing(error: NodeJS.ErrnoException): void {
   if (error.code !== "ENOENT") throw error;
 }
 
-async function readBook(path: string): Promise<ContainerBook | undefined> {
+async function readRecord(path: string): Promise<LifecycleRecord | undefined> {
   try {
     // After a power loss, the file may be empty or contain zeros.
     const text = (await readFile(path, "utf8")).replaceAll("\0", "");
-    return text === "" ? { stage: "launching" } : (JSON.parse(text) as ContainerBook);
+    return text === "" ? { stage: "launching" } : (JSON.parse(text) as LifecycleRecord);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;

@@ -47,34 +47,34 @@ interface Edits {
   readonly own: ContainerEdits;
 }
 
-interface Known {
+interface CdiRegistry {
   /** By fully qualified name. */
   readonly devices: ReadonlyMap<string, Edits>;
   /** One message per invalid file. */
-  readonly faults: readonly string[];
+  readonly errors: readonly string[];
 }
 
-async function readCdi(folders: readonly string[]): Promise<Known> {
+async function readCdi(dirs: readonly string[]): Promise<CdiRegistry> {
   const devices = new Map<string, Edits>();
-  const faults: string[] = [];
-  for (const folder of folders) {
-    const names = (await readdir(folder).catch(() => [])).filter((name) => /\.(json|ya?ml)$/.test(name));
+  const errors: string[] = [];
+  for (const dir of dirs) {
+    const names = (await readdir(dir).catch(() => [])).filter((name) => /\.(json|ya?ml)$/.test(name));
     for (const name of names.sort()) {
       try {
-        const spec = specFile(parse(await readFile(join(folder, name), "utf8")));
+        const spec = validateSpecFile(parse(await readFile(join(dir, name), "utf8")));
         const shared = spec.containerEdits ?? {};
         for (const device of spec.devices) {
           devices.set(`${spec.kind}=${device.name}`, { shared, own: device.containerEdits });
         }
       } catch (error) {
-        faults.push(`${join(folder, name)}: ${(error as Error).message}`);
+        errors.push(`${join(dir, name)}: ${(error as Error).message}`);
       }
     }
   }
-  return { devices, faults };
+  return { devices, errors };
 }
 
-function specFile(document: unknown): SpecFile {
+function validateSpecFile(document: unknown): SpecFile {
   const { kind, devices } = (document ?? {}) as Partial<SpecFile>;
   if (typeof kind !== "string" || !Array.isArray(devices)) throw new Error('"kind" or "devices" is missing');
   return document as SpecFile;
@@ -83,9 +83,9 @@ function specFile(document: unknown): SpecFile {
 /** @throws RuntimeFailure if no CDI spec describes one of the devices */
 export async function editsFor(
   names: readonly string[],
-  folders: readonly string[],
+  dirs: readonly string[],
 ): Promise<readonly ContainerEdits[]> {
-  const { shared, own } = await partsOf(names, folders);
+  const { shared, own } = await editsByScope(names, dirs);
   return [...shared, ...own];
 }
 
@@ -93,17 +93,17 @@ export async function editsFor(
  * Returns the spec-level and the device-level edits separately.
  * @throws RuntimeFailure if no CDI spec describes one of the devices
  */
-export async function partsOf(
+export async function editsByScope(
   names: readonly string[],
-  folders: readonly string[],
+  dirs: readonly string[],
 ): Promise<{ readonly shared: readonly ContainerEdits[]; readonly own: readonly ContainerEdits[] }> {
   if (names.length === 0) return { shared: [], own: [] };
-  const { devices, faults } = await readCdi(folders);
+  const { devices, errors } = await readCdi(dirs);
   const parts = names.map((name) => {
     const found = devices.get(name);
     if (found !== undefined) return found;
-    const others = faults.length === 0 ? "" : `; invalid files: ${faults.join("; ")}`;
-    const text = `no CDI spec in ${folders.join(", ")} describes the device "${name}"${others}`;
+    const others = errors.length === 0 ? "" : `; invalid files: ${errors.join("; ")}`;
+    const text = `no CDI spec in ${dirs.join(", ")} describes the device "${name}"${others}`;
     throw new RuntimeFailure("launch-failed", text);
   });
   return {
@@ -116,14 +116,14 @@ export async function partsOf(
  * Returns one fully qualified name per GPU, skipping aliases and the "all" device, and a message for each invalid file.
  */
 export async function cdiGpus(
-  folders: readonly string[],
-): Promise<{ readonly gpus: readonly string[]; readonly faults: readonly string[] }> {
-  const { devices, faults } = await readCdi(folders);
+  dirs: readonly string[],
+): Promise<{ readonly gpus: readonly string[]; readonly errors: readonly string[] }> {
+  const { devices, errors } = await readCdi(dirs);
   const found = new Map<string, string>();
   for (const [name, { own }] of devices) {
     const [kind = "", device = ""] = name.split("=");
     const content = JSON.stringify(own);
     if (kind.endsWith("/gpu") && device !== "all" && !found.has(content)) found.set(content, name);
   }
-  return { gpus: [...found.values()], faults };
+  return { gpus: [...found.values()], errors };
 }

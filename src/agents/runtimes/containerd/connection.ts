@@ -72,13 +72,13 @@ export function connect(address: string, namespace: string): Connection {
     ready: () => waitUntilReady(client, address),
     call: (method, request, options = {}) =>
       new Promise((resolve, reject) => {
-        const { encode: out, decode: into } = codec(method);
+        const { encode: serialize, decode: deserialize } = codec(method);
         const metadata = metadataOf(namespace, options);
         const deadline = Date.now() + (options.timeoutMs ?? CALL_TIMEOUT_MS);
         client.makeUnaryRequest(
           method.path,
-          out,
-          into,
+          serialize,
+          deserialize,
           request,
           metadata,
           { deadline },
@@ -89,12 +89,23 @@ export function connect(address: string, namespace: string): Connection {
         );
       }),
     readStream: (method, request, options = {}) => {
-      const { encode: out, decode: into } = codec(method);
-      return client.makeServerStreamRequest(method.path, out, into, request, metadataOf(namespace, options));
+      const { encode: serialize, decode: deserialize } = codec(method);
+      return client.makeServerStreamRequest(
+        method.path,
+        serialize,
+        deserialize,
+        request,
+        metadataOf(namespace, options),
+      );
     },
     duplexStream: (method, options = {}) => {
-      const { encode: out, decode: into } = codec(method);
-      return client.makeBidiStreamRequest(method.path, out, into, metadataOf(namespace, options));
+      const { encode: serialize, decode: deserialize } = codec(method);
+      return client.makeBidiStreamRequest(
+        method.path,
+        serialize,
+        deserialize,
+        metadataOf(namespace, options),
+      );
     },
     encode,
     decode,
@@ -110,7 +121,7 @@ export function isNotFound(error: unknown): boolean {
   return isStatus(error, status.NOT_FOUND);
 }
 
-export function isAlreadyThere(error: unknown): boolean {
+export function isAlreadyExists(error: unknown): boolean {
   return isStatus(error, status.ALREADY_EXISTS);
 }
 
@@ -124,11 +135,11 @@ export async function ignoreNotFound(call: Promise<unknown>): Promise<void> {
 }
 
 /** Treats ALREADY_EXISTS as success. */
-export async function ignoreAlreadyThere(call: Promise<unknown>): Promise<void> {
+export async function ignoreAlreadyExists(call: Promise<unknown>): Promise<void> {
   try {
     await call;
   } catch (error) {
-    if (!isAlreadyThere(error)) throw error;
+    if (!isAlreadyExists(error)) throw error;
   }
 }
 

@@ -4,17 +4,17 @@ import { open, readFile } from "node:fs/promises";
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
 import { withAllCapabilities } from "../../wishes/capabilities.ts";
 import type { Account } from "../accounts.ts";
-import { DEFAULT_CDI_FOLDERS } from "./address.ts";
-import { type CdiMount, partsOf } from "./cdi.ts";
-import { withFirstProcess } from "./first-process.ts";
+import { DEFAULT_CDI_DIRS } from "./address.ts";
+import { type CdiMount, editsByScope } from "./cdi.ts";
+import { withInitProcess } from "./first-process.ts";
 import { hiddenGpus, withoutMknod } from "./gpus.ts";
 import { resolveUser } from "./image-accounts.ts";
 import { argvOf } from "./image-command.ts";
 import type { ReadyImage } from "./images/image-store.ts";
-import { devicesOf, filterFor } from "./isolation.ts";
+import { devicesOf, seccompFilterFor } from "./isolation.ts";
 import type { Mount } from "./methods.ts";
 import { type OciMount, prepareMounts } from "./mounts.ts";
-import { nameFiles } from "./name-files.ts";
+import { etcFileMounts } from "./name-files.ts";
 import { mergeEnvironment, type OciOptions } from "./oci-spec.ts";
 import { podIpc } from "./pod-ipc.ts";
 import { cgroupPathOf, type Session } from "./session.ts";
@@ -32,18 +32,18 @@ export async function containerOptions(
   hostFiles: readonly string[],
 ): Promise<OciOptions> {
   const { sandbox, sandboxMount } = spec;
-  const wished = withAllCapabilities(spec.linux ?? {}, await readFile("/proc/self/status", "latin1"));
-  const linux = spec.gpus?.possible === undefined ? wished : withoutMknod(wished);
+  const requested = withAllCapabilities(spec.linux ?? {}, await readFile("/proc/self/status", "latin1"));
+  const linux = spec.gpus?.possible === undefined ? requested : withoutMknod(requested);
   const command = argvOf(spec, image);
-  await ownSandbox(sandbox, account);
+  await chownSandbox(sandbox, account);
   const cdiNames = [...(linux.cdiDevices ?? []), ...(spec.gpus?.devices ?? [])];
-  const cdiFolders = session.isolation.cdiFolders ?? DEFAULT_CDI_FOLDERS;
+  const cdiDirs = session.isolation.cdiDirs ?? DEFAULT_CDI_DIRS;
   // Apply the spec-level edits (drivers, libraries) of GPUs that may be added later, too.
-  const { shared } = await partsOf([...cdiNames, ...(spec.gpus?.possible ?? [])], cdiFolders);
-  const { own } = await partsOf(cdiNames, cdiFolders);
+  const { shared } = await editsByScope([...cdiNames, ...(spec.gpus?.possible ?? [])], cdiDirs);
+  const { own } = await editsByScope(cdiNames, cdiDirs);
   const edits = [...shared, ...own];
   const { argv, mounts } =
-    linux.hasInit === true ? await withFirstProcess(command) : { argv: command, mounts: [] };
+    linux.hasInit === true ? await withInitProcess(command) : { argv: command, mounts: [] };
   return {
     argv,
     env: [
@@ -61,15 +61,15 @@ export async function containerOptions(
     mounts: [
       ...mounts,
       ...edits.flatMap((each) => (each.mounts ?? []).map(mountOfCdi)),
-      ...(await nameFiles(session, spec)),
+      ...(await etcFileMounts(session, spec)),
       ...(await prepareMounts(session, spec, account)),
     ],
     linux,
     ipc: linux.podIpc === undefined ? undefined : await podIpc(session, linux.podIpc),
     devices: await devicesOf(session.isolation, linux, edits),
-    hiddenDevices: await hiddenGpus(spec, cdiFolders),
+    hiddenDevices: await hiddenGpus(spec, cdiDirs),
     hooks: edits.flatMap(({ hooks = [] }) => hooks),
-    seccomp: await filterFor(session.isolation, linux),
+    seccomp: await seccompFilterFor(session.isolation, linux),
     hostFiles,
     resolvConf: spec.resolvConf,
     network: spec.joined,
@@ -83,13 +83,13 @@ export async function containerOptions(
 }
 
 /** The agent made a host user the sandbox's owner, but the user may have a different UID in the image. */
-async function ownSandbox(sandbox: string, { uid, gid }: Account): Promise<void> {
+async function chownSandbox(sandbox: string, { uid, gid }: Account): Promise<void> {
   if (uid === 0) return;
-  const folder = await open(sandbox, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  const dir = await open(sandbox, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
   try {
-    await folder.chown(uid, gid);
+    await dir.chown(uid, gid);
   } finally {
-    await folder.close();
+    await dir.close();
   }
 }
 

@@ -5,11 +5,11 @@ import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { ContainerSpec } from "../../runtime.ts";
 import { quote } from "../process/shim-script.ts";
-import { makeTerminalFiles, type TerminalFiles } from "../terminals.ts";
-import { outputAddress } from "./output-script.ts";
+import { createTerminalFiles, type TerminalFiles } from "../terminals.ts";
+import { logUri } from "./output-script.ts";
 import type { Session } from "./session.ts";
 
-export interface ContainerStreamPlaces {
+export interface ContainerStdio {
   readonly stdin: string;
   readonly stdout: string;
   readonly stderr: string;
@@ -17,34 +17,34 @@ export interface ContainerStreamPlaces {
 }
 
 /** The directory for a container's terminal files. */
-export function terminalFolder({ directory }: Pick<Session, "directory">, id: ContainerId): string {
+export function terminalDir({ directory }: Pick<Session, "directory">, id: ContainerId): string {
   return join(directory, "terminals", id);
 }
 
-export async function placesOf(session: Session, spec: ContainerSpec): Promise<ContainerStreamPlaces> {
+export async function prepareStdio(session: Session, spec: ContainerSpec): Promise<ContainerStdio> {
   if (spec.terminal === undefined) {
-    const output = outputAddress(session.outputScript, spec.sandbox);
+    const output = logUri(session.outputScript, spec.sandbox);
     return { stdin: "", stdout: output, stderr: output, terminal: false };
   }
-  const folder = terminalFolder(session, spec.id);
-  const files = await makeTerminalFiles(folder);
-  const script = join(folder, "output.sh");
+  const dir = terminalDir(session, spec.id);
+  const files = await createTerminalFiles(dir);
+  const script = join(dir, "output.sh");
   await writeFile(script, terminalScript(session.outputScript, files), { mode: 0o600 });
   return {
     stdin: files.keyboard,
-    stdout: outputAddress(script, spec.sandbox),
+    stdout: logUri(script, spec.sandbox),
     stderr: "",
     terminal: true,
   };
 }
 
 /** A terminal has a single output stream. The stderr descriptor is redirected, because it would never reach EOF. */
-function terminalScript(outputScript: string, { keyboard, shown }: TerminalFiles): string {
+function terminalScript(outputScript: string, { keyboard, flushed }: TerminalFiles): string {
   return [
     "trap '' HUP PIPE TERM",
     `exec 8<>${quote(keyboard)}`,
     `/bin/sh ${quote(outputScript)} "$1" 4</dev/null`,
-    `: 2>/dev/null >${quote(shown)}`,
+    `: 2>/dev/null >${quote(flushed)}`,
     "",
   ].join("\n");
 }

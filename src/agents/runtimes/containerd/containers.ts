@@ -4,17 +4,17 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
-import { type Aside, type ContainerSpec, RuntimeFailure, type TerminalSize } from "../../runtime.ts";
-import { cgroupMembers, outOfMemoryKills, removeCgroups } from "../cgroups.ts";
+import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
+import { cgroupPids, outOfMemoryKills, removeCgroups } from "../cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
 import { removeTerminalFiles } from "../terminals.ts";
 import { prepareVolumes } from "../volumes.ts";
-import { commandFailure } from "./command-failure.ts";
+import { toExecFailure } from "./command-failure.ts";
 import { ignoreNotFound, isNotFound, isStatus } from "./connection.ts";
 import { containerOptions } from "./container-options.ts";
-import { placesOf, terminalFolder } from "./container-streams.ts";
+import { prepareStdio, terminalDir } from "./container-streams.ts";
 import { prepareOutput, resolveUser } from "./image-accounts.ts";
 import type { ReadyImage } from "./images/image-store.ts";
 import {
@@ -48,7 +48,11 @@ const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
  * Creates and starts the container.
  * @returns its PID on the host
  */
-export async function startContainer(session: Session, spec: ContainerSpec, aside: Aside): Promise<number> {
+export async function startContainer(
+  session: Session,
+  spec: ContainerSpec,
+  aside: WithoutSlot,
+): Promise<number> {
   if (spec.image === undefined) {
     throw new RuntimeFailure("launch-failed", "the containerd runtime requires a task to have an image");
   }
@@ -63,17 +67,21 @@ export async function startContainer(session: Session, spec: ContainerSpec, asid
     spec.imageLogins,
   );
   const mounts = await prepareRoot(session, spec.id, image);
-  await createRecord(session, spec, image, mounts);
+  await createContainerObject(session, spec, image, mounts);
   try {
-    const request = { containerId: spec.id, rootfs: mounts, ...(await placesOf(session, spec)) };
+    const request = { containerId: spec.id, rootfs: mounts, ...(await prepareStdio(session, spec)) };
     const { pid } = await session.connection.call(createTask, request);
     if (spec.terminal !== undefined) await resizeTerminalOf(session, spec.id, spec.terminal);
     await checkSandboxMounts(spec, pid);
-    await session.books.write(spec.id, { stage: "running", pid, ...(group === undefined ? {} : { group }) });
+    await session.records.write(spec.id, {
+      stage: "running",
+      pid,
+      ...(group === undefined ? {} : { group }),
+    });
     await session.connection.call(startTask, { containerId: spec.id });
     return pid;
   } catch (error) {
-    throw commandFailure(error) ?? error;
+    throw toExecFailure(error) ?? error;
   }
 }
 
@@ -92,7 +100,7 @@ async function prepareRoot(session: Session, id: string, image: ReadyImage): Pro
   return (await session.connection.call(prepareSnapshot, request)).mounts;
 }
 
-async function createRecord(
+async function createContainerObject(
   session: Session,
   spec: ContainerSpec,
   image: ReadyImage,
@@ -130,7 +138,7 @@ export async function findTask(session: Session, id: string): Promise<TaskProces
  * Lists the namespace's tasks. Returns an empty map if they exceed the message size limit; callers then get each task
  * separately.
  */
-export async function listedTasks(session: Session): Promise<ReadonlyMap<string, TaskProcess>> {
+export async function listTasksById(session: Session): Promise<ReadonlyMap<string, TaskProcess>> {
   try {
     const { tasks } = await session.connection.call(listTasks, {});
     return new Map(tasks.map((task) => [task.id, task]));
@@ -152,7 +160,7 @@ export async function signalContainer(
 ): Promise<void> {
   const { memory } = session.cgroups;
   if (memory !== undefined) {
-    const members = await cgroupMembers([join(memory.mount, cgroupPathOf(session, id))]);
+    const members = await cgroupPids([join(memory.mount, cgroupPathOf(session, id))]);
     if (members.length > 0) return sendSignal(members, signal);
   }
   const request = { containerId: id, signal: SIGNAL_NUMBERS[signal], all: true };
@@ -168,19 +176,19 @@ export async function ranOutOfMemory(session: Session, id: string): Promise<bool
 }
 
 /** Deletes a stopped task. Resolves when all its output has been written. */
-export async function deleteEndedTask(session: Session, id: string): Promise<void> {
+export async function deleteStoppedTask(session: Session, id: string): Promise<void> {
   await ignoreNotFound(session.connection.call(deleteTask, { containerId: id }));
 }
 
 /** Kills the container if it is running, and removes its task, container object, snapshot and cgroup. */
 export async function removeContainer(session: Session, id: ContainerId, clock: Clock): Promise<void> {
   const { connection, snapshotter, cgroups } = session;
-  await endTask(session, id, clock);
+  await killAndDeleteTask(session, id, clock);
   await ignoreNotFound(connection.call(deleteContainer, { id }));
   await ignoreNotFound(connection.call(removeSnapshot, { snapshotter, key: id }));
   await removeMounts(session, id);
   await removePodIpc(session, id);
-  await removeTerminalFiles(terminalFolder(session, id));
+  await removeTerminalFiles(terminalDir(session, id));
   const { memory } = cgroups;
   const path = cgroupPathOf(session, id);
   if (memory !== undefined) await removeCgroups([join(memory.mount, path)]).catch(() => undefined);
@@ -191,23 +199,23 @@ export async function removeContainer(session: Session, id: ContainerId, clock: 
  * Retries until the task has stopped. Before that, containerd rejects the deletion with FAILED_PRECONDITION, or the
  * shim with UNKNOWN.
  */
-async function endTask(session: Session, id: string, clock: Clock): Promise<void> {
-  const notYet = (error: unknown): void => {
+async function killAndDeleteTask(session: Session, id: string, clock: Clock): Promise<void> {
+  const ignoreNotStopped = (error: unknown): void => {
     if (!isStatus(error, status.FAILED_PRECONDITION, status.UNKNOWN)) throw error;
   };
   for (let round = 0; round < SETTLE_ROUNDS; round++) {
-    await signalContainer(session, id, "SIGKILL").catch(notYet);
+    await signalContainer(session, id, "SIGKILL").catch(ignoreNotStopped);
     try {
-      return await deleteEndedTask(session, id);
+      return await deleteStoppedTask(session, id);
     } catch (error) {
-      notYet(error);
+      ignoreNotStopped(error);
     }
     await pause(clock, SETTLE_POLL_MS);
   }
 }
 
 /** Lists the IDs of this agent's containers. Uses the streaming call to avoid the message size limit. */
-export async function listOwn(session: Session): Promise<readonly string[]> {
+export async function listAgentContainers(session: Session): Promise<readonly string[]> {
   const filters = [`labels."${AGENT_LABEL}"==${session.agentKey}`];
   const ids: string[] = [];
   for await (const message of session.connection.readStream(streamContainers, { filters })) {

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, open, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
-import type { Clock, Tracer } from "../../../kernel/ports.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { DAEMON_POLL_MS, DAEMON_START_TIMEOUT_MS, DAEMON_STOP_TIMEOUT_MS } from "../limits.ts";
 import { pause } from "../pause.ts";
@@ -28,7 +28,7 @@ export interface ContainerdDaemon {
 export interface DaemonOptions {
   /** Absolute path, short enough for a Unix socket inside it (about 90 characters). */
   readonly directory: string;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly clock: Clock;
 }
 
@@ -38,28 +38,28 @@ export interface DaemonOptions {
  */
 export async function startContainerd({
   directory,
-  tracer,
+  logger,
   clock,
 }: DaemonOptions): Promise<ContainerdDaemon> {
-  const folder = resolve(directory);
-  const address = join(folder, "containerd.sock");
-  const running = (await findRunning(folder)) ?? (await launchDaemon(folder, address));
+  const dir = resolve(directory);
+  const address = join(dir, "containerd.sock");
+  const running = (await findRunning(dir)) ?? (await launchDaemon(dir, address));
   try {
-    await answering(running, address, clock);
+    await waitUntilReady(running, address, clock);
   } catch (error) {
-    await end(running, "SIGKILL", clock);
+    await stopDaemon(running, "SIGKILL", clock);
     throw error;
   }
-  tracer.info("runtime.containerd-started", { address, pid: running.pid });
+  logger.info("runtime.containerd-started", { address, pid: running.pid });
   return {
     address,
     pid: running.pid,
-    stop: () => end(running, "SIGTERM", clock),
-    kill: () => end(running, "SIGKILL", clock),
+    stop: () => stopDaemon(running, "SIGTERM", clock),
+    kill: () => stopDaemon(running, "SIGKILL", clock),
   };
 }
 
-async function launchDaemon(folder: string, address: string): Promise<ProcessIdentity> {
+async function launchDaemon(dir: string, address: string): Promise<ProcessIdentity> {
   const program = await findProgram("containerd", process.env.PATH, "/", undefined);
   if (program === undefined) {
     throw new RuntimeFailure(
@@ -67,30 +67,30 @@ async function launchDaemon(folder: string, address: string): Promise<ProcessIde
       "containerd is not installed: apt-get install --no-remove containerd",
     );
   }
-  await mkdir(folder, { recursive: true, mode: 0o711 });
-  await writeFile(join(folder, "containerd.toml"), configuration(folder, address));
-  const child = await spawnDaemon(program, folder);
+  await mkdir(dir, { recursive: true, mode: 0o711 });
+  await writeFile(join(dir, "containerd.toml"), configuration(dir, address));
+  const child = await spawnDaemon(program, dir);
   const stat = await readStat(child.pid ?? 0);
   if (stat === undefined)
     throw unavailable(address, "it exited during startup, see containerd.log next to the socket");
   const identity = { pid: stat.pid, startTicks: stat.startTicks };
-  await writeFile(join(folder, PID_FILE), JSON.stringify(identity));
+  await writeFile(join(dir, PID_FILE), JSON.stringify(identity));
   return identity;
 }
 
-async function findRunning(folder: string): Promise<ProcessIdentity | undefined> {
-  const text = await readFile(join(folder, PID_FILE), "utf8").catch(() => undefined);
+async function findRunning(dir: string): Promise<ProcessIdentity | undefined> {
+  const text = await readFile(join(dir, PID_FILE), "utf8").catch(() => undefined);
   if (text === undefined) return undefined;
   const identity = JSON.parse(text) as ProcessIdentity;
   return (await isAlive(identity)) ? identity : undefined;
 }
 
-function configuration(folder: string, address: string): string {
+function configuration(dir: string, address: string): string {
   const text = (value: string) => JSON.stringify(value);
   return [
     "version = 2",
-    `root = ${text(join(folder, "root"))}`,
-    `state = ${text(join(folder, "state"))}`,
+    `root = ${text(join(dir, "root"))}`,
+    `state = ${text(join(dir, "state"))}`,
     // The opt plugin would create /opt/containerd on the host.
     'disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]',
     "[grpc]",
@@ -99,10 +99,10 @@ function configuration(folder: string, address: string): string {
   ].join("\n");
 }
 
-async function spawnDaemon(program: string, folder: string): Promise<ChildProcess> {
-  const log = await open(join(folder, "containerd.log"), "a");
+async function spawnDaemon(program: string, dir: string): Promise<ChildProcess> {
+  const log = await open(join(dir, "containerd.log"), "a");
   try {
-    const child = spawn(program, ["--config", join(folder, "containerd.toml")], {
+    const child = spawn(program, ["--config", join(dir, "containerd.toml")], {
       detached: true,
       stdio: ["ignore", log.fd, log.fd],
     });
@@ -115,7 +115,7 @@ async function spawnDaemon(program: string, folder: string): Promise<ChildProces
   }
 }
 
-async function answering(daemon: ProcessIdentity, address: string, clock: Clock): Promise<void> {
+async function waitUntilReady(daemon: ProcessIdentity, address: string, clock: Clock): Promise<void> {
   const connection = connect(address, "default");
   let waiting = true;
   const died = async () => {
@@ -124,15 +124,15 @@ async function answering(daemon: ProcessIdentity, address: string, clock: Clock)
       throw unavailable(address, "it exited during startup, see containerd.log next to the socket");
   };
   try {
-    const answer = connection.call(getVersion, {}, { timeoutMs: DAEMON_START_TIMEOUT_MS });
-    await Promise.race([answer, died()]);
+    const response = connection.call(getVersion, {}, { timeoutMs: DAEMON_START_TIMEOUT_MS });
+    await Promise.race([response, died()]);
   } finally {
     waiting = false;
     connection.close();
   }
 }
 
-async function end(daemon: ProcessIdentity, signal: NodeJS.Signals, clock: Clock): Promise<void> {
+async function stopDaemon(daemon: ProcessIdentity, signal: NodeJS.Signals, clock: Clock): Promise<void> {
   const rounds = DAEMON_STOP_TIMEOUT_MS / DAEMON_POLL_MS;
   for (let round = 0; await isAlive(daemon); round++) {
     if (round === 0) process.kill(daemon.pid, signal);

@@ -3,7 +3,7 @@ import type { BigIntStats } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { RuntimeFailure } from "../../runtime.ts";
-import type { DeviceWish } from "../../wishes/types.ts";
+import type { DeviceMapping } from "../../wishes/types.ts";
 
 export interface OciDevice {
   /** The path in the container. */
@@ -22,7 +22,7 @@ export interface OciDevice {
  * Returns the device at `source`, or all devices under it if it is a directory.
  * @throws RuntimeFailure if it is missing or not a device
  */
-export async function devicesAt({ source, target, access }: DeviceWish): Promise<readonly OciDevice[]> {
+export async function devicesAt({ source, target, access }: DeviceMapping): Promise<readonly OciDevice[]> {
   const found = await stat(source, { bigint: true }).catch(() => undefined);
   if (found === undefined) {
     throw new RuntimeFailure("launch-failed", `the device ${source} does not exist on this agent`);
@@ -34,14 +34,14 @@ export async function devicesAt({ source, target, access }: DeviceWish): Promise
 }
 
 /** Directories in /dev that are private to each container. */
-const OWN_FOLDERS: ReadonlySet<string> = new Set(["/dev/pts", "/dev/shm", "/dev/mqueue", "/dev/fd"]);
+const PRIVATE_DIRS: ReadonlySet<string> = new Set(["/dev/pts", "/dev/shm", "/dev/mqueue", "/dev/fd"]);
 
-async function devicesBelow(folder: string, target: string, access: string): Promise<readonly OciDevice[]> {
-  const names = await readdir(folder).catch(() => []);
+async function devicesBelow(dir: string, target: string, access: string): Promise<readonly OciDevice[]> {
+  const names = await readdir(dir).catch(() => []);
   const found = await Promise.all(
     names.map(async (name) => {
-      const path = join(folder, name);
-      const stats = OWN_FOLDERS.has(path)
+      const path = join(dir, name);
+      const stats = PRIVATE_DIRS.has(path)
         ? undefined
         : await stat(path, { bigint: true }).catch(() => undefined);
       if (stats?.isDirectory()) return await devicesBelow(path, join(target, name), access);

@@ -14,7 +14,7 @@ const SCRIPT = 'read -r _ && exit; exec "$@"';
 /** The file in the state directory that identifies the agent process currently watching for exits. */
 export const AGENT_FILE = "agent";
 
-export interface ExitKeeper {
+export interface ExitRecorder {
   /**
    * Call when the agent stops watching for exits.
    * @param isNeeded whether any container is still running
@@ -26,25 +26,25 @@ export interface ExitKeeper {
  * Call once the agent is watching for exits. Any previous recorder then exits.
  * @param directory absolute path of the state directory
  */
-export async function startExitKeeper(directory: string): Promise<ExitKeeper> {
+export async function startExitRecorder(directory: string): Promise<ExitRecorder> {
   const path = join(directory, AGENT_FILE);
   const stat = await readStat(process.pid);
   const agent: ProcessIdentity = { pid: process.pid, startTicks: stat?.startTicks ?? "" };
   await writeFile(`${path}.tmp`, JSON.stringify(agent), { mode: 0o600 });
   await rename(`${path}.tmp`, path);
-  const words = [process.execPath, fileURLToPath(PROGRAM), directory];
-  const keeper = spawn("/bin/sh", ["-c", SCRIPT, "tepui-exits", ...words], {
+  const argv = [process.execPath, fileURLToPath(PROGRAM), directory];
+  const recorder = spawn("/bin/sh", ["-c", SCRIPT, "tepui-exits", ...argv], {
     cwd: "/",
     detached: true,
     stdio: ["pipe", "ignore", "ignore"],
   });
-  keeper.on("error", () => undefined);
-  keeper.stdin.on("error", () => undefined);
-  keeper.unref();
+  recorder.on("error", () => undefined);
+  recorder.stdin.on("error", () => undefined);
+  recorder.unref();
   return {
     async takeOver(isNeeded) {
       await rm(path, { force: true });
-      keeper.stdin.end(isNeeded ? "" : "\n");
+      recorder.stdin.end(isNeeded ? "" : "\n");
     },
   };
 }

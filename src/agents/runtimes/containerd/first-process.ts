@@ -13,20 +13,20 @@ const PROGRAMS = [
   "/usr/libexec/podman/catatonit",
 ];
 
-const PLACE = "/sbin/docker-init";
+const INIT_PATH = "/sbin/docker-init";
 
 /** @throws RuntimeFailure if the host has no init binary */
-export async function withFirstProcess(
+export async function withInitProcess(
   argv: readonly string[],
 ): Promise<{ readonly argv: readonly string[]; readonly mounts: readonly OciMount[] }> {
   for (const source of PROGRAMS) {
-    const isThere = await access(source).then(
+    const exists = await access(source).then(
       () => true,
       () => false,
     );
-    if (!isThere) continue;
-    const mount = { destination: PLACE, type: "bind", source, options: ["rbind", "ro"] };
-    return { argv: [PLACE, "--", ...argv], mounts: [mount] };
+    if (!exists) continue;
+    const mount = { destination: INIT_PATH, type: "bind", source, options: ["rbind", "ro"] };
+    return { argv: [INIT_PATH, "--", ...argv], mounts: [mount] };
   }
   const text = 'the "init" option requires an init binary on the agent: apt-get install tini';
   throw new RuntimeFailure("launch-failed", text);

@@ -7,12 +7,12 @@ import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
 import { capabilitiesOf } from "../../wishes/capabilities.ts";
-import type { LinuxWishes } from "../../wishes/types.ts";
-import { checkGpus } from "../check-spec.ts";
+import type { LinuxOptions } from "../../wishes/types.ts";
+import { assertEnoughGpus } from "../check-spec.ts";
 import { openBelow } from "../volumes.ts";
-import { type ContainerEdits, editsFor, partsOf } from "./cdi.ts";
+import { type ContainerEdits, editsByScope, editsFor } from "./cdi.ts";
 import { devicesAt, type OciDevice } from "./devices.ts";
-import { deviceWishes } from "./isolation.ts";
+import { deviceRequests } from "./isolation.ts";
 
 const run = promisify(execFile);
 const MKNOD = "CAP_MKNOD";
@@ -23,15 +23,15 @@ const MKNOD = "CAP_MKNOD";
  */
 export async function hiddenGpus(
   { gpus }: ContainerSpec,
-  folders: readonly string[],
+  dirs: readonly string[],
 ): Promise<readonly OciDevice[]> {
   if (gpus?.possible === undefined) return [];
-  const { own } = await partsOf(gpus.possible, folders);
-  const seen = await pathsOf(gpus.devices, folders);
-  return (await nodesOf(own)).filter(({ path }) => !seen.has(path));
+  const { own } = await editsByScope(gpus.possible, dirs);
+  const visible = await pathsOf(gpus.devices, dirs);
+  return (await nodesOf(own)).filter(({ path }) => !visible.has(path));
 }
 
-export function withoutMknod(linux: LinuxWishes): LinuxWishes {
+export function withoutMknod(linux: LinuxOptions): LinuxOptions {
   if (linux.privileged === true) return linux;
   const without = (names: readonly string[]) => names.filter((name) => name !== MKNOD);
   const { effective } = linux.capabilities ?? {};
@@ -43,7 +43,11 @@ export function withoutMknod(linux: LinuxWishes): LinuxWishes {
 }
 
 /** @param pid the PID of the container's init process */
-export async function showGpus(spec: ContainerSpec, pid: number, folders: readonly string[]): Promise<void> {
+export async function updateGpuNodes(
+  spec: ContainerSpec,
+  pid: number,
+  dirs: readonly string[],
+): Promise<void> {
   const { gpus } = spec;
   if (gpus?.possible === undefined) {
     throw new RuntimeFailure(
@@ -51,34 +55,34 @@ export async function showGpus(spec: ContainerSpec, pid: number, folders: readon
       "cannot add GPUs to an executor that was started without support for them",
     );
   }
-  checkGpus(spec);
-  const seen = await pathsOf(gpus.devices, folders);
-  const { own } = await partsOf(gpus.possible, folders);
-  for (const device of await nodesOf(own)) await show(pid, device, seen.has(device.path));
+  assertEnoughGpus(spec);
+  const visible = await pathsOf(gpus.devices, dirs);
+  const { own } = await editsByScope(gpus.possible, dirs);
+  for (const device of await nodesOf(own)) await setDeviceNode(pid, device, visible.has(device.path));
 }
 
-async function pathsOf(names: readonly string[], folders: readonly string[]): Promise<ReadonlySet<string>> {
-  return new Set((await nodesOf(await editsFor(names, folders))).map(({ path }) => path));
+async function pathsOf(names: readonly string[], dirs: readonly string[]): Promise<ReadonlySet<string>> {
+  return new Set((await nodesOf(await editsFor(names, dirs))).map(({ path }) => path));
 }
 
 async function nodesOf(edits: readonly ContainerEdits[]): Promise<readonly OciDevice[]> {
-  return (await Promise.all(deviceWishes(edits).map(devicesAt))).flat();
+  return (await Promise.all(deviceRequests(edits).map(devicesAt))).flat();
 }
 
 /** Does not follow symlinks, which the container could have created. */
-async function show(pid: number, device: OciDevice, isSeen: boolean): Promise<void> {
+async function setDeviceNode(pid: number, device: OciDevice, isVisible: boolean): Promise<void> {
   const { path, type, major, minor, fileMode, uid, gid } = device;
   const parts = dirname(path).split("/").filter(Boolean);
-  const folder = await openBelow(`/proc/${pid}/root`, parts, undefined);
+  const dir = await openBelow(`/proc/${pid}/root`, parts, undefined);
   try {
-    const place = `/proc/${process.pid}/fd/${folder.fd}`;
-    const file = `${place}/${basename(path)}`;
-    const isThere = (await readdir(place)).includes(basename(path));
-    if (isThere && !isSeen) await unlink(file);
-    if (isThere || !isSeen) return;
+    const dirPath = `/proc/${process.pid}/fd/${dir.fd}`;
+    const file = `${dirPath}/${basename(path)}`;
+    const exists = (await readdir(dirPath)).includes(basename(path));
+    if (exists && !isVisible) await unlink(file);
+    if (exists || !isVisible) return;
     await run("mknod", ["-m", fileMode.toString(8), file, type, `${major}`, `${minor}`]);
     await chown(file, uid, gid);
   } finally {
-    await folder.close();
+    await dir.close();
   }
 }

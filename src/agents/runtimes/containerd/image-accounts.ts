@@ -14,7 +14,10 @@ import type { Mount } from "./methods.ts";
 export async function resolveUser(user: string, image: string, mounts: readonly Mount[]): Promise<Account> {
   if (user === "" || user === "root") return { uid: 0, gid: 0, groups: [0] };
   const layers = layersOf(mounts);
-  const [passwd, group] = await Promise.all([readTop(layers, "etc/passwd"), readTop(layers, "etc/group")]);
+  const [passwd, group] = await Promise.all([
+    readFromTopLayer(layers, "etc/passwd"),
+    readFromTopLayer(layers, "etc/group"),
+  ]);
   const account = findAccount(user, passwd, group);
   if (account !== undefined) return account;
   const reason = `the image ${image} has no user "${user}" in /etc/passwd`;
@@ -33,7 +36,7 @@ export function layersOf(mounts: readonly Mount[]): readonly string[] {
 }
 
 /** Reads the file from the topmost layer that has it. A whiteout means that it was deleted. */
-async function readTop(layers: readonly string[], path: string): Promise<string> {
+async function readFromTopLayer(layers: readonly string[], path: string): Promise<string> {
   for (const layer of layers) {
     const found = await lstat(join(layer, path)).catch(() => undefined);
     if (found === undefined) continue;

@@ -6,15 +6,16 @@ import type { ReadyImage } from "./images/image-store.ts";
 export function argvOf({ argv, imageCommand }: ContainerSpec, image: ReadyImage): readonly string[] {
   if (imageCommand === undefined) return argv;
   const { entrypoint, command } = image.settings;
-  const words = argv.length === 0 ? [...entrypoint, ...command] : [...startOf(image, imageCommand), ...argv];
-  if ((words[0] ?? "") !== "") return words;
+  const combined =
+    argv.length === 0 ? [...entrypoint, ...command] : [...commandPrefix(image, imageCommand), ...argv];
+  if ((combined[0] ?? "") !== "") return combined;
   throw new RuntimeFailure(
     "command-not-found",
     `neither the task nor the image ${image.name} specifies a command`,
   );
 }
 
-function startOf({ settings }: ReadyImage, imageCommand: "entrypoint" | "program"): readonly string[] {
+function commandPrefix({ settings }: ReadyImage, imageCommand: "entrypoint" | "program"): readonly string[] {
   if (settings.entrypoint.length > 0 || imageCommand === "entrypoint") return settings.entrypoint;
   return settings.command.slice(0, 1);
 }

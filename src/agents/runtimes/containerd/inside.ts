@@ -3,7 +3,7 @@
 import { mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import type { Clock, Tracer } from "../../../kernel/ports.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
 import {
   type ContainerExit,
   type ContainerSpec,
@@ -11,10 +11,10 @@ import {
   type ContainerStreams,
   RuntimeFailure,
 } from "../../runtime.ts";
-import { KeptStreams } from "../kept-streams.ts";
-import { makePipes, type NamedPipes, readPipe, removePipes, writePipe } from "../pipes.ts";
+import { RetainedStreams } from "../kept-streams.ts";
+import { createPipes, type NamedPipes, readPipe, removePipes, writePipe } from "../pipes.ts";
 import { waitStatusOfCode } from "../wait-status.ts";
-import { commandFailure } from "./command-failure.ts";
+import { toExecFailure } from "./command-failure.ts";
 import { ignoreNotFound } from "./connection.ts";
 import { resolveUser } from "./image-accounts.ts";
 import {
@@ -34,7 +34,7 @@ const PROCESS_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/Process"
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
 const NO_PIPES: NamedPipes = { stdin: "", stdout: "", stderr: "" };
 
-interface Running {
+interface ExecState {
   readonly containerId: ContainerId;
   readonly hasPipes: boolean;
   isStarted: boolean;
@@ -43,50 +43,50 @@ interface Running {
   exitStatus?: number;
 }
 
-interface Around {
-  readonly first: Promise<FirstProcess>;
+interface ProcessTemplate {
+  readonly init: Promise<InitProcess>;
   /** By user name. */
   readonly users: Map<string, Promise<object>>;
 }
 
-export interface InsideOptions {
+export interface ExecProcessesOptions {
   readonly session: Session;
   /** Absolute path of the directory for FIFOs. */
-  readonly folder: string;
+  readonly dir: string;
   /** Absolute path of the directory that records running processes, so that they can be killed after an agent crash. */
-  readonly notes: string;
+  readonly recordsDir: string;
   readonly clock: Clock;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly onExit: (exit: ContainerExit) => void;
 }
 
-export class InsideProcesses {
-  readonly #options: InsideOptions;
-  readonly #running = new Map<string, Running>();
-  readonly #streams: KeptStreams;
+export class ExecProcesses {
+  readonly #options: ExecProcessesOptions;
+  readonly #running = new Map<string, ExecState>();
+  readonly #streams: RetainedStreams;
   /** Caches each container's process template, because checks exec repeatedly. */
-  readonly #around = new Map<ContainerId, Around>();
+  readonly #templates = new Map<ContainerId, ProcessTemplate>();
 
-  constructor(options: InsideOptions) {
+  constructor(options: ExecProcessesOptions) {
     this.#options = options;
-    this.#streams = new KeptStreams(options.clock);
+    this.#streams = new RetainedStreams(options.clock);
   }
 
   /** Kills the processes left over from before an agent restart. */
   async start(): Promise<void> {
-    const { notes, tracer } = this.#options;
-    await mkdir(notes, { recursive: true, mode: 0o700 });
-    for (const id of await readdir(notes)) {
-      const ending = this.#endNoted(id as ContainerId);
-      ending.catch((error: unknown) => tracer.warn("runtime.process-not-ended", { id, error }));
+    const { recordsDir, logger } = this.#options;
+    await mkdir(recordsDir, { recursive: true, mode: 0o700 });
+    for (const id of await readdir(recordsDir)) {
+      const ending = this.#killRecorded(id as ContainerId);
+      ending.catch((error: unknown) => logger.warn("runtime.process-not-ended", { id, error }));
     }
   }
 
-  async #endNoted(id: ContainerId): Promise<void> {
-    const note = join(this.#options.notes, id);
-    const containerId = await readFile(note, "utf8");
-    if (containerId !== "") await this.end(id, containerId as ContainerId);
-    await rm(note, { force: true });
+  async #killRecorded(id: ContainerId): Promise<void> {
+    const recordPath = join(this.#options.recordsDir, id);
+    const containerId = await readFile(recordPath, "utf8");
+    if (containerId !== "") await this.killAndDelete(id, containerId as ContainerId);
+    await rm(recordPath, { force: true });
   }
 
   has(id: ContainerId): boolean {
@@ -102,12 +102,17 @@ export class InsideProcesses {
     const { id, io } = spec;
     const terminal = io?.terminal ?? null;
     const process = await this.#processOf(spec, containerId);
-    const pipes = io === undefined ? NO_PIPES : await makePipes(this.#pipesOf(id), terminal !== null);
-    if (io !== undefined) this.#streams.add(id, this.#hold(pipes, containerId, id));
-    const running: Running = { containerId, hasPipes: io !== undefined, isStarted: false, isDeleted: false };
+    const pipes = io === undefined ? NO_PIPES : await createPipes(this.#pipesOf(id), terminal !== null);
+    if (io !== undefined) this.#streams.add(id, this.#openStreams(pipes, containerId, id));
+    const running: ExecState = {
+      containerId,
+      hasPipes: io !== undefined,
+      isStarted: false,
+      isDeleted: false,
+    };
     this.#running.set(id, running);
     try {
-      await writeFile(join(this.#options.notes, id), containerId);
+      await writeFile(join(this.#options.recordsDir, id), containerId);
       const named = { containerId, execId: id };
       const value = { typeUrl: PROCESS_TYPE, value: Buffer.from(JSON.stringify(process)) };
       await connection.call(execProcess, { ...named, ...pipes, terminal: terminal !== null, spec: value });
@@ -119,7 +124,7 @@ export class InsideProcesses {
       return { id, pid };
     } catch (error) {
       await this.remove(id);
-      throw commandFailure(error) ?? error;
+      throw toExecFailure(error) ?? error;
     }
   }
 
@@ -135,7 +140,7 @@ export class InsideProcesses {
       .then(() => {
         running.isDeleted = true;
       })
-      .catch((error: unknown) => this.#options.tracer.warn("runtime.process-not-deleted", { id, error }))
+      .catch((error: unknown) => this.#options.logger.warn("runtime.process-not-deleted", { id, error }))
       .finally(() => this.#options.onExit({ id: id as ContainerId, waitStatus, outOfMemory: false }));
   }
 
@@ -149,18 +154,18 @@ export class InsideProcesses {
     this.#running.delete(id);
     this.#streams.get(id)?.stdin.destroy();
     this.#streams.release(id);
-    if (running?.isDeleted === false) await this.end(id, running.containerId);
+    if (running?.isDeleted === false) await this.killAndDelete(id, running.containerId);
     if (running?.hasPipes !== false) await removePipes(this.#pipesOf(id));
-    await unlink(join(this.#options.notes, id)).catch(() => undefined);
+    await unlink(join(this.#options.recordsDir, id)).catch(() => undefined);
   }
 
   /** Drops the cached template of a removed container. */
   forget(containerId: ContainerId): void {
-    this.#around.delete(containerId);
+    this.#templates.delete(containerId);
   }
 
   /** Kills and deletes a process, which may have been started before an agent restart. */
-  async end(id: ContainerId, containerId: ContainerId): Promise<void> {
+  async killAndDelete(id: ContainerId, containerId: ContainerId): Promise<void> {
     // The process may never have started or may already have exited.
     await this.#kill(containerId, id, "SIGKILL").catch(() => undefined);
     await this.#delete(containerId, id).catch(() => undefined);
@@ -177,10 +182,10 @@ export class InsideProcesses {
   }
 
   #pipesOf(id: ContainerId): string {
-    return join(this.#options.folder, id);
+    return join(this.#options.dir, id);
   }
 
-  #hold(pipes: NamedPipes, containerId: ContainerId, execId: string): ContainerStreams {
+  #openStreams(pipes: NamedPipes, containerId: ContainerId, execId: string): ContainerStreams {
     const { connection } = this.#options.session;
     const stdin = writePipe(pipes.stdin);
     stdin.once("finish", () => {
@@ -199,20 +204,20 @@ export class InsideProcesses {
     };
   }
 
-  #aroundOf(containerId: ContainerId): Around {
-    const known = this.#around.get(containerId);
+  #templateOf(containerId: ContainerId): ProcessTemplate {
+    const known = this.#templates.get(containerId);
     if (known !== undefined) return known;
-    const around = { first: this.#findFirst(containerId), users: new Map() };
-    this.#around.set(containerId, around);
-    around.first.catch(() => this.#around.delete(containerId));
-    return around;
+    const template = { init: this.#findInitProcess(containerId), users: new Map() };
+    this.#templates.set(containerId, template);
+    template.init.catch(() => this.#templates.delete(containerId));
+    return template;
   }
 
-  async #findFirst(id: ContainerId): Promise<FirstProcess> {
+  async #findInitProcess(id: ContainerId): Promise<InitProcess> {
     const { container } = await this.#options.session.connection.call(getContainer, { id });
-    const first = readProcess(container?.spec.value);
-    if (first === undefined) throw new RuntimeFailure("launch-failed", `container ${id} does not exist`);
-    return first;
+    const init = readProcess(container?.spec.value);
+    if (init === undefined) throw new RuntimeFailure("launch-failed", `container ${id} does not exist`);
+    return init;
   }
 
   async #userOf(user: string, containerId: ContainerId): Promise<object> {
@@ -224,8 +229,8 @@ export class InsideProcesses {
 
   /** The OCI process spec: a copy of the init process's, with the requested overrides. */
   async #processOf(spec: ContainerSpec, containerId: ContainerId): Promise<object> {
-    const { first: finding, users } = this.#aroundOf(containerId);
-    const first = await finding;
+    const { init: finding, users } = this.#templateOf(containerId);
+    const init = await finding;
     const { user } = spec;
     if (user !== undefined && !users.has(user)) {
       const found = this.#userOf(user, containerId);
@@ -233,20 +238,20 @@ export class InsideProcesses {
       found.catch(() => users.delete(user));
     }
     return {
-      ...first,
+      ...init,
       args: spec.argv,
-      env: mergeEnvironment(first.env, spec.environment, spec.agentVariables),
+      env: mergeEnvironment(init.env, spec.environment, spec.agentVariables),
       ...(user === undefined ? {} : { user: await users.get(user) }),
       ...terminalOf(spec.io?.terminal ?? null),
     };
   }
 }
 
-interface FirstProcess {
+interface InitProcess {
   readonly env: readonly string[];
 }
 
-function readProcess(value: Uint8Array | undefined): FirstProcess | undefined {
+function readProcess(value: Uint8Array | undefined): InitProcess | undefined {
   if (value === undefined) return undefined;
   const spec = JSON.parse(Buffer.from(value).toString("utf8")) as {
     readonly process?: { readonly env?: readonly string[] };

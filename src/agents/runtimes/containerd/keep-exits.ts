@@ -6,54 +6,54 @@ import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { outOfMemoryKills } from "../cgroups.ts";
-import { SHIMS_ASKED_MS } from "../limits.ts";
-import { isAlive, isTaken, type ProcessIdentity } from "../proc.ts";
+import { SHIM_POLL_MS } from "../limits.ts";
+import { isAlive, type ProcessIdentity, pidExists } from "../proc.ts";
 import { waitStatusOfCode } from "../wait-status.ts";
-import { type ContainerBook, openBookkeeping } from "./bookkeeping.ts";
+import { type LifecycleRecord, openRecordStore } from "./bookkeeping.ts";
 import { containerCgroup, memoryHierarchy } from "./cgroup-place.ts";
 import { createCodec } from "./codec.ts";
 import { AGENT_FILE } from "./exit-keeper.ts";
-import { askShim, runningShims } from "./shim.ts";
+import { queryShim, runningShims } from "./shim.ts";
 
-type RunningBook = Extract<ContainerBook, { readonly stage: "running" }>;
+type RunningRecord = Extract<LifecycleRecord, { readonly stage: "running" }>;
 
 const [directory = ""] = process.argv.slice(2);
 // The agent has left the cluster and removed its directory.
 if (!existsSync(directory)) process.exit();
 const codec = createCodec();
-const books = await openBookkeeping(directory);
+const records = await openRecordStore(directory);
 const memory = await memoryHierarchy();
 const shims = await runningShims();
 /** The containers that were running when the agent exited. */
-const running = new Map<ContainerId, RunningBook>();
+const running = new Map<ContainerId, RunningRecord>();
 
-async function isAgentThere(): Promise<boolean> {
+async function isAgentRunning(): Promise<boolean> {
   const text = await readFile(join(directory, AGENT_FILE), "utf8").catch(() => undefined);
   return text !== undefined && (await isAlive(JSON.parse(text) as ProcessIdentity));
 }
 
 /** If the shim does not respond, it was killed too and the exit status is lost. */
-async function note(id: ContainerId, { pid, group }: RunningBook): Promise<void> {
+async function recordExit(id: ContainerId, { pid, group }: RunningRecord): Promise<void> {
   const shim = shims.get(id);
-  const state = shim === undefined ? undefined : await askShim(codec, shim, id);
+  const state = shim === undefined ? undefined : await queryShim(codec, shim, id);
   if (state !== undefined && state.status !== "STOPPED") return;
   running.delete(id);
   if (state === undefined) return;
   const outOfMemory =
     memory !== undefined && (await outOfMemoryKills([containerCgroup(memory, directory, id, group)])) > 0;
   const waitStatus = waitStatusOfCode(state.exitStatus);
-  await books.complete(id, { stage: "ended", pid, waitStatus, outOfMemory });
+  await records.complete(id, { stage: "ended", pid, waitStatus, outOfMemory });
 }
 
-for (const id of await books.list()) {
-  const book = await books.read(id);
-  if (book?.stage === "running") running.set(id, book);
+for (const id of await records.list()) {
+  const record = await records.read(id);
+  if (record?.stage === "running") running.set(id, record);
 }
-for (let round = 0; running.size > 0 && !(await isAgentThere()); round++) {
+for (let round = 0; running.size > 0 && !(await isAgentRunning()); round++) {
   // A PID may have been reused, so each round also polls one container whose PID still exists. Polling all would wake
   // every shim.
-  const turn = round % running.size;
-  const asked = [...running].filter(([, { pid }], index) => index === turn || !isTaken(pid));
-  await Promise.all(asked.map(([id, book]) => note(id, book)));
-  await pause(SHIMS_ASKED_MS);
+  const rotatingIndex = round % running.size;
+  const toPoll = [...running].filter(([, { pid }], index) => index === rotatingIndex || !pidExists(pid));
+  await Promise.all(toPoll.map(([id, record]) => recordExit(id, record)));
+  await pause(SHIM_POLL_MS);
 }

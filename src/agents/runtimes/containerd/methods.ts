@@ -147,7 +147,7 @@ interface CreateTask {
   readonly stderr: string;
   readonly terminal: boolean;
 }
-interface OfContainer {
+interface ContainerRef {
   readonly containerId: string;
 }
 export const createTask = method<CreateTask, { readonly pid: number }>(
@@ -156,19 +156,19 @@ export const createTask = method<CreateTask, { readonly pid: number }>(
   "CreateTaskRequest",
   "CreateTaskResponse",
 );
-export const startTask = method<OfContainer, { readonly pid: number }>(
+export const startTask = method<ContainerRef, { readonly pid: number }>(
   tasks,
   "Start",
   "StartTaskRequest",
   "StartTaskResponse",
 );
-export const deleteTask = method<OfContainer, { readonly exitStatus: number }>(
+export const deleteTask = method<ContainerRef, { readonly exitStatus: number }>(
   tasks,
   "Delete",
   "DeleteTaskRequest",
   "DeleteTaskResponse",
 );
-export const getTask = method<OfContainer, { readonly process: TaskProcess | null }>(
+export const getTask = method<ContainerRef, { readonly process: TaskProcess | null }>(
   tasks,
   "Get",
   "GetTaskRequest",
@@ -181,11 +181,11 @@ export const listTasks = method<Empty, { readonly tasks: readonly TaskProcess[] 
   "ListTasksResponse",
 );
 
-interface OfProcess extends OfContainer {
+interface ProcessRef extends ContainerRef {
   /** Identifies an exec process. */
   readonly execId: string;
 }
-interface ExecProcess extends OfProcess {
+interface ExecProcess extends ProcessRef {
   /** FIFO paths; empty if unused. */
   readonly stdin: string;
   readonly stdout: string;
@@ -194,38 +194,38 @@ interface ExecProcess extends OfProcess {
   readonly spec: Any;
 }
 export const execProcess = method<ExecProcess, Empty>(tasks, "Exec", "ExecProcessRequest", "Empty");
-export const startProcess = method<OfProcess, { readonly pid: number }>(
+export const startProcess = method<ProcessRef, { readonly pid: number }>(
   tasks,
   "Start",
   "StartTaskRequest",
   "StartTaskResponse",
 );
-export const deleteProcess = method<OfProcess, { readonly exitStatus: number }>(
+export const deleteProcess = method<ProcessRef, { readonly exitStatus: number }>(
   tasks,
   "DeleteProcess",
   "DeleteProcessRequest",
   "DeleteTaskResponse",
 );
-export const killProcess = method<OfProcess & { readonly signal: number }, Empty>(
+export const killProcess = method<ProcessRef & { readonly signal: number }, Empty>(
   tasks,
   "Kill",
   "KillTaskRequest",
   "Empty",
 );
-export const resizeTerminal = method<OfProcess & { readonly width: number; readonly height: number }, Empty>(
+export const resizeTerminal = method<ProcessRef & { readonly width: number; readonly height: number }, Empty>(
   tasks,
   "ResizePty",
   "ResizePtyRequest",
   "Empty",
 );
-export const closeInput = method<OfProcess & { readonly stdin: boolean }, Empty>(
+export const closeInput = method<ProcessRef & { readonly stdin: boolean }, Empty>(
   tasks,
   "CloseIO",
   "CloseIORequest",
   "Empty",
 );
 
-interface KillTask extends OfContainer {
+interface KillTask extends ContainerRef {
   readonly signal: number;
   readonly all: boolean;
 }

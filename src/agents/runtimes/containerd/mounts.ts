@@ -26,7 +26,7 @@ export async function prepareMounts(
 ): Promise<readonly OciMount[]> {
   const prepared: OciMount[] = [];
   for (const [index, mount] of (spec.mounts ?? []).entries()) {
-    const destination = placeInContainer(spec, mount.target);
+    const destination = pathInContainer(spec, mount.target);
     const found = await prepare(session, spec, account, mount, index).catch((error: unknown) => {
       if (error instanceof RuntimeFailure || !(error instanceof Error) || "details" in error) throw error;
       const text = `the volume at ${destination} cannot be mounted: ${error.message}`;
@@ -40,7 +40,7 @@ export async function prepareMounts(
   return prepared;
 }
 
-export function placeInContainer(
+export function pathInContainer(
   { sandboxMount }: Pick<ContainerSpec, "sandboxMount">,
   target: string,
 ): string {
@@ -58,19 +58,19 @@ async function prepare(
 ): Promise<readonly Prepared[]> {
   switch (mount.kind) {
     case "host":
-      return [await ofHost(mount)];
+      return [await prepareHostMount(mount)];
     case "sandbox":
-      return [await ofSandbox(mount, account)];
+      return [await prepareSandboxMount(mount, account)];
     case "tmpfs":
       return [{ type: "tmpfs", source: "tmpfs", options: mount.options }];
     case "secret":
-      return [await ofSecret(session, spec, mount, account, index)];
+      return [await prepareSecretMount(session, spec, mount, account, index)];
     default:
-      return await ofImage(session, spec, mount, index);
+      return await prepareImageMount(session, spec, mount, index);
   }
 }
 
-async function ofHost({ source, readOnly, isMade, propagation }: HostMount): Promise<Prepared> {
+async function prepareHostMount({ source, readOnly, isMade, propagation }: HostMount): Promise<Prepared> {
   if (isMade) await mkdir(source, { recursive: true }).catch(ignoreExisting);
   await stat(source);
   return bind(source, readOnly, propagation);
@@ -87,20 +87,20 @@ function bind(source: string, readOnly: boolean, propagation?: HostMount["propag
 }
 
 /** Does not follow symlinks. `checkSandboxMounts` verifies the path again before the command starts. */
-async function ofSandbox(mount: SandboxMount, account: Account): Promise<Prepared> {
+async function prepareSandboxMount(mount: SandboxMount, account: Account): Promise<Prepared> {
   await (await openMount(mount, account)).close();
   return bind(join(mount.sandbox, mount.path), mount.readOnly);
 }
 
 /** Only the container's user can read the file, and only the agent can access its directory. */
-async function ofSecret(
+async function prepareSecretMount(
   session: Session,
   { id }: ContainerSpec,
   { data }: SecretMount,
   account: Account,
   index: number,
 ): Promise<Prepared> {
-  const path = join(await ownFolder(session, id), `secret-${index}`);
+  const path = join(await ensureFilesDir(session, id), `secret-${index}`);
   const file = await open(path, "wx", 0o400);
   try {
     await file.chown(account.uid, account.gid);
@@ -111,7 +111,7 @@ async function ofSecret(
   return bind(path, true);
 }
 
-async function ofImage(
+async function prepareImageMount(
   session: Session,
   { id }: ContainerSpec,
   { image: name, logins, readOnly }: ImageMount,
@@ -120,7 +120,7 @@ async function ofImage(
   const image = await session.images.ensure(name, "if-missing", (work) => work(), undefined, logins);
   const key = `${id}.${index}`;
   // Write the marker first, because cleanup finds snapshots by their markers.
-  await writeFile(join(await ownFolder(session, id), `image-${index}`), "");
+  await writeFile(join(await ensureFilesDir(session, id), `image-${index}`), "");
   const labels = { "containerd.io/gc.root": new Date().toISOString() };
   const request = { snapshotter: session.snapshotter, key, parent: image.snapshot, labels };
   const { mounts } = await session.connection.call(prepareSnapshot, request);
@@ -132,26 +132,26 @@ async function ofImage(
 }
 
 /** Creates the directory if it is missing. */
-export async function ownFolder(session: Session, id: string): Promise<string> {
-  const folder = folderOf(session, id);
-  await mkdir(folder, { recursive: true, mode: 0o700 });
-  return folder;
+export async function ensureFilesDir(session: Session, id: string): Promise<string> {
+  const dir = dirOf(session, id);
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  return dir;
 }
 
-function folderOf({ directory }: Session, id: string): string {
+function dirOf({ directory }: Session, id: string): string {
   return join(directory, `${id}.files`);
 }
 
 /** Removes the files and snapshots created for a container's mounts. Idempotent. */
 export async function removeMounts(session: Session, id: string): Promise<void> {
-  const folder = folderOf(session, id);
-  for (const name of await readdir(folder).catch(() => [])) {
+  const dir = dirOf(session, id);
+  for (const name of await readdir(dir).catch(() => [])) {
     const index = /^image-(\d+)$/.exec(name)?.[1];
     if (index === undefined) continue;
     const key = `${id}.${index}`;
     await ignoreNotFound(session.connection.call(removeSnapshot, { snapshotter: session.snapshotter, key }));
   }
-  await rm(folder, { recursive: true, force: true });
+  await rm(dir, { recursive: true, force: true });
 }
 
 /**
@@ -164,9 +164,9 @@ export async function checkSandboxMounts(spec: ContainerSpec, pid: number): Prom
     if (mount.kind !== "sandbox") continue;
     const found = await openMount(mount, undefined);
     try {
-      const meant = await found.stat();
-      const seen = await stat(`/proc/${pid}/root${placeInContainer(spec, mount.target)}`);
-      if (seen.ino === meant.ino && seen.dev === meant.dev) continue;
+      const expected = await found.stat();
+      const actual = await stat(`/proc/${pid}/root${pathInContainer(spec, mount.target)}`);
+      if (actual.ino === expected.ino && actual.dev === expected.dev) continue;
     } finally {
       await found.close();
     }

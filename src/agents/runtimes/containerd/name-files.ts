@@ -2,12 +2,12 @@
 // files of the host or of their network.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { dnsOfLines, overrideResolvConf } from "../../networks/resolv-conf.ts";
+import { overrideResolvConf, parseResolvConfLines } from "../../networks/resolv-conf.ts";
 import type { ContainerSpec } from "../../runtime.ts";
-import { type OciMount, ownFolder } from "./mounts.ts";
+import { ensureFilesDir, type OciMount } from "./mounts.ts";
 import type { Session } from "./session.ts";
 
-export async function nameFiles(
+export async function etcFileMounts(
   session: Session,
   { id, linux = {}, joined, resolvConf = "/etc/resolv.conf" }: ContainerSpec,
 ): Promise<readonly OciMount[]> {
@@ -22,11 +22,11 @@ export async function nameFiles(
   }
   if (dns !== undefined) {
     const text = await inherited("/etc/resolv.conf", resolvConf).catch(() => "");
-    texts.set("/etc/resolv.conf", overrideResolvConf(text, dnsOfLines(dns)));
+    texts.set("/etc/resolv.conf", overrideResolvConf(text, parseResolvConfLines(dns)));
   }
   return await Promise.all(
     [...texts].map(async ([destination, text]) => {
-      const source = join(await ownFolder(session, id), destination.replaceAll("/", "-").slice(1));
+      const source = join(await ensureFilesDir(session, id), destination.replaceAll("/", "-").slice(1));
       await writeFile(source, text, { mode: 0o644 });
       return { destination, type: "bind", source, options: ["rbind", "ro"] };
     }),

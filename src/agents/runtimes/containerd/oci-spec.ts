@@ -4,7 +4,7 @@
 import type { JoinedNetwork } from "../../networks/types.ts";
 import type { ContainerLimits, TerminalSize, VolumeMount } from "../../runtime.ts";
 import { capabilitiesOf } from "../../wishes/capabilities.ts";
-import type { LinuxWishes } from "../../wishes/types.ts";
+import type { LinuxOptions } from "../../wishes/types.ts";
 import type { Account } from "../accounts.ts";
 import { cpuQuotaUs, cpuShares } from "../cgroup-settings.ts";
 import { CFS_PERIOD_US, CONTAINER_PIDS_MAX } from "../limits.ts";
@@ -28,7 +28,7 @@ export interface OciOptions {
   /** Persistent volumes. A relative target is resolved against the sandbox. */
   readonly volumes: readonly VolumeMount[];
   readonly mounts: readonly OciMount[];
-  readonly linux: LinuxWishes;
+  readonly linux: LinuxOptions;
   /** The pod's shared IPC namespace; undefined for a private one or the host's. */
   readonly ipc: PodIpc | undefined;
   readonly devices: readonly OciDevice[];
@@ -95,7 +95,7 @@ export function ociSpec(options: OciOptions): Uint8Array {
       devices: options.devices.map(({ access: _, ...device }) => device),
       ...(linux.sysctls === undefined ? {} : { sysctl: linux.sysctls }),
       ...(options.seccomp === undefined ? {} : { seccomp: options.seccomp }),
-      ...(options.mounts.some(({ options: words }) => words.includes("rshared"))
+      ...(options.mounts.some(({ options: flags }) => flags.includes("rshared"))
         ? { rootfsPropagation: "shared" }
         : {}),
       ...hidden,
@@ -113,12 +113,14 @@ const LARGE_NUMBER = /("(?:soft|hard)":)"(\d+)"/g;
 /** Groups the hooks by lifecycle stage. */
 function hooksOf(hooks: readonly CdiHook[]): object {
   const names = [...new Set(hooks.map(({ hookName }) => hookName))];
-  const of = (name: string) => hooks.filter(({ hookName }) => hookName === name);
-  return Object.fromEntries(names.map((name) => [name, of(name).map(({ hookName: _, ...hook }) => hook)]));
+  const hooksNamed = (name: string) => hooks.filter(({ hookName }) => hookName === name);
+  return Object.fromEntries(
+    names.map((name) => [name, hooksNamed(name).map(({ hookName: _, ...hook }) => hook)]),
+  );
 }
 
 function processOf(options: OciOptions): object {
-  const { argv, env, account, workingFolder, agentOomScoreAdj, linux } = options;
+  const { argv, env, account, workingFolder: workingDir, agentOomScoreAdj, linux } = options;
   const bounding = capabilitiesOf(linux);
   const effective = linux.capabilities?.effective;
   // Explicit effective capabilities must also be inheritable and ambient to survive exec as a non-root user.
@@ -128,7 +130,7 @@ function processOf(options: OciOptions): object {
     user: { uid: account.uid, gid: account.gid, additionalGids: account.groups },
     args: argv,
     env,
-    cwd: workingFolder,
+    cwd: workingDir,
     capabilities: {
       bounding,
       effective: effective ?? bounding,
@@ -171,7 +173,7 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
     source,
     options: ["rbind", readOnly ? "ro" : "rw"],
   });
-  const own = [
+  const containerMounts = [
     ...hostFiles.map((path) => bind(path, path === "/etc/resolv.conf" ? (resolvConf ?? path) : path, true)),
     ...(network?.files ?? []).map(({ source, target }) => bind(target, source, false)),
     bind(sandboxMount, sandbox, false),
@@ -182,7 +184,7 @@ function mountsOf(options: OciOptions): readonly OciMount[] {
   ];
   // Mount parents before children, or the children would be hidden.
   const depth = ({ destination }: OciMount) => destination.split("/").length;
-  return [...systemMounts(options), ...own.sort((a, b) => depth(a) - depth(b))];
+  return [...systemMounts(options), ...containerMounts.sort((a, b) => depth(a) - depth(b))];
 }
 
 const STRICT = ["nosuid", "noexec", "nodev"];
@@ -227,7 +229,7 @@ function resourcesOf(options: OciOptions): object {
   const { cpuMillis, cpuHard, cpuQuotaMillis = cpuMillis, memoryBytes, softMemoryBytes, pids } = limits;
   const hard = cpuHard ? { quota: cpuQuotaUs(cpuQuotaMillis), period: CFS_PERIOD_US } : {};
   const swap = limitSwap ? { swap: memoryBytes } : {};
-  const whole = cgroupVersion === 2 ? { unified: { "memory.oom.group": "1" } } : {};
+  const oomGroup = cgroupVersion === 2 ? { unified: { "memory.oom.group": "1" } } : {};
   const memory = {
     ...(memoryBytes > 0 ? { limit: memoryBytes, ...swap } : {}),
     ...((softMemoryBytes ?? 0) > 0 ? { reservation: softMemoryBytes } : {}),
@@ -249,7 +251,7 @@ function resourcesOf(options: OciOptions): object {
       ? { cpu: { ...(cpuMillis > 0 ? { shares: cpuShares(cpuMillis) } : {}), ...hard } }
       : {}),
     ...(Object.keys(memory).length > 0 ? { memory } : {}),
-    ...(memoryBytes > 0 ? whole : {}),
+    ...(memoryBytes > 0 ? oomGroup : {}),
     ...(pidsMax > 0 ? { pids: { limit: pidsMax } } : {}),
   };
 }

@@ -56,14 +56,14 @@ wait
  * @param dir absolute path
  * @returns the script's path
  */
-export async function writeOutputScript(folder: string): Promise<string> {
-  const path = join(folder, "output.sh");
+export async function writeOutputScript(dir: string): Promise<string> {
+  const path = join(dir, "output.sh");
   await writeFile(`${path}.tmp`, SCRIPT, { mode: 0o600 });
   await rename(`${path}.tmp`, path);
   return path;
 }
 
 /** The log URI for both streams. containerd passes the query's key and value as two arguments. */
-export function outputAddress(script: string, sandbox: string): string {
+export function logUri(script: string, sandbox: string): string {
   return `binary:///bin/sh?${encodeURIComponent(script)}=${encodeURIComponent(sandbox)}`;
 }

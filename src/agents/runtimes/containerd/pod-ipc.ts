@@ -5,7 +5,7 @@ import { access, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import type { PodIpcWish } from "../../wishes/types.ts";
+import type { PodIpcOptions } from "../../wishes/types.ts";
 import { isMountPoint } from "../mount-points.ts";
 import type { PodIpc, Session } from "./session.ts";
 
@@ -13,49 +13,49 @@ const run = promisify(execFile);
 /** The usual default of container runtimes. */
 export const SHM_BYTES = 64 * 1024 * 1024;
 
-export function podIpc(session: Session, wish: PodIpcWish): Promise<PodIpc> {
-  const { pod } = wish;
-  const making = session.ipcs.get(pod) ?? makeIpc(session, wish);
-  session.ipcs.set(pod, making);
+export function podIpc(session: Session, options: PodIpcOptions): Promise<PodIpc> {
+  const { pod } = options;
+  const pending = session.ipcs.get(pod) ?? createIpc(session, options);
+  session.ipcs.set(pod, pending);
   // Let the next container retry.
-  making.catch(() => session.ipcs.delete(pod));
-  return making;
+  pending.catch(() => session.ipcs.delete(pod));
+  return pending;
 }
 
-async function makeIpc(session: Session, { pod, shmBytes = SHM_BYTES }: PodIpcWish): Promise<PodIpc> {
-  const made = ipcOf(session, pod);
+async function createIpc(session: Session, { pod, shmBytes = SHM_BYTES }: PodIpcOptions): Promise<PodIpc> {
+  const ipc = ipcOf(session, pod);
   // Create the record first, so that orphan cleanup can find the pod's resources.
-  await session.books.create(pod);
-  await mkdir(made.memory, { recursive: true });
-  if (!(await isMountPoint(made.memory))) {
+  await session.records.create(pod);
+  await mkdir(ipc.memory, { recursive: true });
+  if (!(await isMountPoint(ipc.memory))) {
     await run("mount", [
       "-t",
       "tmpfs",
       "-o",
       `nosuid,nodev,noexec,mode=1777,size=${shmBytes}`,
       "shm",
-      made.memory,
+      ipc.memory,
     ]);
   }
-  await writeFile(made.namespace, "", { flag: "a" });
-  if (!(await isMountPoint(made.namespace))) await run("unshare", [`--ipc=${made.namespace}`, "true"]);
-  return made;
+  await writeFile(ipc.namespace, "", { flag: "a" });
+  if (!(await isMountPoint(ipc.namespace))) await run("unshare", [`--ipc=${ipc.namespace}`, "true"]);
+  return ipc;
 }
 
 function ipcOf(session: Session, pod: string): PodIpc {
-  const folder = join(session.directory, `${pod}.ipc`);
-  return { namespace: join(folder, "namespace"), memory: join(folder, "shm") };
+  const dir = join(session.directory, `${pod}.ipc`);
+  return { namespace: join(dir, "namespace"), memory: join(dir, "shm") };
 }
 
 /** Idempotent. */
 export async function removePodIpc(session: Session, pod: ContainerId): Promise<void> {
   session.ipcs.delete(pod);
   const { namespace, memory } = ipcOf(session, pod);
-  const isThere = await access(memory).then(
+  const exists = await access(memory).then(
     () => true,
     () => false,
   );
-  if (!isThere) return;
+  if (!exists) return;
   for (const path of [namespace, memory]) {
     while (await isMountPoint(path)) await run("umount", ["-l", path]);
   }

@@ -30,7 +30,7 @@ interface Profile {
 }
 
 /** Maps Node's architecture names to those used in profiles. */
-const PROCESSORS: Readonly<Record<string, string>> = { x64: "amd64", ia32: "x86" };
+const PROFILE_ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", ia32: "x86" };
 
 /**
  * @param nodeArch a value of `os.arch()`
@@ -39,18 +39,18 @@ const PROCESSORS: Readonly<Record<string, string>> = { x64: "amd64", ia32: "x86"
 export function filterOfProfile(
   document: unknown,
   capabilities: readonly string[],
-  processor: string,
+  nodeArch: string,
 ): SeccompFilter {
   const profile = (document ?? {}) as Partial<Profile>;
   if (typeof profile.defaultAction !== "string") throw new Error("defaultAction is missing");
-  const own = architecturesOf(processor);
-  const mapped = profile.archMap?.find(({ architecture }) => architecture === own[0]);
+  const supported = architecturesOf(nodeArch);
+  const mapped = profile.archMap?.find(({ architecture }) => architecture === supported[0]);
   const architectures =
     mapped === undefined
-      ? (profile.architectures ?? own)
+      ? (profile.architectures ?? supported)
       : [mapped.architecture, ...(mapped.subArchitectures ?? [])];
-  const name = PROCESSORS[processor] ?? processor;
-  const holds = ({ includes = {}, excludes = {} }: ProfileRule) =>
+  const name = PROFILE_ARCHITECTURES[nodeArch] ?? nodeArch;
+  const applies = ({ includes = {}, excludes = {} }: ProfileRule) =>
     (includes.arches === undefined || includes.arches.includes(name)) &&
     (includes.caps ?? []).every((capability) => capabilities.includes(capability)) &&
     !(excludes.arches ?? []).includes(name) &&
@@ -59,7 +59,7 @@ export function filterOfProfile(
     defaultAction: profile.defaultAction,
     ...(profile.defaultErrnoRet === undefined ? {} : { defaultErrnoRet: profile.defaultErrnoRet }),
     architectures,
-    syscalls: (profile.syscalls ?? []).filter(holds).map(ruleOf),
+    syscalls: (profile.syscalls ?? []).filter(applies).map(ruleOf),
   };
 }
 

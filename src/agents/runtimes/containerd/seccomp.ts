@@ -55,24 +55,24 @@ const ARCHITECTURES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** @param nodeArch a value of `os.arch()` */
-export function commonFilter(capabilities: readonly string[], processor: string): SeccompFilter {
-  const mayNot = (guards: string) => !guards.split(" ").some((name) => capabilities.includes(name));
-  const names = GUARDED.flatMap(([guards, calls]) => (mayNot(guards) ? calls.split(" ") : []));
-  const refused = { action: "SCMP_ACT_ERRNO", errnoRet: EPERM };
+export function defaultFilter(capabilities: readonly string[], nodeArch: string): SeccompFilter {
+  const lacksAll = (guards: string) => !guards.split(" ").some((name) => capabilities.includes(name));
+  const names = GUARDED.flatMap(([guards, calls]) => (lacksAll(guards) ? calls.split(" ") : []));
+  const denied = { action: "SCMP_ACT_ERRNO", errnoRet: EPERM };
   const namespaces = NAMESPACE_FLAGS.map((value) => ({
     names: ["clone"],
-    ...refused,
+    ...denied,
     args: [{ index: 0, value, valueTwo: value, op: "SCMP_CMP_MASKED_EQ" }],
   }));
   // seccomp cannot inspect clone3's flags, which are passed in memory. ENOSYS makes programs fall back to clone.
   const clone3 = { names: ["clone3"], action: "SCMP_ACT_ERRNO", errnoRet: ENOSYS };
   return {
     defaultAction: "SCMP_ACT_ALLOW",
-    architectures: architecturesOf(processor),
-    syscalls: [{ names, ...refused }, ...(mayNot("CAP_SYS_ADMIN") ? [...namespaces, clone3] : [])],
+    architectures: architecturesOf(nodeArch),
+    syscalls: [{ names, ...denied }, ...(lacksAll("CAP_SYS_ADMIN") ? [...namespaces, clone3] : [])],
   };
 }
 
-export function architecturesOf(processor: string): readonly string[] {
-  return ARCHITECTURES[processor] ?? [];
+export function architecturesOf(nodeArch: string): readonly string[] {
+  return ARCHITECTURES[nodeArch] ?? [];
 }

@@ -3,23 +3,23 @@ import { access, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import type { Tracer } from "../../../kernel/ports.ts";
+import type { Logger } from "../../../kernel/ports.ts";
 import type { Hierarchy } from "../cgroup-mounts.ts";
 import { prepareParent } from "../cgroups.ts";
 import { podCgroup } from "../pod-cgroups.ts";
-import { type Bookkeeping, openBookkeeping } from "./bookkeeping.ts";
+import { openRecordStore, type RecordStore } from "./bookkeeping.ts";
 import { agentKeyOf, cgroupParent, memoryHierarchy } from "./cgroup-place.ts";
 import {
   type Connection,
   connect,
-  ignoreAlreadyThere,
+  ignoreAlreadyExists,
   isNotFound,
   isStatus,
   unavailable,
 } from "./connection.ts";
 import { createImageStore, type ImageStore } from "./images/image-store.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
-import { filterFor, type Isolation } from "./isolation.ts";
+import { type Isolation, seccompFilterFor } from "./isolation.ts";
 import { createNamespace, getVersion, statSnapshot } from "./methods.ts";
 import { writeOutputScript } from "./output-script.ts";
 
@@ -32,12 +32,12 @@ export interface SessionOptions {
   readonly registries: RegistrySettings;
   readonly directory: string;
   readonly isolation: Isolation;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
 }
 
 export interface Session {
   readonly connection: Connection;
-  readonly books: Bookkeeping;
+  readonly records: RecordStore;
   /** Path of the script that copies container output. */
   readonly outputScript: string;
   readonly images: ImageStore;
@@ -47,7 +47,7 @@ export interface Session {
   readonly isolation: Isolation;
   /** Distinguishes this agent's containers from others in the namespace. */
   readonly agentKey: string;
-  readonly cgroups: CgroupPlace;
+  readonly cgroups: CgroupLayout;
   /** Maps a container to the pod whose cgroup contains it. */
   readonly groups: Map<string, ContainerId>;
   /** Shared IPC resources by pod ID. */
@@ -64,7 +64,7 @@ export interface PodIpc {
   readonly memory: string;
 }
 
-export interface CgroupPlace {
+export interface CgroupLayout {
   readonly memory: Hierarchy | undefined;
   /** Relative to the hierarchy root, without a leading slash. */
   readonly parent: string;
@@ -75,7 +75,7 @@ export interface CgroupPlace {
 export async function openSession(options: SessionOptions): Promise<Session> {
   const { address, namespace } = options;
   // Report an invalid seccomp setting at startup instead of at the first launch.
-  await filterFor(options.isolation, {});
+  await seccompFilterFor(options.isolation, {});
   await access(address).catch((error: Error) => {
     throw unavailable(address, error.message, error);
   });
@@ -83,18 +83,18 @@ export async function openSession(options: SessionOptions): Promise<Session> {
   try {
     await connection.ready();
     const { version } = await connection.call(getVersion, {});
-    await ignoreAlreadyThere(connection.call(createNamespace, { namespace: { name: namespace } }));
+    await ignoreAlreadyExists(connection.call(createNamespace, { namespace: { name: namespace } }));
     const snapshotter = options.snapshotter ?? (await chooseSnapshotter(connection));
     const agentKey = agentKeyOf(options.directory);
-    const books = await openBookkeeping(options.directory);
+    const records = await openRecordStore(options.directory);
     const outputScript = await writeOutputScript(options.directory);
     const images = createImageStore(connection, snapshotter, options.registries);
-    const cgroups = await findCgroupPlace(cgroupParent(options.directory), options.tracer);
-    options.tracer.info("runtime.containerd-connected", { address, version, snapshotter });
+    const cgroups = await findCgroupLayout(cgroupParent(options.directory), options.logger);
+    options.logger.info("runtime.containerd-connected", { address, version, snapshotter });
     const oomScoreAdj = Number.parseInt(await readFile("/proc/self/oom_score_adj", "latin1"), 10);
     const { directory, isolation } = options;
     const found = { agentKey, cgroups, oomScoreAdj, groups: new Map(), ipcs: new Map() };
-    return { connection, books, outputScript, images, snapshotter, directory, isolation, ...found };
+    return { connection, records, outputScript, images, snapshotter, directory, isolation, ...found };
   } catch (error) {
     connection.close();
     throw error;
@@ -119,13 +119,13 @@ async function chooseSnapshotter(connection: Connection): Promise<string> {
   }
 }
 
-async function findCgroupPlace(parent: string, tracer: Tracer): Promise<CgroupPlace> {
+async function findCgroupLayout(parent: string, logger: Logger): Promise<CgroupLayout> {
   const memory = await memoryHierarchy();
   if (memory === undefined) return { memory, parent, limitSwap: false };
   try {
     await prepareParent(memory, parent);
   } catch (error) {
-    tracer.warn("runtime.cgroups-not-permitted", { mount: memory.mount, reason: (error as Error).message });
+    logger.warn("runtime.cgroups-not-permitted", { mount: memory.mount, reason: (error as Error).message });
   }
   const swapFile = memory.version === 1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max";
   const limitSwap = await access(join(memory.mount, parent, swapFile)).then(

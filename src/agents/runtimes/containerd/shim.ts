@@ -3,7 +3,12 @@
 import { access, readFile, readlink } from "node:fs/promises";
 import { connect } from "node:net";
 import type { Clock } from "../../../kernel/ports.ts";
-import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_ANSWER_BYTES_MAX, SHIM_ANSWER_MS_MAX } from "../limits.ts";
+import {
+  SETTLE_POLL_MS,
+  SETTLE_ROUNDS,
+  SHIM_REQUEST_TIMEOUT_MS,
+  SHIM_RESPONSE_BYTES_MAX,
+} from "../limits.ts";
 import { pause } from "../pause.ts";
 import { processIds, sendSignal } from "../proc.ts";
 import type { Codec } from "./codec.ts";
@@ -15,7 +20,7 @@ const REQUEST = 1;
 /** Both versions use the same messages. containerd 2 uses v3. */
 const SERVICES = ["containerd.task.v2.Task", "containerd.task.v3.Task"];
 
-interface Answer {
+interface ShimResponse {
   readonly status: { readonly code: number } | null;
   readonly payload: Uint8Array;
 }
@@ -38,37 +43,38 @@ async function addressOf(shim: number): Promise<string | undefined> {
  * and containerd waits for it forever.
  * @returns resolves when their mounts have been removed too
  */
-export async function endShims(ids: ReadonlySet<string>, clock: Clock): Promise<void> {
+export async function killShims(ids: ReadonlySet<string>, clock: Clock): Promise<void> {
   const shims = [...(await runningShims())].filter(([id]) => ids.has(id));
-  await Promise.all(shims.map(([, pid]) => endShim(pid, clock)));
+  await Promise.all(shims.map(([, pid]) => killShim(pid, clock)));
 }
 
 /** Shim PIDs by container ID. */
 export async function runningShims(): Promise<ReadonlyMap<string, number>> {
   const found = (await processIds()).map(async (pid) => {
-    const words = (await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).split("\0");
-    const isShim = words[0]?.includes("containerd-shim") === true;
-    return isShim ? ([[words[words.indexOf("-id") + 1] ?? "", pid]] as const) : [];
+    const argv = (await readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "")).split("\0");
+    const isShim = argv[0]?.includes("containerd-shim") === true;
+    return isShim ? ([[argv[argv.indexOf("-id") + 1] ?? "", pid]] as const) : [];
   });
   return new Map((await Promise.all(found)).flat());
 }
 
-async function endShim(pid: number, clock: Clock): Promise<void> {
+async function killShim(pid: number, clock: Clock): Promise<void> {
   const bundle = await readlink(`/proc/${pid}/cwd`).catch(() => "");
   sendSignal([pid], "SIGKILL");
-  const isThere = () =>
+  const bundleExists = () =>
     access(bundle).then(
       () => true,
       () => false,
     );
-  for (let round = 0; round < SETTLE_ROUNDS && (await isThere()); round++) await pause(clock, SETTLE_POLL_MS);
+  for (let round = 0; round < SETTLE_ROUNDS && (await bundleExists()); round++)
+    await pause(clock, SETTLE_POLL_MS);
 }
 
 /**
  * Returns the task state from the shim, or undefined if the shim does not respond.
  * @param shim the shim's PID
  */
-export async function askShim(
+export async function queryShim(
   { encode, decode }: Codec,
   shim: number,
   id: string,
@@ -80,8 +86,8 @@ export async function askShim(
     const request = encode("ShimRequest", { service, method: "State", payload });
     const bytes = await exchange(address, request).catch(() => undefined);
     if (bytes === undefined) return undefined;
-    const answer = decode<Answer>("ShimResponse", bytes);
-    if ((answer.status?.code ?? 0) === 0) return decode("ShimState", answer.payload);
+    const response = decode<ShimResponse>("ShimResponse", bytes);
+    if ((response.status?.code ?? 0) === 0) return decode("ShimState", response.payload);
   }
   return undefined;
 }
@@ -90,7 +96,7 @@ function exchange(address: string, request: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const socket = connect(address);
     const chunks: Buffer[] = [];
-    socket.setTimeout(SHIM_ANSWER_MS_MAX, () =>
+    socket.setTimeout(SHIM_REQUEST_TIMEOUT_MS, () =>
       socket.destroy(new Error("the request to the shim timed out")),
     );
     socket.on("error", reject);
@@ -99,7 +105,7 @@ function exchange(address: string, request: Uint8Array): Promise<Uint8Array> {
       chunks.push(chunk);
       const bytes = Buffer.concat(chunks);
       const length = bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32BE(0);
-      if (length > SHIM_ANSWER_BYTES_MAX) socket.destroy(new Error("the shim's response is too large"));
+      if (length > SHIM_RESPONSE_BYTES_MAX) socket.destroy(new Error("the shim's response is too large"));
       else if (length > 0 && bytes.length >= HEADER_BYTES + length) {
         resolve(bytes.subarray(HEADER_BYTES, HEADER_BYTES + length));
         socket.destroy();

@@ -1,6 +1,6 @@
 // Subscribes to containerd's task events and resubscribes after a disconnect. Events in between are lost, so the
 // listener is then notified to reconcile.
-import type { Clock, Timer, Tracer } from "../../../kernel/ports.ts";
+import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import { RECONNECT_FIRST_MS, RECONNECT_MAX_MS } from "../limits.ts";
 import type { Connection } from "./connection.ts";
 import { type Envelope, subscribe, type TaskExit } from "./methods.ts";
@@ -22,9 +22,9 @@ export function listenToTasks(
   connection: Connection,
   listener: TaskListener,
   clock: Clock,
-  tracer: Tracer,
+  logger: Logger,
 ): TaskEvents {
-  let [stopped, pauseMs] = [false, RECONNECT_FIRST_MS];
+  let [stopped, backoffMs] = [false, RECONNECT_FIRST_MS];
   let cancel = (): void => undefined;
   let timer: Timer | undefined;
   const open = () => {
@@ -32,19 +32,19 @@ export function listenToTasks(
     const stream = connection.readStream(subscribe, { filters });
     cancel = () => stream.cancel();
     stream.on("metadata", () => {
-      pauseMs = RECONNECT_FIRST_MS;
+      backoffMs = RECONNECT_FIRST_MS;
     });
     stream.on("data", (envelope: Envelope) => deliver(connection, listener, envelope));
     stream.on("error", (error) => {
-      if (!stopped) tracer.warn("runtime.containerd-events-broken", { reason: error.message });
+      if (!stopped) logger.warn("runtime.containerd-events-broken", { reason: error.message });
     });
-    stream.on("close", again);
+    stream.on("close", reconnect);
     listener.onGap();
   };
-  const again = () => {
+  const reconnect = () => {
     if (stopped) return;
-    timer = clock.after(pauseMs, open);
-    pauseMs = Math.min(pauseMs * 2, RECONNECT_MAX_MS);
+    timer = clock.after(backoffMs, open);
+    backoffMs = Math.min(backoffMs * 2, RECONNECT_MAX_MS);
   };
   open();
   return {

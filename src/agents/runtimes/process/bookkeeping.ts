@@ -23,8 +23,8 @@ export interface StartedRecord {
   readonly shim: ProcessIdentity;
 }
 
-export interface Bookkeeping {
-  folderOf(id: ContainerId): string;
+export interface RecordStore {
+  dirOf(id: ContainerId): string;
   /** Creates the container's directory. Returns false if it already exists. */
   create(id: ContainerId, record: LaunchRecord, script: string): Promise<boolean>;
   readLaunch(id: ContainerId): Promise<LaunchRecord | undefined>;
@@ -38,46 +38,46 @@ export interface Bookkeeping {
 /** A placeholder with the length of the three-digit code that overwrites it. */
 const NO_EXIT_YET = "---\n";
 /** The directory for exec commands, next to the containers' directories. */
-export const INSIDE = "inside";
+export const EXEC_DIR = "inside";
 /** The files of a container without a terminal. */
 const FILES = ["launch.json", "run.sh", "started", "exit"];
 const REMOVE_RETRIES = 5;
 const REMOVE_RETRY_MS = 20;
 
 /** @param directory absolute path; created if missing */
-export async function openBookkeeping(directory: string): Promise<Bookkeeping> {
+export async function openRecordStore(directory: string): Promise<RecordStore> {
   await mkdir(directory, { recursive: true, mode: 0o700 });
   const pathOf = (id: ContainerId, name: string) => join(directory, id, name);
   return {
-    folderOf: (id) => join(directory, id),
-    create: (id, record, script) => createFolder(join(directory, id), record, script),
+    dirOf: (id) => join(directory, id),
+    create: (id, record, script) => createDir(join(directory, id), record, script),
     readLaunch: async (id) => parseLaunch(readText(pathOf(id, "launch.json"))),
     readStarted: async (id) => await withShim(parseStarted(readText(pathOf(id, "started")))),
     readExit: async (id) => parseExit(readText(pathOf(id, "exit"))),
-    remove: (id) => removeFolder(join(directory, id)),
+    remove: (id) => removeDir(join(directory, id)),
     list: async () =>
-      (await readdir(directory)).filter((name) => name !== INSIDE).map((name) => asId<ContainerId>(name)),
+      (await readdir(directory)).filter((name) => name !== EXEC_DIR).map((name) => asId<ContainerId>(name)),
   };
 }
 
 /** Synchronous: the files are small and not fsynced, and writing them in the thread pool costs 10 times as much. */
-async function createFolder(folder: string, record: LaunchRecord, script: string): Promise<boolean> {
+async function createDir(dir: string, record: LaunchRecord, script: string): Promise<boolean> {
   try {
-    mkdirSync(folder, { mode: 0o700 });
+    mkdirSync(dir, { mode: 0o700 });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
     throw error;
   }
   const contents = { exit: NO_EXIT_YET, "run.sh": script, "launch.json": JSON.stringify(record) };
   for (const [name, text] of Object.entries(contents)) {
-    writeFileSync(join(folder, name), text, { mode: 0o600 });
+    writeFileSync(join(dir, name), text, { mode: 0o600 });
   }
   return true;
 }
 
-async function removeFolder(folder: string): Promise<void> {
-  if (!existsSync(folder) || isRemovedByName(folder)) return;
-  await rm(folder, {
+async function removeDir(dir: string): Promise<void> {
+  if (!existsSync(dir) || tryRemoveKnownFiles(dir)) return;
+  await rm(dir, {
     recursive: true,
     force: true,
     maxRetries: REMOVE_RETRIES,
@@ -86,10 +86,10 @@ async function removeFolder(folder: string): Promise<void> {
 }
 
 /** Fast path: removes the usual files by name without listing the directory. */
-function isRemovedByName(folder: string): boolean {
+function tryRemoveKnownFiles(dir: string): boolean {
   try {
-    for (const name of FILES) unlinkSync(join(folder, name));
-    rmdirSync(folder);
+    for (const name of FILES) unlinkSync(join(dir, name));
+    rmdirSync(dir);
     return true;
   } catch {
     return false;
@@ -120,12 +120,12 @@ export function parseStarted(text: string | undefined): StartedRecord | undefine
  * The recorded start time of the shim is an upper bound. A process with the shim's PID that started by then is the
  * shim.
  */
-async function withShim(noted: StartedRecord | undefined): Promise<StartedRecord | undefined> {
-  if (noted === undefined) return undefined;
-  const { pid, startTicks } = noted.shim;
+async function withShim(recorded: StartedRecord | undefined): Promise<StartedRecord | undefined> {
+  if (recorded === undefined) return undefined;
+  const { pid, startTicks } = recorded.shim;
   const found = await readStat(pid);
   const isShim = found !== undefined && Number(found.startTicks) <= Number(startTicks);
-  return isShim ? { ...noted, shim: { pid, startTicks: found.startTicks } } : noted;
+  return isShim ? { ...recorded, shim: { pid, startTicks: found.startTicks } } : recorded;
 }
 
 export function parseExit(text: string | undefined): number | undefined {

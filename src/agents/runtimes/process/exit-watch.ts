@@ -4,19 +4,19 @@
 // inspected on every poll.
 import { type FSWatcher, watch } from "node:fs";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
-import { ADOPTED_POLL_MS, SHIM_CHECKS_PER_LOOK } from "../limits.ts";
+import { ADOPTED_POLL_MS, SHIM_POLLS_PER_INSPECTION } from "../limits.ts";
 
 export interface ExitWatch {
   /** Inspects the task immediately. Call it when the task has probably exited. */
-  look(): void;
+  inspect(): void;
   stop(): void;
 }
 
 export interface Watched {
   /** The shim's state directory; null if the agent receives the shim's messages. */
-  readonly folder: string | null;
+  readonly dir: string | null;
   /** Whether the task and its shim are running. Not called again after "ended". */
-  look(): Promise<"ended" | "with-shim" | "without-shim">;
+  inspect(): Promise<"ended" | "with-shim" | "without-shim">;
   /** Whether the shim's PID exists; null if the owner triggers an inspection when the shim exits. */
   readonly hasShim: (() => boolean) | null;
   /** Called when an inspection rejects. Watching continues. */
@@ -24,49 +24,49 @@ export interface Watched {
 }
 
 export function watchExit(watched: Watched, clock: Clock): ExitWatch {
-  let [stopped, looking, again] = [false, false, false];
+  let [stopped, inspecting, rerun] = [false, false, false];
   let timer: Timer | undefined;
-  const files = watched.folder === null ? undefined : watchFolder(watched.folder, () => run());
+  const files = watched.dir === null ? undefined : watchDir(watched.dir, () => run());
   const stop = () => {
     stopped = true;
     timer?.cancel();
     files?.close();
   };
   /** The PID of an exited shim may have been reused, so a full inspection follows after `checks` polls. */
-  const rest = (checks: number) => {
+  const schedulePoll = (checks: number) => {
     timer = clock.after(ADOPTED_POLL_MS, () => {
-      if (checks > 0 && watched.hasShim?.() === true) rest(checks - 1);
+      if (checks > 0 && watched.hasShim?.() === true) schedulePoll(checks - 1);
       else run();
     });
   };
   const run = () => {
-    again = looking;
-    if (stopped || looking) return;
-    looking = true;
+    rerun = inspecting;
+    if (stopped || inspecting) return;
+    inspecting = true;
     timer?.cancel();
     watched
-      .look()
+      .inspect()
       .catch((error: unknown) => {
         watched.onError(error);
         return "without-shim" as const;
       })
-      .then((sight) => {
-        looking = false;
-        if (sight === "ended") stop();
+      .then((state) => {
+        inspecting = false;
+        if (state === "ended") stop();
         if (stopped) return;
-        if (again) run();
-        else if (sight === "without-shim") rest(0);
-        else if (watched.hasShim !== null) rest(SHIM_CHECKS_PER_LOOK);
+        if (rerun) run();
+        else if (state === "without-shim") schedulePoll(0);
+        else if (watched.hasShim !== null) schedulePoll(SHIM_POLLS_PER_INSPECTION);
       });
   };
   run();
-  return { look: run, stop };
+  return { inspect: run, stop };
 }
 
 /** Returns undefined if no inotify watches are available. The exit is then detected only from the shim's exit. */
-function watchFolder(folder: string, onChange: () => void): FSWatcher | undefined {
+function watchDir(dir: string, onChange: () => void): FSWatcher | undefined {
   try {
-    const watcher = watch(folder, { persistent: false }, onChange);
+    const watcher = watch(dir, { persistent: false }, onChange);
     watcher.on("error", () => watcher.close());
     return watcher;
   } catch {

@@ -6,14 +6,14 @@ import { type ContainerStreams, RuntimeFailure, type TerminalSize } from "../../
 
 const run = promisify(execFile);
 
-export interface HeldPipes {
+export interface AttachedPipes {
   readonly stdin: Writable;
   readonly stdout: Readable;
   readonly stderr: Readable;
 }
 
 /** Call immediately after spawning: unread output is discarded when a process exits, unless it is piped. */
-export function holdPipes({ stdin, stdout, stderr }: ChildProcess): HeldPipes {
+export function attachPipes({ stdin, stdout, stderr }: ChildProcess): AttachedPipes {
   if (stdin === null || stdout === null || stderr === null) {
     throw new RuntimeFailure("launch-failed", "the process has no stdio streams");
   }
@@ -23,8 +23,8 @@ export function holdPipes({ stdin, stdout, stderr }: ChildProcess): HeldPipes {
 }
 
 /** @param pid the command, whose stdin is the terminal if it has one */
-export function heldStreams(
-  { stdin, stdout, stderr }: HeldPipes,
+export function attachedStreams(
+  { stdin, stdout, stderr }: AttachedPipes,
   pid: number,
   hasTerminal: boolean,
 ): ContainerStreams {
@@ -38,6 +38,6 @@ export function heldStreams(
  * @param pid a process whose stdin is the terminal
  */
 export async function resize(pid: number, { rows, columns }: TerminalSize): Promise<void> {
-  const words = ["-F", `/proc/${pid}/fd/0`, "rows", String(rows), "cols", String(columns)];
-  await run("stty", words).catch(() => undefined);
+  const args = ["-F", `/proc/${pid}/fd/0`, "rows", String(rows), "cols", String(columns)];
+  await run("stty", args).catch(() => undefined);
 }

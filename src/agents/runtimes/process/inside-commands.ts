@@ -3,63 +3,63 @@
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import type { Clock, Tracer } from "../../../kernel/ports.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { type ContainerExit, type ContainerStarted, RuntimeFailure } from "../../runtime.ts";
 import { COMMANDS_PER_SHELL } from "../limits.ts";
 import { isAlive, ProcessTable, parseStat, sendSignal } from "../proc.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { type CommandOptions, commandLines, joinCgroups, quote, SHIM_FAILED_CODE } from "./shim-script.ts";
-import { openShell, type StandingShell } from "./standing-shell.ts";
+import { type HelperShell, openShell } from "./standing-shell.ts";
 
-export interface InsideOptions {
+export interface ExecCommandsOptions {
   /** Absolute path of the directory that records the started processes. */
-  readonly folder: string;
+  readonly dir: string;
   /** Absolute path of env(1). */
   readonly env: string;
   readonly clock: Clock;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly onExit: (exit: ContainerExit) => void;
 }
 
-export interface InsideCommand extends CommandOptions {
+export interface ExecCommand extends CommandOptions {
   readonly cgroups: readonly string[];
   readonly sandbox: string;
 }
 
-interface Running {
+interface ExecState {
   readonly shell: Shell;
   /** 0 until it has started. */
   pid: number;
-  hasEnded: boolean;
-  readonly begun: (pid: number) => void;
+  hasExited: boolean;
+  readonly started: (pid: number) => void;
   readonly failed: (reason: string) => void;
 }
 
-interface Shell extends StandingShell {
-  readonly notes: string;
-  begun: number;
+interface Shell extends HelperShell {
+  readonly recordFile: string;
+  started: number;
   running: number;
 }
 
-export class InsideCommands {
-  readonly #options: InsideOptions;
-  readonly #running = new Map<string, Running>();
+export class ExecCommands {
+  readonly #options: ExecCommandsOptions;
+  readonly #running = new Map<string, ExecState>();
   readonly #table = new ProcessTable();
   #shell: Shell | null = null;
   #shells = 0;
 
-  constructor(options: InsideOptions) {
+  constructor(options: ExecCommandsOptions) {
     this.#options = options;
   }
 
   /** Kills the commands left over from before an agent restart. */
   async start(): Promise<void> {
-    const { folder } = this.#options;
-    await mkdir(folder, { recursive: true, mode: 0o700 });
-    for (const name of await readdir(folder)) {
-      const notes = join(folder, name);
-      for (const line of (await readFile(notes, "latin1")).split("\n")) await this.#endNoted(line);
-      await rm(notes);
+    const { dir } = this.#options;
+    await mkdir(dir, { recursive: true, mode: 0o700 });
+    for (const name of await readdir(dir)) {
+      const recordFile = join(dir, name);
+      for (const line of (await readFile(recordFile, "latin1")).split("\n")) await this.#killRecorded(line);
+      await rm(recordFile);
     }
   }
 
@@ -68,28 +68,28 @@ export class InsideCommands {
   }
 
   /** Resolves just before the command is executed. Rejects with a RuntimeFailure. */
-  launch(id: ContainerId, command: InsideCommand): Promise<ContainerStarted> {
+  launch(id: ContainerId, command: ExecCommand): Promise<ContainerStarted> {
     const shell = this.#openShell();
-    shell.begun++;
+    shell.started++;
     shell.running++;
     return new Promise((resolve, reject) => {
       this.#running.set(id, {
         shell,
         pid: 0,
-        hasEnded: false,
-        begun: (pid) => resolve({ id, pid }),
+        hasExited: false,
+        started: (pid) => resolve({ id, pid }),
         failed: (reason) => reject(new RuntimeFailure("launch-failed", reason)),
       });
-      shell.input.write(`${script(id, command, shell.notes)}\n`);
+      shell.input.write(`${script(id, command, shell.recordFile)}\n`);
     });
   }
 
   async signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     const running = this.#running.get(id);
-    if (running === undefined || running.hasEnded || running.pid === 0) return;
+    if (running === undefined || running.hasExited || running.pid === 0) return;
     const members = await this.#table.sessionMembers(running.pid);
     // If it exited during the scan, its PID may have been reused, and its children have already been killed.
-    if (!running.hasEnded) sendSignal([running.pid, ...members.map(({ pid }) => pid)], signal);
+    if (!running.hasExited) sendSignal([running.pid, ...members.map(({ pid }) => pid)], signal);
   }
 
   async remove(id: ContainerId): Promise<void> {
@@ -105,34 +105,34 @@ export class InsideCommands {
   /** A shell retains the state of every background job, so it is replaced after COMMANDS_PER_SHELL commands. */
   #openShell(): Shell {
     const open = this.#shell;
-    if (open !== null && open.begun < COMMANDS_PER_SHELL) return open;
-    const notes = join(this.#options.folder, `${process.pid}-${this.#shells++}`);
-    const opened = openShell((line) => this.#hear(line));
-    opened.input.write(`${attentive(this.#options.env)}\n`);
-    const shell: Shell = { ...opened, notes, begun: 0, running: 0 };
+    if (open !== null && open.started < COMMANDS_PER_SHELL) return open;
+    const recordFile = join(this.#options.dir, `${process.pid}-${this.#shells++}`);
+    const opened = openShell((line) => this.#onStatusLine(line));
+    opened.input.write(`${defaultSignalsSetup(this.#options.env)}\n`);
+    const shell: Shell = { ...opened, recordFile, started: 0, running: 0 };
     this.#shell = shell;
     const { process: child } = opened;
-    child.once("error", () => this.#lose(shell));
+    child.once("error", () => this.#onShellLost(shell));
     // "close" fires when the shell and all its children have closed the status pipe.
-    child.once("close", () => this.#lose(shell));
+    child.once("close", () => this.#onShellLost(shell));
     child.unref();
     if (open !== null) this.#closeIfIdle(open);
     return shell;
   }
 
-  #hear(line: string): void {
-    const [word, id = "", value] = line.split(" ");
+  #onStatusLine(line: string): void {
+    const [event, id = "", value] = line.split(" ");
     const running = this.#running.get(id);
     if (running === undefined) return;
-    if (word === "begun") {
+    if (event === "begun") {
       running.pid = Number(value);
-      running.begun(running.pid);
-    } else this.#end(id as ContainerId, running, waitStatusOfCode(Number(value)));
+      running.started(running.pid);
+    } else this.#onExit(id as ContainerId, running, waitStatusOfCode(Number(value)));
   }
 
-  #end(id: ContainerId, running: Running, waitStatus: number): void {
-    if (running.hasEnded) return;
-    running.hasEnded = true;
+  #onExit(id: ContainerId, running: ExecState, waitStatus: number): void {
+    if (running.hasExited) return;
+    running.hasExited = true;
     running.shell.running--;
     this.#closeIfIdle(running.shell);
     if (running.pid === 0) {
@@ -149,24 +149,24 @@ export class InsideCommands {
   #closeIfIdle(shell: Shell): void {
     if (shell.running > 0 || shell === this.#shell) return;
     shell.input.end();
-    rm(shell.notes, { force: true }).catch((error: unknown) =>
-      this.#options.tracer.warn("runtime.notes-not-removed", { error }),
+    rm(shell.recordFile, { force: true }).catch((error: unknown) =>
+      this.#options.logger.warn("runtime.notes-not-removed", { error }),
     );
   }
 
   /** Handles a killed shell, whose commands can no longer report their exit. */
-  #lose(shell: Shell): void {
+  #onShellLost(shell: Shell): void {
     if (this.#shell === shell) this.#shell = null;
     for (const [id, running] of this.#running) {
-      if (running.shell === shell) this.#end(id as ContainerId, running, WAIT_STATUS_KILLED);
+      if (running.shell === shell) this.#onExit(id as ContainerId, running, WAIT_STATUS_KILLED);
     }
   }
 
-  async #endNoted(line: string): Promise<void> {
-    const noted = parseStat(line);
-    if (noted === undefined || !(await isAlive(noted))) return;
-    const members = await this.#table.sessionMembers(noted.pid);
-    if (await isAlive(noted)) sendSignal([noted.pid, ...members.map(({ pid }) => pid)], "SIGKILL");
+  async #killRecorded(line: string): Promise<void> {
+    const recorded = parseStat(line);
+    if (recorded === undefined || !(await isAlive(recorded))) return;
+    const members = await this.#table.sessionMembers(recorded.pid);
+    if (await isAlive(recorded)) sendSignal([recorded.pid, ...members.map(({ pid }) => pid)], "SIGKILL");
   }
 }
 
@@ -174,18 +174,18 @@ export class InsideCommands {
  * A shell's background jobs ignore SIGINT and SIGQUIT. This sets "$@" to a prefix that restores the defaults, if env(1)
  * supports it.
  */
-function attentive(env: string): string {
-  const words = `${quote(env)} --default-signal=INT,QUIT`;
-  return `if ${words} true; then set -- ${words}; fi`;
+function defaultSignalsSetup(env: string): string {
+  const prefix = `${quote(env)} --default-signal=INT,QUIT`;
+  return `if ${prefix} true; then set -- ${prefix}; fi`;
 }
 
 /** Runs as a background job, so that the shell keeps reading commands. */
-function script(id: ContainerId, command: InsideCommand, notes: string): string {
+function script(id: ContainerId, command: ExecCommand, recordFile: string): string {
   const orFail = `|| exit ${SHIM_FAILED_CODE}`;
   return [
     "{ (",
     `read -r self </proc/self/stat ${orFail}`,
-    `printf '%s\\n' "$self" >>${quote(notes)} ${orFail}`,
+    `printf '%s\\n' "$self" >>${quote(recordFile)} ${orFail}`,
     ...joinCgroups(command.cgroups),
     `cd ${quote(command.sandbox)} ${orFail}`,
     `echo "begun ${id} \${self%% *}" >&3`,

@@ -13,7 +13,7 @@ const SETUP = [
 ].join("\n");
 
 /** Returns the arguments to prepend to the command. Rejects with a RuntimeFailure if a required program is missing. */
-export async function networkWords({
+export async function networkPrefix({
   namespace,
   hostname,
   files,
@@ -25,7 +25,7 @@ export async function networkWords({
     ...["/bin/sh", "-c", SETUP, "/bin/sh", mount, hostname],
     ...files.flatMap(({ source, target }) => [source, target]),
     "--",
-  ].filter((word) => word !== undefined);
+  ].filter((arg) => arg !== undefined);
 }
 
 async function findTool(name: string): Promise<string> {

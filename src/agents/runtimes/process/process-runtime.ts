@@ -5,64 +5,71 @@ import { createHash } from "node:crypto";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
-import type { Clock, Tracer } from "../../../kernel/ports.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
 import {
   type ContainerExit,
-  type ContainerKeyboard,
-  type ContainerSight,
+  type ContainerPresence,
   type ContainerSpec,
   type ContainerStarted,
   type ContainerStreams,
   type Runtime,
   RuntimeFailure,
+  type TerminalInput,
   type TerminalSize,
   type VolumeMount,
 } from "../../runtime.ts";
 import type { Hierarchy } from "../cgroup-mounts.ts";
 import {
-  cgroupFolders,
+  cgroupDirs,
   createCgroups,
   outOfMemoryKills,
   prepareParent,
+  removeEmptyCgroups,
   removeEmptyParents,
-  removeIdleCgroups,
 } from "../cgroups.ts";
-import { checkGpus, checkSpec } from "../check-spec.ts";
+import { assertEnoughGpus, assertValidSpec } from "../check-spec.ts";
 import { diskUsage } from "../disk-usage.ts";
-import { KeptStreams } from "../kept-streams.ts";
+import { RetainedStreams } from "../kept-streams.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
 import { pause } from "../pause.ts";
-import { createPodCgroup, podCgroup, podFolders } from "../pod-cgroups.ts";
-import { isAlive, isOfContainer, isTaken, ProcessTable, readBootId, runningWords } from "../proc.ts";
+import { createPodCgroup, podCgroup, podDirs } from "../pod-cgroups.ts";
+import {
+  belongsToContainer,
+  isAlive,
+  ProcessTable,
+  pidExists,
+  readBootId,
+  runningArguments,
+} from "../proc.ts";
 import { findProgram } from "../programs.ts";
 import { resizeContainer } from "../resize.ts";
 import { containerStatistics } from "../statistics.ts";
-import { makeTerminalFiles, openKeyboard, untilShown } from "../terminals.ts";
-import { Turnstile } from "../turnstile.ts";
+import { createTerminalFiles, openKeyboard, waitUntilFlushed } from "../terminals.ts";
+import { SpawnThrottle } from "../turnstile.ts";
 import { linkMounts, linkVolumes, prepareVolumes } from "../volumes.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import {
-  type Bookkeeping,
-  INSIDE,
+  EXEC_DIR,
   type LaunchRecord,
-  openBookkeeping,
+  openRecordStore,
+  type RecordStore,
   type StartedRecord,
 } from "./bookkeeping.ts";
-import { askToEnd, killTask, type TaskProcesses } from "./end-processes.ts";
+import { killTask, type TaskProcesses, terminateTask } from "./end-processes.ts";
 import { type ExitWatch, type Watched, watchExit } from "./exit-watch.ts";
-import { type HeldPipes, heldStreams, holdPipes, resize } from "./held-streams.ts";
-import { InsideCommands } from "./inside-commands.ts";
-import { networkWords } from "./network-words.ts";
+import { type AttachedPipes, attachedStreams, attachPipes, resize } from "./held-streams.ts";
+import { ExecCommands } from "./inside-commands.ts";
+import { networkPrefix } from "./network-words.ts";
 import { startShim } from "./shim-process.ts";
 import { type CommandOptions, shimScript } from "./shim-script.ts";
-import { Starter } from "./starter.ts";
+import { ShimLauncher } from "./starter.ts";
 import { removeTaskCgroups, usableHierarchies } from "./task-cgroups.ts";
-import { findIdentity, findTools, type Identity, limiterOf, type Tools } from "./tools.ts";
+import { findIdentity, findTools, type Identity, rlimitPrefixOf, type Tools } from "./tools.ts";
 
 export interface ProcessRuntimeOptions {
   /** Absolute path of the state directory. Must survive restarts and must not be shared with another agent. */
   readonly directory: string;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   readonly clock: Clock;
   /** If false, every task runs as the agent's user, like Mesos' `--no-switch_user`. Defaults to true. */
   readonly switchUser?: boolean;
@@ -78,18 +85,18 @@ interface Task {
   readonly started: StartedRecord;
 }
 
-type End = Pick<ContainerExit, "waitStatus" | "isUnseen">;
+type ExitStatus = Pick<ContainerExit, "waitStatus" | "isUnseen">;
 
-interface Machine {
+interface RuntimeState {
   readonly tools: Tools;
-  readonly books: Bookkeeping;
+  readonly records: RecordStore;
   readonly bootId: string;
   readonly hierarchies: readonly Hierarchy[];
   /** The command line arguments of running processes, read once to find shims by their script path. */
   shims: Promise<ReadonlySet<string>> | undefined;
   readonly handler: (exit: ContainerExit) => void;
-  readonly inside: InsideCommands;
-  readonly starter: Starter;
+  readonly inside: ExecCommands;
+  readonly shimLauncher: ShimLauncher;
 }
 
 class ProcessRuntime implements Runtime {
@@ -97,7 +104,7 @@ class ProcessRuntime implements Runtime {
   readonly statistics = containerStatistics();
   readonly resize = resizeContainer;
   readonly #directory: string;
-  readonly #tracer: Tracer;
+  readonly #logger: Logger;
   readonly #clock: Clock;
   readonly #switchUser: boolean;
   /** Relative to the hierarchy root; one per agent on the host. */
@@ -108,18 +115,18 @@ class ProcessRuntime implements Runtime {
   /** Tasks whose processes have all exited, with their remaining cgroups. */
   readonly #cleared = new Map<ContainerId, readonly string[]>();
   /** PIDs that /proc scans can skip: running commands and their shims. */
-  readonly #quiet = new Set<number>();
-  readonly #streams: KeptStreams;
-  readonly #turnstile = new Turnstile();
-  readonly #table = new ProcessTable((pid) => this.#quiet.has(pid));
-  #machine: Machine | undefined;
+  readonly #skippablePids = new Set<number>();
+  readonly #streams: RetainedStreams;
+  readonly #spawnThrottle = new SpawnThrottle();
+  readonly #table = new ProcessTable((pid) => this.#skippablePids.has(pid));
+  #state: RuntimeState | undefined;
 
   constructor(options: ProcessRuntimeOptions) {
     this.#directory = resolve(options.directory);
-    this.#tracer = options.tracer;
+    this.#logger = options.logger;
     this.#clock = options.clock;
     this.#switchUser = options.switchUser ?? true;
-    this.#streams = new KeptStreams(options.clock);
+    this.#streams = new RetainedStreams(options.clock);
     const key = createHash("sha256").update(this.#directory).digest("hex").slice(0, 12);
     this.#cgroupParent = `tepui/${key}`;
   }
@@ -132,33 +139,33 @@ class ProcessRuntime implements Runtime {
       );
     }
     const tools = await findTools();
-    const books = await openBookkeeping(this.#directory);
-    const inside = new InsideCommands({
-      folder: join(this.#directory, INSIDE),
+    const records = await openRecordStore(this.#directory);
+    const inside = new ExecCommands({
+      dir: join(this.#directory, EXEC_DIR),
       env: tools.env,
       clock: this.#clock,
-      tracer: this.#tracer,
+      logger: this.#logger,
       onExit: handler,
     });
     await inside.start();
-    const onEnded = (id: string) => this.#watches.get(asId<ContainerId>(id))?.look();
-    const starter = new Starter({ setsid: tools.setsid, clock: this.#clock, onEnded });
+    const onEnded = (id: string) => this.#watches.get(asId<ContainerId>(id))?.inspect();
+    const shimLauncher = new ShimLauncher({ setsid: tools.setsid, clock: this.#clock, onEnded });
     const bootId = await readBootId();
-    this.#machine = {
+    this.#state = {
       tools,
-      books,
+      records,
       bootId,
       handler,
       inside,
-      starter,
+      shimLauncher,
       shims: undefined,
-      hierarchies: await usableHierarchies(this.#cgroupParent, this.#tracer),
+      hierarchies: await usableHierarchies(this.#cgroupParent, this.#logger),
     };
   }
 
   async launch(spec: ContainerSpec): Promise<ContainerStarted> {
-    const machine = this.#started();
-    checkSpec(spec);
+    const state = this.#started();
+    assertValidSpec(spec);
     if (spec.image !== undefined) {
       throw new RuntimeFailure(
         "launch-failed",
@@ -167,24 +174,24 @@ class ProcessRuntime implements Runtime {
     }
     const identity = await this.#identityFor(spec.user);
     const program = await findCommand(spec, identity);
-    const network = spec.joined === undefined ? undefined : await networkWords(spec.joined);
+    const network = spec.joined === undefined ? undefined : await networkPrefix(spec.joined);
     if (spec.inside !== undefined && spec.io === undefined) {
-      const cgroups = await this.#cgroupsAround(spec.inside, machine);
-      const command = this.#command(spec, machine, program, identity, network);
-      return await machine.inside.launch(spec.id, { ...command, cgroups, sandbox: spec.sandbox });
+      const cgroups = await this.#parentCgroups(spec.inside, state);
+      const command = this.#command(spec, state, program, identity, network);
+      return await state.inside.launch(spec.id, { ...command, cgroups, sandbox: spec.sandbox });
     }
-    const cgroups = await this.#cgroupsOf(spec, machine);
+    const cgroups = await this.#cgroupsOf(spec, state);
     const inside = spec.inside === undefined ? {} : ({ inside: true } as const);
-    const launch: LaunchRecord = { version: 1, bootId: machine.bootId, cgroups, ...inside };
-    const script = this.#script(spec, machine, cgroups, program, identity, network);
-    if (!(await machine.books.create(spec.id, launch, script))) {
+    const launch: LaunchRecord = { version: 1, bootId: state.bootId, cgroups, ...inside };
+    const script = this.#script(spec, state, cgroups, program, identity, network);
+    if (!(await state.records.create(spec.id, launch, script))) {
       throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }
     try {
-      await this.#createCgroups(spec, cgroups, machine);
-      await this.#showVolumes(spec, identity);
+      await this.#createCgroups(spec, cgroups, state);
+      await this.#linkVolumes(spec, identity);
       await linkMounts(spec, identity?.account);
-      return await this.#run(spec, machine, launch, identity);
+      return await this.#run(spec, state, launch, identity);
     } catch (error) {
       await this.remove(spec.id);
       throw error;
@@ -193,13 +200,13 @@ class ProcessRuntime implements Runtime {
 
   /** Links the pod's volumes into its sandbox, as for tasks. */
   async preparePod(spec: ContainerSpec): Promise<void> {
-    checkGpus(spec);
-    const { books, bootId, hierarchies } = this.#started();
+    assertEnoughGpus(spec);
+    const { records, bootId, hierarchies } = this.#started();
     // Create the record first, so that orphan cleanup can find the pod's resources.
-    await books.create(spec.id, { version: 1, bootId, cgroups: await podFolders(spec.id) }, "");
+    await records.create(spec.id, { version: 1, bootId, cgroups: await podDirs(spec.id) }, "");
     await withLimits(() => createPodCgroup(hierarchies, spec.id, spec.limits));
     const identity = await this.#identityFor(spec.user);
-    await this.#showVolumes(spec, identity);
+    await this.#linkVolumes(spec, identity);
     await linkMounts(spec, identity?.account);
   }
 
@@ -209,53 +216,53 @@ class ProcessRuntime implements Runtime {
 
   async attach(spec: ContainerSpec, volumes: readonly VolumeMount[]): Promise<void> {
     const identity = await this.#identityFor(spec.user);
-    await this.#showVolumes({ ...spec, volumes }, identity);
+    await this.#linkVolumes({ ...spec, volumes }, identity);
   }
 
   /** Volumes are symlinks, so read-only mode cannot be enforced. */
-  async #showVolumes({ id, sandbox, volumes }: ContainerSpec, identity: Identity | undefined): Promise<void> {
+  async #linkVolumes({ id, sandbox, volumes }: ContainerSpec, identity: Identity | undefined): Promise<void> {
     await prepareVolumes(volumes, identity?.account);
     await linkVolumes(sandbox, volumes, identity?.account);
     if (volumes?.some(({ readOnly }) => readOnly) === true) {
-      this.#tracer.warn("runtime.read-only-volume-may-be-written", { id });
+      this.#logger.warn("runtime.read-only-volume-may-be-written", { id });
     }
   }
 
   async recover(id: ContainerId, inside?: ContainerId): Promise<ContainerStarted | "gone"> {
-    const machine = this.#started();
-    const task = await this.#findTask(id, machine);
+    const state = this.#started();
+    const task = await this.#findTask(id, state);
     if (task === undefined || inside !== undefined) {
       await this.remove(id);
       return "gone";
     }
-    if (!this.#watches.has(id)) this.#watch(id, task, machine, null);
+    if (!this.#watches.has(id)) this.#watch(id, task, state, null);
     return { id, pid: task.started.command.pid };
   }
 
-  async look(id: ContainerId, pid: number): Promise<ContainerSight> {
-    const machine = this.#started();
-    const task = await readTask(id, machine);
-    if (task === undefined) return (await isOfContainer(pid, id)) ? "elsewhere" : "ended";
-    if ((await machine.books.readExit(id)) !== undefined) return "ended";
-    return (await isRunning(task, machine)) ? "running" : "ended";
+  async inspect(id: ContainerId, pid: number): Promise<ContainerPresence> {
+    const state = this.#started();
+    const task = await readTask(id, state);
+    if (task === undefined) return (await belongsToContainer(pid, id)) ? "elsewhere" : "ended";
+    if ((await state.records.readExit(id)) !== undefined) return "ended";
+    return (await isRunning(task, state)) ? "running" : "ended";
   }
 
   streams(id: ContainerId): ContainerStreams | undefined {
     return this.#streams.get(id);
   }
 
-  keyboard(id: ContainerId, pid: number): ContainerKeyboard | undefined {
-    const keys = openKeyboard(this.#started().books.folderOf(id));
+  terminalInput(id: ContainerId, pid: number): TerminalInput | undefined {
+    const keys = openKeyboard(this.#started().records.dirOf(id));
     return keys && { keys, resize: (size) => resize(pid, size) };
   }
 
   async signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
-    const machine = this.#started();
-    if (machine.inside.has(id)) return await machine.inside.signal(id, signal);
-    const task = this.#tasks.get(id) ?? (await readTask(id, machine));
-    if (task === undefined || task.launch.bootId !== machine.bootId) return;
-    this.#disturb(task);
-    if (signal === "SIGTERM") await askToEnd(this.#processesOf(task));
+    const state = this.#started();
+    if (state.inside.has(id)) return await state.inside.signal(id, signal);
+    const task = this.#tasks.get(id) ?? (await readTask(id, state));
+    if (task === undefined || task.launch.bootId !== state.bootId) return;
+    this.#includeInScans(task);
+    if (signal === "SIGTERM") await terminateTask(this.#processesOf(task));
     else await this.#kill(id, this.#processesOf(task));
   }
 
@@ -264,51 +271,51 @@ class ProcessRuntime implements Runtime {
   }
 
   async remove(id: ContainerId): Promise<void> {
-    const machine = this.#started();
-    if (machine.inside.has(id)) return await machine.inside.remove(id);
+    const state = this.#started();
+    if (state.inside.has(id)) return await state.inside.remove(id);
     this.#watches.get(id)?.stop();
     this.#watches.delete(id);
     this.#streams.release(id);
     const known = this.#tasks.get(id);
     this.#tasks.delete(id);
-    const cgroups = this.#cleared.get(id) ?? (await this.#clear(id, known, machine));
+    const cgroups = this.#cleared.get(id) ?? (await this.#clear(id, known, state));
     this.#cleared.delete(id);
-    if (cgroups.length > 0) await removeTaskCgroups(cgroups, this.#clock, this.#tracer);
-    await machine.books.remove(id);
+    if (cgroups.length > 0) await removeTaskCgroups(cgroups, this.#clock, this.#logger);
+    await state.records.remove(id);
   }
 
   /**
    * Kills the task's remaining processes, if it was started.
    * @returns its cgroups
    */
-  async #clear(id: ContainerId, known: Task | undefined, machine: Machine): Promise<readonly string[]> {
-    const launch = known?.launch ?? (await machine.books.readLaunch(id));
-    if (launch?.bootId !== machine.bootId) return [];
-    const started = known?.started ?? (await machine.books.readStarted(id));
-    if (started !== undefined) await this.#settle(id, { launch, started });
+  async #clear(id: ContainerId, known: Task | undefined, state: RuntimeState): Promise<readonly string[]> {
+    const launch = known?.launch ?? (await state.records.readLaunch(id));
+    if (launch?.bootId !== state.bootId) return [];
+    const started = known?.started ?? (await state.records.readStarted(id));
+    if (started !== undefined) await this.#killAndWait(id, { launch, started });
     return launch.cgroups;
   }
 
   async list(): Promise<readonly ContainerId[]> {
-    return await this.#started().books.list();
+    return await this.#started().records.list();
   }
 
   async stop(): Promise<void> {
-    const machine = this.#machine;
-    this.#machine = undefined;
-    machine?.inside.stop();
-    machine?.starter.stop();
+    const state = this.#state;
+    this.#state = undefined;
+    state?.inside.stop();
+    state?.shimLauncher.stop();
     for (const watch of this.#watches.values()) watch.stop();
     this.#watches.clear();
     this.#tasks.clear();
-    this.#quiet.clear();
-    if (machine !== undefined) await removeEmptyParents(this.#cgroupParent);
+    this.#skippablePids.clear();
+    if (state !== undefined) await removeEmptyParents(this.#cgroupParent);
   }
 
-  #started(): Machine {
-    if (this.#machine === undefined)
+  #started(): RuntimeState {
+    if (this.#state === undefined)
       throw new RuntimeFailure("unavailable", "the process runtime is not started");
-    return this.#machine;
+    return this.#state;
   }
 
   #cgroupPath({ id, group }: ContainerSpec): string {
@@ -316,61 +323,62 @@ class ProcessRuntime implements Runtime {
   }
 
   /** The cgroups of a nested container are children of its parent's. */
-  async #cgroupsOf(spec: ContainerSpec, machine: Machine): Promise<readonly string[]> {
+  async #cgroupsOf(spec: ContainerSpec, state: RuntimeState): Promise<readonly string[]> {
     const { id, inside } = spec;
-    if (inside === undefined) return cgroupFolders(machine.hierarchies, this.#cgroupPath(spec));
-    return (await this.#cgroupsAround(inside, machine)).map((folder) => join(folder, id));
+    if (inside === undefined) return cgroupDirs(state.hierarchies, this.#cgroupPath(spec));
+    return (await this.#parentCgroups(inside, state)).map((dir) => join(dir, id));
   }
 
-  async #cgroupsAround(inside: ContainerId, { books }: Machine): Promise<readonly string[]> {
-    const launch = this.#tasks.get(inside)?.launch ?? (await books.readLaunch(inside));
-    const around = launch?.cgroups;
-    if (around === undefined) throw new RuntimeFailure("launch-failed", `container ${inside} does not exist`);
-    return around;
+  async #parentCgroups(inside: ContainerId, { records }: RuntimeState): Promise<readonly string[]> {
+    const launch = this.#tasks.get(inside)?.launch ?? (await records.readLaunch(inside));
+    const cgroups = launch?.cgroups;
+    if (cgroups === undefined)
+      throw new RuntimeFailure("launch-failed", `container ${inside} does not exist`);
+    return cgroups;
   }
 
-  async #createCgroups(spec: ContainerSpec, cgroups: readonly string[], machine: Machine): Promise<void> {
+  async #createCgroups(spec: ContainerSpec, cgroups: readonly string[], state: RuntimeState): Promise<void> {
     await withLimits(async () => {
       if (spec.inside !== undefined) {
         // No separate limits: usage is charged to the parent's cgroups.
-        for (const folder of cgroups) await mkdir(folder);
+        for (const dir of cgroups) await mkdir(dir);
         return;
       }
-      for (const hierarchy of machine.hierarchies) await prepareParent(hierarchy, this.#cgroupParent);
-      await createCgroups(machine.hierarchies, this.#cgroupPath(spec), spec.limits);
+      for (const hierarchy of state.hierarchies) await prepareParent(hierarchy, this.#cgroupParent);
+      await createCgroups(state.hierarchies, this.#cgroupPath(spec), spec.limits);
     });
   }
 
   #script(
     spec: ContainerSpec,
-    machine: Machine,
+    state: RuntimeState,
     cgroups: readonly string[],
     program: string,
     identity: Identity | undefined,
     network: readonly string[] | undefined,
   ): string {
-    const folder = machine.books.folderOf(spec.id);
+    const dir = state.records.dirOf(spec.id);
     return shimScript({
       id: spec.id,
-      folder,
+      dir,
       cgroups,
-      ...this.#command(spec, machine, program, identity, network),
+      ...this.#command(spec, state, program, identity, network),
     });
   }
 
   #command(
     spec: ContainerSpec,
-    machine: Machine,
+    state: RuntimeState,
     program: string,
     identity: Identity | undefined,
     network: readonly string[] | undefined,
   ): CommandOptions {
     return {
-      setsid: machine.tools.setsid,
-      limiter: limiterOf(spec.linux ?? {}, machine.tools),
-      env: machine.tools.env,
+      setsid: state.tools.setsid,
+      rlimitPrefix: rlimitPrefixOf(spec.linux ?? {}, state.tools),
+      env: state.tools.env,
       ...(network === undefined ? {} : { network }),
-      ...(identity === undefined ? {} : { become: identity }),
+      ...(identity === undefined ? {} : { runAs: identity }),
       environment: spec.environment,
       argv: [program, ...spec.argv.slice(1)],
       ...terminalOf(spec),
@@ -379,35 +387,35 @@ class ProcessRuntime implements Runtime {
 
   async #run(
     spec: ContainerSpec,
-    machine: Machine,
+    state: RuntimeState,
     launch: LaunchRecord,
     identity: Identity | undefined,
   ): Promise<ContainerStarted> {
-    const held: { pipes?: HeldPipes } = {};
+    const attached: { pipes?: AttachedPipes } = {};
     const onSpawned = (child: ChildProcess): void => {
-      held.pipes = holdPipes(child);
+      attached.pipes = attachPipes(child);
     };
     const shim = await startShim(
       {
         id: spec.id,
-        script: scriptOf(spec.id, machine),
+        script: scriptOf(spec.id, state),
         sandbox: spec.sandbox,
         owner: identity?.account,
         ...(spec.terminal === undefined
           ? {}
-          : { terminal: await makeTerminalFiles(machine.books.folderOf(spec.id)) }),
+          : { terminal: await createTerminalFiles(state.records.dirOf(spec.id)) }),
         ...(spec.io === undefined ? {} : { io: { terminal: spec.io.terminal, onSpawned } }),
       },
-      { clock: this.#clock, turnstile: this.#turnstile, starter: machine.starter },
+      { clock: this.#clock, spawnThrottle: this.#spawnThrottle, shimLauncher: state.shimLauncher },
     );
-    const started = await machine.books.readStarted(spec.id);
+    const started = await state.records.readStarted(spec.id);
     if (started === undefined)
       throw new RuntimeFailure("launch-failed", "the task's shim did not write its start record");
-    if (held.pipes !== undefined) {
+    if (attached.pipes !== undefined) {
       const hasTerminal = spec.io?.terminal != null;
-      this.#streams.add(spec.id, heldStreams(held.pipes, started.command.pid, hasTerminal));
+      this.#streams.add(spec.id, attachedStreams(attached.pipes, started.command.pid, hasTerminal));
     }
-    this.#watch(spec.id, { launch, started }, machine, shim ?? machine.starter);
+    this.#watch(spec.id, { launch, started }, state, shim ?? state.shimLauncher);
     return { id: spec.id, pid: started.command.pid };
   }
 
@@ -415,62 +423,71 @@ class ProcessRuntime implements Runtime {
    * @param exitSource reports the exit: the shim if it is a child of the agent, or the launcher that started it; null
    * after recovery
    */
-  #watch(id: ContainerId, task: Task, machine: Machine, teller: ChildProcess | Starter | null): void {
+  #watch(
+    id: ContainerId,
+    task: Task,
+    state: RuntimeState,
+    exitSource: ChildProcess | ShimLauncher | null,
+  ): void {
     this.#tasks.set(id, task);
     const watched: Watched = {
-      folder: teller instanceof Starter ? null : machine.books.folderOf(id),
-      look: async () => {
-        const sight = await this.#see(id, task, machine);
-        if (typeof sight === "object") await this.#report(id, task, machine, sight);
-        return typeof sight === "object" ? "ended" : sight;
+      dir: exitSource instanceof ShimLauncher ? null : state.records.dirOf(id),
+      inspect: async () => {
+        const status = await this.#inspectTask(id, task, state);
+        if (typeof status === "object") await this.#report(id, task, state, status);
+        return typeof status === "object" ? "ended" : status;
       },
-      hasShim: teller instanceof ChildProcess ? null : () => isTaken(task.started.shim.pid),
-      onError: (error) => this.#tracer.error("runtime.watch-failed", { id, error }),
+      hasShim: exitSource instanceof ChildProcess ? null : () => pidExists(task.started.shim.pid),
+      onError: (error) => this.#logger.error("runtime.watch-failed", { id, error }),
     };
     // Deferred, so that the caller sees the start before the handler gets the exit.
     this.#clock.after(0, () => {
-      if (this.#machine !== machine || this.#watches.get(id) !== placeholder) return;
+      if (this.#state !== state || this.#watches.get(id) !== placeholder) return;
       const watch = watchExit(watched, this.#clock);
       this.#watches.set(id, watch);
-      if (teller instanceof ChildProcess) teller.once("exit", () => watch.look());
+      if (exitSource instanceof ChildProcess) exitSource.once("exit", () => watch.inspect());
     });
-    const placeholder: ExitWatch = { look: () => undefined, stop: () => undefined };
+    const placeholder: ExitWatch = { inspect: () => undefined, stop: () => undefined };
     this.#watches.set(id, placeholder);
   }
 
-  async #report(id: ContainerId, task: Task, machine: Machine, end: End): Promise<void> {
+  async #report(id: ContainerId, task: Task, state: RuntimeState, exit: ExitStatus): Promise<void> {
     const outOfMemory = (await outOfMemoryKills(task.launch.cgroups)) > 0;
     // After a reboot, or on another host, the recorded PIDs belong to other processes.
-    if (task.launch.bootId === machine.bootId) {
+    if (task.launch.bootId === state.bootId) {
       // Keep the cgroups until the exit is checkpointed, so that a restarted agent can still detect the OOM kill.
-      const cgroups = outOfMemory ? task.launch.cgroups : removeIdleCgroups(task.launch.cgroups);
+      const cgroups = outOfMemory ? task.launch.cgroups : removeEmptyCgroups(task.launch.cgroups);
       await this.#kill(id, { ...this.#processesOf(task), cgroups });
       if (this.#tasks.has(id)) this.#cleared.set(id, cgroups);
     }
-    await untilShown(machine.books.folderOf(id), this.#clock);
-    if (this.#machine === machine && this.#watches.has(id)) machine.handler({ id, ...end, outOfMemory });
+    await waitUntilFlushed(state.records.dirOf(id), this.#clock);
+    if (this.#state === state && this.#watches.has(id)) state.handler({ id, ...exit, outOfMemory });
   }
 
-  async #see(id: ContainerId, task: Task, machine: Machine): Promise<End | "with-shim" | "without-shim"> {
+  async #inspectTask(
+    id: ContainerId,
+    task: Task,
+    state: RuntimeState,
+  ): Promise<ExitStatus | "with-shim" | "without-shim"> {
     const { started, launch } = task;
-    const isOfNow = launch.bootId === machine.bootId;
-    const code = await machine.books.readExit(id);
-    if (code === undefined && isOfNow && (await isAlive(started.shim))) {
-      this.#quiet.add(started.shim.pid).add(started.command.pid);
+    const isSameBoot = launch.bootId === state.bootId;
+    const code = await state.records.readExit(id);
+    if (code === undefined && isSameBoot && (await isAlive(started.shim))) {
+      this.#skippablePids.add(started.shim.pid).add(started.command.pid);
       return "with-shim";
     }
-    this.#disturb(task);
-    if (code === undefined && isOfNow && (await isAlive(started.command))) return "without-shim";
+    this.#includeInScans(task);
+    if (code === undefined && isSameBoot && (await isAlive(started.command))) return "without-shim";
     // An exited shim has written an exit code, unless it was killed.
-    const last = code ?? (await machine.books.readExit(id));
+    const last = code ?? (await state.records.readExit(id));
     if (last !== undefined) return { waitStatus: waitStatusOfCode(last) };
-    this.#tracer.warn("runtime.exit-unseen", { id, rebooted: !isOfNow });
+    this.#logger.warn("runtime.exit-unseen", { id, rebooted: !isSameBoot });
     return { waitStatus: WAIT_STATUS_KILLED, isUnseen: true };
   }
 
-  #disturb({ started }: Task): void {
-    this.#quiet.delete(started.shim.pid);
-    this.#quiet.delete(started.command.pid);
+  #includeInScans({ started }: Task): void {
+    this.#skippablePids.delete(started.shim.pid);
+    this.#skippablePids.delete(started.command.pid);
   }
 
   /** Skips the /proc scan for nested commands, because checks can run by the hundreds. */
@@ -481,12 +498,12 @@ class ProcessRuntime implements Runtime {
   }
 
   async #kill(id: ContainerId, processes: TaskProcesses): Promise<void> {
-    if (!(await killTask(processes, this.#clock))) this.#tracer.error("runtime.kill-failed", { id });
+    if (!(await killTask(processes, this.#clock))) this.#logger.error("runtime.kill-failed", { id });
   }
 
   /** Kills a task's remaining processes and waits for its shim, which could otherwise still write to the directory. */
-  async #settle(id: ContainerId, task: Task): Promise<void> {
-    this.#disturb(task);
+  async #killAndWait(id: ContainerId, task: Task): Promise<void> {
+    this.#includeInScans(task);
     await this.#kill(id, this.#processesOf(task));
     for (let round = 0; round < SETTLE_ROUNDS && (await isAlive(task.started.shim)); round++) {
       await pause(this.#clock, SETTLE_POLL_MS);
@@ -494,12 +511,12 @@ class ProcessRuntime implements Runtime {
   }
 
   /** Waits briefly for the shim's start record, in case the agent crashed right after spawning the shim. */
-  async #findTask(id: ContainerId, machine: Machine): Promise<Task | undefined> {
+  async #findTask(id: ContainerId, state: RuntimeState): Promise<Task | undefined> {
     for (let waited = 0; ; waited += SETTLE_POLL_MS) {
-      const task = await readTask(id, machine);
+      const task = await readTask(id, state);
       if (task !== undefined || waited >= SHIM_RECOVERY_GRACE_MS) return task;
-      machine.shims ??= runningWords();
-      if (!(await machine.shims).has(scriptOf(id, machine))) return undefined;
+      state.shims ??= runningArguments();
+      if (!(await state.shims).has(scriptOf(id, state))) return undefined;
       await pause(this.#clock, SETTLE_POLL_MS);
     }
   }
@@ -519,8 +536,8 @@ function terminalOf({ terminal, io }: ContainerSpec): { readonly terminal?: Term
   return size === null ? {} : { terminal: size };
 }
 
-function scriptOf(id: ContainerId, { books }: Machine): string {
-  return `${books.folderOf(id)}/run.sh`;
+function scriptOf(id: ContainerId, { records }: RuntimeState): string {
+  return `${records.dirOf(id)}/run.sh`;
 }
 
 async function findCommand(spec: ContainerSpec, identity: Identity | undefined): Promise<string> {
@@ -529,17 +546,17 @@ async function findCommand(spec: ContainerSpec, identity: Identity | undefined):
   const program = await findProgram(name, path, spec.sandbox, identity?.account);
   if (program !== undefined) return program;
   const where = name.includes("/") ? "" : ` in PATH (${path ?? "default"})`;
-  const who = spec.user === undefined ? "" : ` that ${spec.user} may execute`;
-  throw new RuntimeFailure("command-not-found", `no program "${name}"${where}${who}`);
+  const userHint = spec.user === undefined ? "" : ` that ${spec.user} may execute`;
+  throw new RuntimeFailure("command-not-found", `no program "${name}"${where}${userHint}`);
 }
 
-async function readTask(id: ContainerId, machine: Machine): Promise<Task | undefined> {
-  const launch = await machine.books.readLaunch(id);
-  const started = await machine.books.readStarted(id);
+async function readTask(id: ContainerId, state: RuntimeState): Promise<Task | undefined> {
+  const launch = await state.records.readLaunch(id);
+  const started = await state.records.readStarted(id);
   return launch === undefined || started === undefined ? undefined : { launch, started };
 }
 
 /** Check this before reading the exit code: a shim that has exited by then has written one, unless it was killed. */
-async function isRunning({ launch, started }: Task, { bootId }: Machine): Promise<boolean> {
+async function isRunning({ launch, started }: Task, { bootId }: RuntimeState): Promise<boolean> {
   return launch.bootId === bootId && ((await isAlive(started.shim)) || (await isAlive(started.command)));
 }

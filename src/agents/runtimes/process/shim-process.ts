@@ -10,9 +10,9 @@ import { RuntimeFailure, type TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
 import { SHIM_START_TIMEOUT_MS } from "../limits.ts";
 import type { TerminalFiles } from "../terminals.ts";
-import type { Turnstile } from "../turnstile.ts";
-import { quote, SHIM_WORDS_FD } from "./shim-script.ts";
-import type { Starter } from "./starter.ts";
+import type { SpawnThrottle } from "../turnstile.ts";
+import { quote, SHIM_STATUS_FD } from "./shim-script.ts";
+import type { ShimLauncher } from "./starter.ts";
 
 export interface ShimStart {
   readonly id: ContainerId;
@@ -26,27 +26,27 @@ export interface ShimStart {
   readonly terminal?: TerminalFiles;
 }
 
-export interface Launcher {
+export interface LaunchContext {
   readonly clock: Clock;
-  readonly turnstile: Turnstile;
-  readonly starter: Starter;
+  readonly spawnThrottle: SpawnThrottle;
+  readonly shimLauncher: ShimLauncher;
 }
 
 /**
  * Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim exits first.
  * @returns the shim if it is a child of the agent; it is detached and does not keep the event loop alive
  */
-export async function startShim(start: ShimStart, launcher: Launcher): Promise<ChildProcess | undefined> {
-  const { clock, turnstile, starter } = launcher;
-  if (start.io !== undefined) return await startHeld(start, start.io, clock, turnstile);
+export async function startShim(start: ShimStart, context: LaunchContext): Promise<ChildProcess | undefined> {
+  const { clock, spawnThrottle, shimLauncher } = context;
+  if (start.io !== undefined) return await startAttached(start, start.io, clock, spawnThrottle);
   const output = openOutput(start);
   const { terminal } = start;
   try {
     if (terminal === undefined) {
-      await starter.begin(start);
+      await shimLauncher.launch(start);
       return undefined;
     }
-    await turnstile.pass();
+    await spawnThrottle.pass();
     const child = spawn("/bin/sh", inTerminal(start.script, terminal), {
       cwd: start.sandbox,
       detached: true,
@@ -65,35 +65,35 @@ export async function startShim(start: ShimStart, launcher: Launcher): Promise<C
  * In a pod, another task may own the parent directory and replace the file with a symlink, or with a FIFO that would
  * block the open.
  */
-const APPENDING =
+const APPEND_FLAGS =
   constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
 /** Node cannot create pseudoterminals. script(1) creates one and copies between it and its own streams. */
-const terminalWords = (script: string) => ["-qfec", `/bin/sh ${quote(script)}`, "/dev/null"];
+const scriptArgs = (script: string) => ["-qfec", `/bin/sh ${quote(script)}`, "/dev/null"];
 const TERMINAL_ENVIRONMENT = { PATH: process.env.PATH, SHELL: "/bin/sh" };
 
 /** The input FIFO is opened read-write, so that it does not reach EOF when the last client detaches. */
-function inTerminal(script: string, { keyboard, shown }: TerminalFiles): readonly string[] {
+function inTerminal(script: string, { keyboard, flushed }: TerminalFiles): readonly string[] {
   return [
     "-c",
     'shown=$1; keyboard=$2; shift 2; script "$@" <>"$keyboard"; : 2>/dev/null >"$shown"',
     "sh",
-    shown,
+    flushed,
     keyboard,
-    ...terminalWords(script),
+    ...scriptArgs(script),
   ];
 }
 
-async function startHeld(
+async function startAttached(
   { script, sandbox }: ShimStart,
   { terminal, onSpawned }: NonNullable<ShimStart["io"]>,
   clock: Clock,
-  turnstile: Turnstile,
+  spawnThrottle: SpawnThrottle,
 ): Promise<ChildProcess> {
-  const [program, words] = terminal === null ? ["/bin/sh", [script]] : ["script", terminalWords(script)];
-  await turnstile.pass();
+  const [program, args] = terminal === null ? ["/bin/sh", [script]] : ["script", scriptArgs(script)];
+  await spawnThrottle.pass();
   const env = terminal === null ? {} : TERMINAL_ENVIRONMENT;
-  const child = spawn(program, words, {
+  const child = spawn(program, args, {
     cwd: sandbox,
     detached: true,
     env,
@@ -116,7 +116,7 @@ function openOutput(start: ShimStart): [number, number] {
 
 function openAppending(path: string, owner: Account | undefined): number {
   try {
-    const file = openSync(path, APPENDING, 0o644);
+    const file = openSync(path, APPEND_FLAGS, 0o644);
     if (owner !== undefined) fchownSync(file, owner.uid, owner.gid);
     return file;
   } catch (error) {
@@ -128,7 +128,7 @@ function openAppending(path: string, owner: Account | undefined): number {
 
 function ready(child: ChildProcess, clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
-    const pipe = child.stdio[SHIM_WORDS_FD] as Readable | undefined;
+    const pipe = child.stdio[SHIM_STATUS_FD] as Readable | undefined;
     const timer = clock.after(SHIM_START_TIMEOUT_MS, () => {
       child.kill("SIGKILL");
       fail("it did not start in time");

@@ -9,7 +9,7 @@ export interface ShimOptions extends CommandOptions {
   /** Identifies the task in the shim's messages to the agent. */
   readonly id: string;
   /** The task's state directory, where the script writes `started` and `exit`. */
-  readonly folder: string;
+  readonly dir: string;
   readonly cgroups: readonly string[];
 }
 
@@ -20,9 +20,9 @@ export interface CommandOptions {
   /** Command prefix that enters the container's network; absent for the host network. */
   readonly network?: readonly string[];
   /** Absolute path of setpriv(1) and the user to switch to; absent to keep the agent's user. */
-  readonly become?: { readonly setpriv: string; readonly account: Account };
+  readonly runAs?: { readonly setpriv: string; readonly account: Account };
   /** Command prefix that sets rlimits; empty for none. */
-  readonly limiter?: readonly string[];
+  readonly rlimitPrefix?: readonly string[];
   /** Absolute path of env(1). */
   readonly env: string;
   readonly environment: Readonly<Record<string, string>>;
@@ -35,7 +35,7 @@ export interface CommandOptions {
 /** Exit code of a shim that could not start the command. */
 export const SHIM_FAILED_CODE = 125;
 /** File descriptor on which the shim reports "ready" and "ended". */
-export const SHIM_WORDS_FD = 3;
+export const SHIM_STATUS_FD = 3;
 
 /** Variables that a shell sets or protects itself. env(1) sets them after the shell has been replaced. */
 const SHELL_NAMES = new Set(["_", "BASHOPTS", "EUID", "OLDPWD", "PPID", "PWD", "SHELLOPTS", "SHLVL", "UID"]);
@@ -48,15 +48,15 @@ const PLAIN_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
  * command and the shim. Shells read one byte at a time (0.5 ms per line), so the lines, which the shim reads back, are
  * kept short, and the shim's own stat is not read. The command's start time serves as an upper bound for the shim's.
  */
-const NOTE = `note() { echo "$1 $2 $3 $4 $5 $6${" 0".repeat(15)} \${22}"; echo "$$ (sh) S${" 0".repeat(18)} \${22}"; }`;
+const RECORD_FUNCTION = `note() { echo "$1 $2 $3 $4 $5 $6${" 0".repeat(15)} \${22}"; echo "$$ (sh) S${" 0".repeat(18)} \${22}"; }`;
 
 /** Returns the script. All values are quoted; the caller must have rejected NUL bytes. */
 export function shimScript(options: ShimOptions): string {
-  const started = quote(`${options.folder}/started`);
-  const exit = quote(`${options.folder}/exit`);
+  const started = quote(`${options.dir}/started`);
+  const exit = quote(`${options.dir}/exit`);
   return [
     "trap : HUP INT TERM",
-    NOTE,
+    RECORD_FUNCTION,
     "unset OLDPWD PWD SHLVL",
     "(",
     `read -r self </proc/self/stat || exit ${SHIM_FAILED_CODE}`,
@@ -64,9 +64,9 @@ export function shimScript(options: ShimOptions): string {
     ...joinCgroups(options.cgroups),
     // The agent may have exited in the meantime.
     `trap '' PIPE`,
-    `{ echo "ready ${options.id}" >&${SHIM_WORDS_FD}; } 2>/dev/null`,
+    `{ echo "ready ${options.id}" >&${SHIM_STATUS_FD}; } 2>/dev/null`,
     `trap - PIPE`,
-    `exec ${SHIM_WORDS_FD}>&-`,
+    `exec ${SHIM_STATUS_FD}>&-`,
     ...terminalLines(options),
     "unset self",
     ...commandLines(options),
@@ -75,7 +75,7 @@ export function shimScript(options: ShimOptions): string {
     `read -r pid rest <${started} && kill -s KILL -- "-$pid" 2>/dev/null`,
     `printf '%03d\\n' "$code" 1<>${exit}`,
     // Last, because the agent may be gone and the write can raise SIGPIPE.
-    `{ echo "ended ${options.id} $code" >&${SHIM_WORDS_FD}; } 2>/dev/null`,
+    `{ echo "ended ${options.id} $code" >&${SHIM_STATUS_FD}; } 2>/dev/null`,
     "",
   ].join("\n");
 }
@@ -98,22 +98,21 @@ export function commandLines(options: CommandOptions, before: readonly string[] 
 }
 
 /** Some programs reopen the terminal by its path, which only its owner may do. */
-function terminalLines({ terminal, become }: Pick<ShimOptions, "terminal" | "become">): string[] {
+function terminalLines({ terminal, runAs }: Pick<ShimOptions, "terminal" | "runAs">): string[] {
   if (terminal === undefined) return [];
   const size = `stty rows ${terminal.rows} cols ${terminal.columns}`;
-  return become === undefined ? [size] : [size, `chown ${become.account.uid} /dev/stdin`];
+  return runAs === undefined ? [size] : [size, `chown ${runAs.account.uid} /dev/stdin`];
 }
 
 /** The exec chain: each helper program applies one setting and execs the next, ending with the command. */
 function commandLine(options: CommandOptions): string[] {
-  const become =
-    options.become === undefined ? [] : setprivLine(options.become.setpriv, options.become.account);
-  const awkward = Object.entries(options.environment).filter(([name]) => !isPlain(name));
+  const runAs = options.runAs === undefined ? [] : setprivLine(options.runAs.setpriv, options.runAs.account);
+  const reserved = Object.entries(options.environment).filter(([name]) => !isPlain(name));
   const env =
-    awkward.length === 0 ? [] : [options.env, ...awkward.map(([name, value]) => `${name}=${value}`)];
-  const first = [...(options.network ?? []), ...(options.limiter ?? [])];
+    reserved.length === 0 ? [] : [options.env, ...reserved.map(([name, value]) => `${name}=${value}`)];
+  const prefix = [...(options.network ?? []), ...(options.rlimitPrefix ?? [])];
   const terminal = options.terminal === undefined ? [] : ["--ctty"];
-  return [options.setsid, ...terminal, ...first, ...become, ...env, ...options.argv];
+  return [options.setsid, ...terminal, ...prefix, ...runAs, ...env, ...options.argv];
 }
 
 function setprivLine(setpriv: string, account: Account): string[] {

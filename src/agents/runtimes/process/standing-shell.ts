@@ -5,17 +5,17 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { RuntimeFailure } from "../../runtime.ts";
-import { SHIM_WORDS_FD } from "./shim-script.ts";
+import { SHIM_STATUS_FD } from "./shim-script.ts";
 
-export interface StandingShell {
+export interface HelperShell {
   readonly process: ChildProcess;
   readonly input: Writable;
   /** The messages that the shell and its children write to SHIM_STATUS_FD. */
-  readonly words: Readable;
+  readonly status: Readable;
 }
 
 /** @param onLine called for each status line */
-export function openShell(hear: (line: string) => void): StandingShell {
+export function openShell(onLine: (line: string) => void): HelperShell {
   const child = spawn("/bin/sh", ["-s"], {
     cwd: "/",
     detached: true,
@@ -27,7 +27,7 @@ export function openShell(hear: (line: string) => void): StandingShell {
   // Node creates no streams if the agent has run out of file descriptors.
   if (input == null) throw new RuntimeFailure("launch-failed", "the agent has too many open files");
   input.on("error", () => undefined);
-  const words = child.stdio[SHIM_WORDS_FD] as Readable;
-  createInterface({ input: words }).on("line", hear);
-  return { process: child, input, words };
+  const status = child.stdio[SHIM_STATUS_FD] as Readable;
+  createInterface({ input: status }).on("line", onLine);
+  return { process: child, input, status };
 }

@@ -3,10 +3,10 @@ import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { SHIM_RECOVERY_GRACE_MS, SHIM_START_TIMEOUT_MS } from "../limits.ts";
-import { quote, SHIM_WORDS_FD } from "./shim-script.ts";
-import { openShell, type StandingShell } from "./standing-shell.ts";
+import { quote, SHIM_STATUS_FD } from "./shim-script.ts";
+import { type HelperShell, openShell } from "./standing-shell.ts";
 
-export interface StarterOptions {
+export interface ShimLauncherOptions {
   /** Absolute path of setsid(1). */
   readonly setsid: string;
   readonly clock: Clock;
@@ -14,7 +14,7 @@ export interface StarterOptions {
   readonly onEnded: (id: string) => void;
 }
 
-export interface Beginning {
+export interface ShimLaunch {
   readonly id: ContainerId;
   readonly script: string;
   /** The working directory, which contains the `stdout` and `stderr` files. */
@@ -23,7 +23,7 @@ export interface Beginning {
 
 interface Pending {
   readonly timer: Timer;
-  readonly begun: () => void;
+  readonly started: () => void;
   readonly failed: (reason: string) => void;
 }
 
@@ -31,23 +31,23 @@ interface Pending {
  * Defines a shell function that runs a program in a new session and reparents it, so that the shell does not have to
  * reap it. Without `setsid --fork` it falls back to a background job, which ignores SIGINT and SIGQUIT.
  */
-const apart = (setsid: string) => `
+const detachFunction = (setsid: string) => `
 if ${quote(setsid)} --fork true 2>/dev/null; then apart() { exec ${quote(setsid)} --fork "$@"; }
 else apart() { ${quote(setsid)} "$@" & }; fi
 `;
 
-export class Starter {
-  readonly #options: StarterOptions;
+export class ShimLauncher {
+  readonly #options: ShimLauncherOptions;
   readonly #pending = new Map<string, Pending>();
-  #shell: StandingShell | null = null;
+  #shell: HelperShell | null = null;
 
-  constructor(options: StarterOptions) {
+  constructor(options: ShimLauncherOptions) {
     this.#options = options;
   }
 
   /** Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim exits first. */
-  begin(beginning: Beginning): Promise<void> {
-    const { id } = beginning;
+  launch(launch: ShimLaunch): Promise<void> {
+    const { id } = launch;
     const { input } = this.#open();
     return new Promise((resolve, reject) => {
       const settle = (then: () => void) => () => {
@@ -60,8 +60,8 @@ export class Starter {
       const timer = this.#options.clock.after(SHIM_START_TIMEOUT_MS, () =>
         failed("it did not start in time"),
       );
-      this.#pending.set(id, { timer, begun: settle(resolve), failed });
-      input.write(this.#line(beginning));
+      this.#pending.set(id, { timer, started: settle(resolve), failed });
+      input.write(this.#line(launch));
     });
   }
 
@@ -70,27 +70,27 @@ export class Starter {
     this.#shell = null;
   }
 
-  #line({ id, script, sandbox }: Beginning): string {
-    const begin = `cd ${quote(sandbox)} && apart /bin/sh ${quote(script)} </dev/null >>stdout 2>>stderr`;
+  #line({ id, script, sandbox }: ShimLaunch): string {
+    const command = `cd ${quote(sandbox)} && apart /bin/sh ${quote(script)} </dev/null >>stdout 2>>stderr`;
     // Skip launches that were queued when the agent crashed, because the restarted agent may have abandoned them.
-    return `kill -0 ${process.pid} && { (${begin}) || echo "ended ${id} $?" >&${SHIM_WORDS_FD}; }\n`;
+    return `kill -0 ${process.pid} && { (${command}) || echo "ended ${id} $?" >&${SHIM_STATUS_FD}; }\n`;
   }
 
-  #open(): StandingShell {
+  #open(): HelperShell {
     if (this.#shell !== null) return this.#shell;
-    const shell = openShell((line) => this.#hear(line));
+    const shell = openShell((line) => this.#onStatusLine(line));
     this.#shell = shell;
-    shell.process.once("error", () => this.#lose(shell));
-    shell.process.once("exit", () => this.#lose(shell));
-    shell.input.write(apart(this.#options.setsid));
-    for (const part of [shell.process, shell.input, shell.words]) (part as { unref?: () => void }).unref?.();
+    shell.process.once("error", () => this.#onShellLost(shell));
+    shell.process.once("exit", () => this.#onShellLost(shell));
+    shell.input.write(detachFunction(this.#options.setsid));
+    for (const part of [shell.process, shell.input, shell.status]) (part as { unref?: () => void }).unref?.();
     return shell;
   }
 
-  #hear(line: string): void {
-    const [word, id = "", code = ""] = line.split(" ");
+  #onStatusLine(line: string): void {
+    const [event, id = "", code = ""] = line.split(" ");
     const pending = this.#pending.get(id);
-    if (word === "ready") pending?.begun();
+    if (event === "ready") pending?.started();
     else if (pending !== undefined) pending.failed(`it exited with ${code}, see the task's stderr`);
     else this.#options.onEnded(id);
   }
@@ -99,12 +99,12 @@ export class Starter {
    * Handles a killed shell. Its last launches may not have started; those that did can still report during the grace
    * period.
    */
-  #lose(shell: StandingShell): void {
+  #onShellLost(shell: HelperShell): void {
     if (this.#shell !== shell) return;
     this.#shell = null;
-    const left = [...this.#pending.values()];
+    const remaining = [...this.#pending.values()];
     this.#options.clock.after(SHIM_RECOVERY_GRACE_MS, () => {
-      for (const { failed } of left) failed("the helper shell exited before starting it");
+      for (const { failed } of remaining) failed("the helper shell exited before starting it");
     });
   }
 }

@@ -1,12 +1,12 @@
 // Finds the cgroup hierarchies that the process runtime may use, and removes a task's cgroups once they are empty.
-import type { Clock, Tracer } from "../../../kernel/ports.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
 import type { Hierarchy } from "../cgroup-mounts.ts";
 import { detectHierarchies, prepareParent, removeCgroups } from "../cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 
 /** Returns the hierarchies in which the parent cgroup can be created, and logs a warning for each of the others. */
-export async function usableHierarchies(parent: string, tracer: Tracer): Promise<readonly Hierarchy[]> {
+export async function usableHierarchies(parent: string, logger: Logger): Promise<readonly Hierarchy[]> {
   const usable: Hierarchy[] = [];
   for (const hierarchy of await detectHierarchies()) {
     try {
@@ -14,10 +14,10 @@ export async function usableHierarchies(parent: string, tracer: Tracer): Promise
       usable.push(hierarchy);
     } catch (error) {
       const { mount, controllers } = hierarchy;
-      tracer.warn("runtime.cgroups-not-permitted", { mount, controllers, reason: (error as Error).message });
+      logger.warn("runtime.cgroups-not-permitted", { mount, controllers, reason: (error as Error).message });
     }
   }
-  if (usable.length === 0) tracer.warn("runtime.without-limits");
+  if (usable.length === 0) logger.warn("runtime.without-limits");
   return usable;
 }
 
@@ -25,7 +25,7 @@ export async function usableHierarchies(parent: string, tracer: Tracer): Promise
 export async function removeTaskCgroups(
   cgroups: readonly string[],
   clock: Clock,
-  tracer: Tracer,
+  logger: Logger,
 ): Promise<void> {
   for (let round = 0; round < SETTLE_ROUNDS; round++) {
     const failure = await removeCgroups(cgroups).then(
@@ -36,5 +36,5 @@ export async function removeTaskCgroups(
     if (failure.code !== "EBUSY") throw failure;
     await pause(clock, SETTLE_POLL_MS);
   }
-  tracer.error("runtime.cgroup-not-removed", { cgroups });
+  logger.error("runtime.cgroup-not-removed", { cgroups });
 }

@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { RuntimeFailure } from "../../runtime.ts";
-import type { LinuxWishes } from "../../wishes/types.ts";
-import { type Account, findAccount, ownName } from "../accounts.ts";
+import type { LinuxOptions } from "../../wishes/types.ts";
+import { type Account, currentUserName, findAccount } from "../accounts.ts";
 import { findProgram } from "../programs.ts";
 
 export interface Tools {
@@ -14,7 +14,7 @@ export interface Tools {
   /** Undefined without util-linux. Tasks then cannot set rlimits. */
   readonly prlimit: string | undefined;
   /** The name of the agent's user, if it has one. */
-  readonly own: string | undefined;
+  readonly agentUser: string | undefined;
 }
 
 /** Rejects with a RuntimeFailure if a required program is missing. */
@@ -33,11 +33,11 @@ export async function findTools(): Promise<Tools> {
       "the process runtime needs /bin/sh, setsid and env: install the packages dash, util-linux and coreutils",
     );
   }
-  return { setsid, env, setpriv, prlimit, own: ownName() };
+  return { setsid, env, setpriv, prlimit, agentUser: currentUserName() };
 }
 
 /** Returns the prlimit command prefix that sets the rlimits. */
-export function limiterOf({ rlimits = [] }: LinuxWishes, { prlimit }: Tools): readonly string[] {
+export function rlimitPrefixOf({ rlimits = [] }: LinuxOptions, { prlimit }: Tools): readonly string[] {
   if (rlimits.length === 0) return [];
   if (prlimit === undefined) {
     throw new RuntimeFailure("launch-failed", "rlimits require prlimit: install the package util-linux");
@@ -53,7 +53,7 @@ export interface Identity {
 
 /** Returns the user to switch to, or undefined for the agent's own user. Rejects with a RuntimeFailure. */
 export async function findIdentity(user: string | undefined, tools: Tools): Promise<Identity | undefined> {
-  if (user === undefined || user === tools.own) return undefined;
+  if (user === undefined || user === tools.agentUser) return undefined;
   const account = findAccount(user, readAccounts("/etc/passwd"), readAccounts("/etc/group"));
   if (account === undefined) {
     throw new RuntimeFailure("unknown-user", `no user "${user}" in /etc/passwd of this agent`);
@@ -61,7 +61,7 @@ export async function findIdentity(user: string | undefined, tools: Tools): Prom
   const uid = process.getuid?.();
   if (account.uid === uid) return undefined;
   if (uid !== 0) {
-    const text = `cannot run as "${user}": the agent runs as "${tools.own ?? uid}", and only root may change users`;
+    const text = `cannot run as "${user}": the agent runs as "${tools.agentUser ?? uid}", and only root may change users`;
     throw new RuntimeFailure("launch-failed", text);
   }
   if (tools.setpriv === undefined) {

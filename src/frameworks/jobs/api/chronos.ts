@@ -3,32 +3,32 @@ import { json, type Reply } from "../../services/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../../services/api/request.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";
-import { readChronosJob, showChronosJob } from "../definitions/chronos.ts";
+import { parseChronosJob, renderChronosJob } from "../definitions/chronos.ts";
 
-const DONE: Reply = { status: 204 };
+const NO_CONTENT: Reply = { status: 204 };
 
 export function listJobs(jobs: RunningJobs): Reply {
-  return json([...jobs.state().jobs.values()].map(showChronosJob));
+  return json([...jobs.state().jobs.values()].map(renderChronosJob));
 }
 
 /** Every search parameter must match its field as a case-insensitive substring. */
 export function searchJobs(jobs: RunningJobs, { query }: ApiRequest): Reply {
-  const wanted = (name: string): string => (query.get(name) ?? "").toLowerCase();
+  const param = (name: string): string => (query.get(name) ?? "").toLowerCase();
   const found = [...jobs.state().jobs.values()].filter(({ definition: { id, run } }) => {
     const name = id.toLowerCase();
     const command = (run.cmd ?? (run.args ?? []).join(" ")).toLowerCase();
-    const isAny = name.includes(wanted("any")) || command.includes(wanted("any"));
-    return isAny && name.includes(wanted("name")) && command.includes(wanted("command"));
+    const matchesAny = name.includes(param("any")) || command.includes(param("any"));
+    return matchesAny && name.includes(param("name")) && command.includes(param("command"));
   });
-  const invalid = ["offset", "limit"].find((name) => !/^\d*$/.test(wanted(name)));
-  if (invalid !== undefined) return text(400, `${invalid} must be a non-negative integer`);
-  const offset = Number(wanted("offset"));
-  return json(found.slice(offset, offset + Number(wanted("limit") || found.length)).map(showChronosJob));
+  const invalid = ["offset", "limit"].find((name) => !/^\d*$/.test(param(name)));
+  if (invalid !== undefined) return textResponse(400, `${invalid} must be a non-negative integer`);
+  const offset = Number(param("offset"));
+  return json(found.slice(offset, offset + Number(param("limit") || found.length)).map(renderChronosJob));
 }
 
-export function showOneJob(jobs: RunningJobs, { named }: ApiRequest): Reply {
+export function getJob(jobs: RunningJobs, { params: named }: ApiRequest): Reply {
   const job = jobs.state().jobs.get(named.id ?? "");
-  return job === undefined ? noJob(named.id) : json(showChronosJob(job));
+  return job === undefined ? jobNotFound(named.id) : json(renderChronosJob(job));
 }
 
 export function postScheduled(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
@@ -41,62 +41,63 @@ export function postDependent(jobs: RunningJobs, request: ApiRequest): Promise<R
 
 async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" | "parents"): Promise<Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return text(400, body.error.body.message);
-  const definition = readChronosJob(body.value, (name) => jobs.state().jobs.get(name)?.definition);
-  if (!definition.ok) return text(400, definition.error);
+  if (!body.ok) return textResponse(400, body.error.body.message);
+  const definition = parseChronosJob(body.value, (name) => jobs.state().jobs.get(name)?.definition);
+  if (!definition.ok) return textResponse(400, definition.error);
   if (kind === "parents" && definition.value.dependencies.length === 0)
-    return text(400, "parents is missing");
+    return textResponse(400, "parents is missing");
   const defined = await jobs.define(definition.value, "either");
-  if (defined.ok) return DONE;
+  if (defined.ok) return NO_CONTENT;
   const { error } = defined;
-  if (error.kind === "unknown-dependencies") return text(400, `job not found: ${error.ids.join(", ")}`);
-  return text(400, "parents would create a dependency cycle");
+  if (error.kind === "unknown-dependencies")
+    return textResponse(400, `job not found: ${error.ids.join(", ")}`);
+  return textResponse(400, "parents would create a dependency cycle");
 }
 
-export async function runJob(jobs: RunningJobs, { named, query }: ApiRequest): Promise<Reply> {
-  const words = splitArguments(query.get("arguments") ?? "");
-  const started = await jobs.start(named.id ?? "", words);
-  return started.ok ? DONE : noJob(named.id);
+export async function runJob(jobs: RunningJobs, { params: named, query }: ApiRequest): Promise<Reply> {
+  const args = splitArguments(query.get("arguments") ?? "");
+  const started = await jobs.start(named.id ?? "", args);
+  return started.ok ? NO_CONTENT : jobNotFound(named.id);
 }
 
 /** Splits at whitespace outside quotes. */
 function splitArguments(line: string): readonly string[] {
-  const words = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
-  return words.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+  const tokens = line.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? [];
+  return tokens.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
-export async function markSuccess(jobs: RunningJobs, { named }: ApiRequest): Promise<Reply> {
+export async function markSuccess(jobs: RunningJobs, { params: named }: ApiRequest): Promise<Reply> {
   return json((await jobs.markSucceeded(named.id ?? "")).ok);
 }
 
-export async function deleteJob(jobs: RunningJobs, { named }: ApiRequest): Promise<Reply> {
+export async function deleteJob(jobs: RunningJobs, { params: named }: ApiRequest): Promise<Reply> {
   const removed = await jobs.remove(named.id ?? "", { stopRuns: true });
-  if (removed.ok) return DONE;
-  if (removed.error.kind !== "has-dependents") return noJob(named.id);
-  return text(400, `other jobs depend on this job: ${removed.error.dependents.join(", ")}`);
+  if (removed.ok) return NO_CONTENT;
+  if (removed.error.kind !== "has-dependents") return jobNotFound(named.id);
+  return textResponse(400, `other jobs depend on this job: ${removed.error.dependents.join(", ")}`);
 }
 
-export async function killTasks(jobs: RunningJobs, { named }: ApiRequest): Promise<Reply> {
+export async function killTasks(jobs: RunningJobs, { params: named }: ApiRequest): Promise<Reply> {
   const { id = "" } = named;
-  if (!jobs.state().jobs.has(id)) return noJob(id);
+  if (!jobs.state().jobs.has(id)) return jobNotFound(id);
   await Promise.all(activeRuns(jobs.state(), id).map(({ run }) => jobs.stopRun(id, run.id)));
-  return DONE;
+  return NO_CONTENT;
 }
 
 /** Returns the dependency graph in DOT format. Edges point from a job to its dependents. */
-export function showGraph(jobs: RunningJobs): Reply {
-  const { jobs: all, dependents } = jobs.state();
-  const nodes = [...all.keys()].map((id) => `  "${id}"`);
-  const arrows = [...dependents].flatMap(([id, others]) =>
+export function getGraph(jobs: RunningJobs): Reply {
+  const { jobs: jobsById, dependents } = jobs.state();
+  const nodes = [...jobsById.keys()].map((id) => `  "${id}"`);
+  const edges = [...dependents].flatMap(([id, others]) =>
     [...others].map((other) => `  "${id}" -> "${other}"`),
   );
-  return text(200, ["digraph G {", ...nodes, ...arrows, "}", ""].join("\n"));
+  return textResponse(200, ["digraph G {", ...nodes, ...edges, "}", ""].join("\n"));
 }
 
-function noJob(id = ""): Reply {
-  return text(404, `job not found: ${id}`);
+function jobNotFound(id = ""): Reply {
+  return textResponse(404, `job not found: ${id}`);
 }
 
-function text(status: number, words: string): Reply {
-  return { status, content: { kind: "text", type: "text/plain", text: words } };
+function textResponse(status: number, body: string): Reply {
+  return { status, content: { kind: "text", type: "text/plain", text: body } };
 }

@@ -1,41 +1,41 @@
 // Handlers for Metronome's REST API.
-import { json, message, type Reply, refused } from "../../services/api/reply.ts";
-import { type ApiRequest, bodyOf, flag } from "../../services/api/request.ts";
+import { errorReply, json, message, type Reply } from "../../services/api/reply.ts";
+import { type ApiRequest, bodyOf, queryFlag } from "../../services/api/request.ts";
 import { isObject } from "../../services/definitions/reader.ts";
 import type { Job } from "../core/model.ts";
-import type { JobRefusal, RunningJobs } from "../core/ports.ts";
+import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";
-import { notValid, readJob, readSchedule } from "../definitions/read.ts";
+import { parseJob, parseSchedule, validationRejection } from "../definitions/read.ts";
 import type { JobDefinition, Schedule } from "../definitions/types.ts";
-import { showJob, showRun, showSchedule } from "./show.ts";
+import { renderJob, renderRun, renderSchedule } from "./show.ts";
 
 const EMBEDS = ["activeRuns", "schedules", "history", "historySummary"];
 
 export function listJobs(jobs: RunningJobs, request: ApiRequest): Reply {
-  const embed = embedOf(request);
+  const embed = parseEmbed(request);
   if (embed === null) return unknownEmbed();
-  return json([...jobs.state().jobs.values()].map((job) => shown(jobs, job, embed)));
+  return json([...jobs.state().jobs.values()].map((job) => jobView(jobs, job, embed)));
 }
 
-export function showOneJob(jobs: RunningJobs, request: ApiRequest): Reply {
-  const embed = embedOf(request);
+export function getJob(jobs: RunningJobs, request: ApiRequest): Reply {
+  const embed = parseEmbed(request);
   if (embed === null) return unknownEmbed();
   const job = jobs.state().jobs.get(idOf(request));
-  return job === undefined ? noJob(request) : json(shown(jobs, job, embed));
+  return job === undefined ? jobNotFound(request) : json(jobView(jobs, job, embed));
 }
 
 export async function postJob(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  const definition = body.ok ? readJob(body.value) : body;
-  if (!definition.ok) return refused(definition.error);
+  const definition = body.ok ? parseJob(body.value) : body;
+  if (!definition.ok) return errorReply(definition.error);
   return await define(jobs, request, definition.value, "create");
 }
 
 /** Keeps the existing schedules if the body has none, because Metronome's clients send an empty list. */
 export async function putJob(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
-  return await replace(jobs, request, (definition, before) => ({
+  return await replace(jobs, request, (definition, existing) => ({
     ...definition,
-    schedules: definition.schedules.length > 0 ? definition.schedules : before.schedules,
+    schedules: definition.schedules.length > 0 ? definition.schedules : existing.schedules,
   }));
 }
 
@@ -46,19 +46,19 @@ export async function putScheduledJob(jobs: RunningJobs, request: ApiRequest): P
 async function replace(
   jobs: RunningJobs,
   request: ApiRequest,
-  merged: (definition: JobDefinition, before: JobDefinition) => JobDefinition,
+  merge: (definition: JobDefinition, existing: JobDefinition) => JobDefinition,
 ): Promise<Reply> {
   const id = idOf(request);
-  const before = jobs.state().jobs.get(id);
-  if (before === undefined) return noJob(request);
+  const existing = jobs.state().jobs.get(id);
+  if (existing === undefined) return jobNotFound(request);
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
-  const definition = readJob(isObject(body.value) ? { id, ...body.value } : body.value);
-  if (!definition.ok) return refused(definition.error);
-  if (definition.value.id !== id) return invalid("/id", `must match the id in the URL (${id})`);
-  const next = merged(definition.value, before.definition);
+  if (!body.ok) return errorReply(body.error);
+  const definition = parseJob(isObject(body.value) ? { id, ...body.value } : body.value);
+  if (!definition.ok) return errorReply(definition.error);
+  if (definition.value.id !== id) return validationError("/id", `must match the id in the URL (${id})`);
+  const next = merge(definition.value, existing.definition);
   if (next.schedules.length > 0 && next.dependencies.length > 0)
-    return invalid("/dependencies", "a job cannot have both schedules and dependencies");
+    return validationError("/dependencies", "a job cannot have both schedules and dependencies");
   return await define(jobs, request, next, "replace");
 }
 
@@ -69,36 +69,38 @@ async function define(
   mode: "create" | "replace",
 ): Promise<Reply> {
   const defined = await jobs.define(definition, mode);
-  if (!defined.ok) return refusedBy(defined.error, request);
-  return json(shown(jobs, defined.value, new Set()), mode === "create" ? 201 : 200);
+  if (!defined.ok) return rejectionResponse(defined.error, request);
+  return json(jobView(jobs, defined.value, new Set()), mode === "create" ? 201 : 200);
 }
 
 export async function deleteJob(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
-  const removed = await jobs.remove(idOf(request), { stopRuns: flag(request, "stopCurrentJobRuns") });
-  return removed.ok ? json(shown(jobs, removed.value, new Set())) : refusedBy(removed.error, request);
+  const removed = await jobs.remove(idOf(request), { stopRuns: queryFlag(request, "stopCurrentJobRuns") });
+  return removed.ok
+    ? json(jobView(jobs, removed.value, new Set()))
+    : rejectionResponse(removed.error, request);
 }
 
 export function listSchedules(jobs: RunningJobs, request: ApiRequest): Reply {
   const job = jobs.state().jobs.get(idOf(request));
-  if (job === undefined) return noJob(request);
-  return json(job.definition.schedules.map((schedule) => showSchedule(schedule, jobs.next(job, schedule))));
+  if (job === undefined) return jobNotFound(request);
+  return json(job.definition.schedules.map((schedule) => renderSchedule(schedule, jobs.next(job, schedule))));
 }
 
-export function showOneSchedule(jobs: RunningJobs, request: ApiRequest): Reply {
+export function getSchedule(jobs: RunningJobs, request: ApiRequest): Reply {
   const job = jobs.state().jobs.get(idOf(request));
-  if (job === undefined) return noJob(request);
-  const schedule = job.definition.schedules.find(({ id }) => id === request.named.schedule);
+  if (job === undefined) return jobNotFound(request);
+  const schedule = job.definition.schedules.find(({ id }) => id === request.params.schedule);
   return schedule === undefined
-    ? noSchedule(request)
-    : json(showSchedule(schedule, jobs.next(job, schedule)));
+    ? scheduleNotFound(request)
+    : json(renderSchedule(schedule, jobs.next(job, schedule)));
 }
 
 export async function postSchedule(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  const schedule = body.ok ? readSchedule(body.value) : body;
-  if (!schedule.ok) return refused(schedule.error);
+  const schedule = body.ok ? parseSchedule(body.value) : body;
+  if (!schedule.ok) return errorReply(schedule.error);
   const { id } = schedule.value;
-  return await reschedule(jobs, request, schedule.value, 201, (schedules) =>
+  return await updateSchedules(jobs, request, schedule.value, 201, (schedules) =>
     schedules.some((other) => other.id === id)
       ? message(409, `A schedule with id ${id} already exists`)
       : [...schedules, schedule.value],
@@ -106,96 +108,98 @@ export async function postSchedule(jobs: RunningJobs, request: ApiRequest): Prom
 }
 
 export async function putSchedule(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
-  const { schedule: id = "" } = request.named;
+  const { schedule: id = "" } = request.params;
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
-  const schedule = readSchedule(isObject(body.value) ? { id, ...body.value } : body.value);
-  if (!schedule.ok) return refused(schedule.error);
-  if (schedule.value.id !== id) return invalid("/id", `must match the id in the URL (${id})`);
-  return await reschedule(jobs, request, schedule.value, 200, (schedules) =>
+  if (!body.ok) return errorReply(body.error);
+  const schedule = parseSchedule(isObject(body.value) ? { id, ...body.value } : body.value);
+  if (!schedule.ok) return errorReply(schedule.error);
+  if (schedule.value.id !== id) return validationError("/id", `must match the id in the URL (${id})`);
+  return await updateSchedules(jobs, request, schedule.value, 200, (schedules) =>
     schedules.some((other) => other.id === id)
       ? schedules.map((other) => (other.id === id ? schedule.value : other))
-      : noSchedule(request),
+      : scheduleNotFound(request),
   );
 }
 
 export async function deleteSchedule(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
-  const { schedule: id } = request.named;
-  return await reschedule(jobs, request, undefined, 200, (schedules) =>
+  const { schedule: id } = request.params;
+  return await updateSchedules(jobs, request, undefined, 200, (schedules) =>
     schedules.some((other) => other.id === id)
       ? schedules.filter((other) => other.id !== id)
-      : noSchedule(request),
+      : scheduleNotFound(request),
   );
 }
 
-async function reschedule(
+async function updateSchedules(
   jobs: RunningJobs,
   request: ApiRequest,
   schedule: Schedule | undefined,
   status: number,
   change: (schedules: readonly Schedule[]) => readonly Schedule[] | Reply,
 ): Promise<Reply> {
-  const before = jobs.state().jobs.get(idOf(request))?.definition;
-  if (before === undefined) return noJob(request);
-  const schedules = change(before.schedules);
+  const existing = jobs.state().jobs.get(idOf(request))?.definition;
+  if (existing === undefined) return jobNotFound(request);
+  const schedules = change(existing.schedules);
   if ("status" in schedules) return schedules;
-  if (schedules.length > 0 && before.dependencies.length > 0)
-    return invalid("/dependencies", "a job cannot have both schedules and dependencies");
-  const defined = await jobs.define({ ...before, schedules }, "replace");
-  if (!defined.ok) return refusedBy(defined.error, request);
+  if (schedules.length > 0 && existing.dependencies.length > 0)
+    return validationError("/dependencies", "a job cannot have both schedules and dependencies");
+  const defined = await jobs.define({ ...existing, schedules }, "replace");
+  if (!defined.ok) return rejectionResponse(defined.error, request);
   if (schedule === undefined) return { status };
-  return json(showSchedule(schedule, jobs.next(defined.value, schedule)), status);
+  return json(renderSchedule(schedule, jobs.next(defined.value, schedule)), status);
 }
 
 export function listRuns(jobs: RunningJobs, request: ApiRequest): Reply {
   const id = idOf(request);
-  if (!jobs.state().jobs.has(id)) return noJob(request);
-  return json(activeRuns(jobs.state(), id).map(showRun));
+  if (!jobs.state().jobs.has(id)) return jobNotFound(request);
+  return json(activeRuns(jobs.state(), id).map(renderRun));
 }
 
 export async function postRun(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   const started = await jobs.start(idOf(request));
-  return started.ok ? runReply(jobs, request, started.value.id, 201) : refusedBy(started.error, request);
+  return started.ok
+    ? runReply(jobs, request, started.value.id, 201)
+    : rejectionResponse(started.error, request);
 }
 
 /** Also returns finished runs that are still in the history. */
-export function showOneRun(jobs: RunningJobs, request: ApiRequest): Reply {
-  return runReply(jobs, request, request.named.run ?? "", 200);
+export function getRun(jobs: RunningJobs, request: ApiRequest): Reply {
+  return runReply(jobs, request, request.params.run ?? "", 200);
 }
 
 export async function stopRun(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
-  const { run = "" } = request.named;
+  const { run = "" } = request.params;
   const stopped = await jobs.stopRun(idOf(request), run);
-  return stopped.ok ? runReply(jobs, request, run, 200) : refusedBy(stopped.error, request);
+  return stopped.ok ? runReply(jobs, request, run, 200) : rejectionResponse(stopped.error, request);
 }
 
 function runReply(jobs: RunningJobs, request: ApiRequest, runId: string, status: number): Reply {
-  const hand = jobs.state().runs.get(runId);
-  return hand?.run.jobId === idOf(request) ? json(showRun(hand), status) : noRun(request);
+  const runState = jobs.state().runs.get(runId);
+  return runState?.run.jobId === idOf(request) ? json(renderRun(runState), status) : runNotFound(request);
 }
 
 /** Lists the runs that have not launched a task yet. */
-export function showQueue(jobs: RunningJobs): Reply {
+export function getQueue(jobs: RunningJobs): Reply {
   const { runs, waiting } = jobs.state();
   const queued = new Map<string, { readonly runId: string }[]>();
   for (const id of waiting) {
-    const hand = runs.get(id);
-    if (hand === undefined || hand.tasks.size > 0) continue;
-    queued.set(hand.run.jobId, [...(queued.get(hand.run.jobId) ?? []), { runId: id }]);
+    const runState = runs.get(id);
+    if (runState === undefined || runState.tasks.size > 0) continue;
+    queued.set(runState.run.jobId, [...(queued.get(runState.run.jobId) ?? []), { runId: id }]);
   }
   return json([...queued].map(([jobId, ids]) => ({ jobId, runs: ids })));
 }
 
-function idOf({ named }: ApiRequest): string {
+function idOf({ params: named }: ApiRequest): string {
   return named.id ?? "";
 }
 
-function shown(jobs: RunningJobs, job: Job, embed: ReadonlySet<string>): object {
-  return showJob(jobs.state(), job, embed, (schedule) => jobs.next(job, schedule));
+function jobView(jobs: RunningJobs, job: Job, embed: ReadonlySet<string>): object {
+  return renderJob(jobs.state(), job, embed, (schedule) => jobs.next(job, schedule));
 }
 
 /** Returns null if any `embed` value is unknown. */
-function embedOf({ query }: ApiRequest): ReadonlySet<string> | null {
+function parseEmbed({ query }: ApiRequest): ReadonlySet<string> | null {
   const names = query.getAll("embed").flatMap((value) => value.split(","));
   return names.every((name) => EMBEDS.includes(name)) ? new Set(names) : null;
 }
@@ -204,37 +208,37 @@ function unknownEmbed(): Reply {
   return message(400, `Unknown embed options. Valid options are: ${EMBEDS.join(", ")}`);
 }
 
-function noJob(request: ApiRequest): Reply {
+function jobNotFound(request: ApiRequest): Reply {
   return json({ id: idOf(request), message: "Job not found" }, 404);
 }
 
-function noSchedule({ named }: ApiRequest): Reply {
+function scheduleNotFound({ params: named }: ApiRequest): Reply {
   return json({ id: named.schedule, message: "Schedule not found" }, 404);
 }
 
-function noRun(request: ApiRequest): Reply {
-  return json({ jobSpec: idOf(request), id: request.named.run, message: "Job Run not found" }, 404);
+function runNotFound(request: ApiRequest): Reply {
+  return json({ jobSpec: idOf(request), id: request.params.run, message: "Job Run not found" }, 404);
 }
 
-function invalid(path: string, error: string): Reply {
-  return refused(notValid([{ path, errors: [error] }]));
+function validationError(path: string, error: string): Reply {
+  return errorReply(validationRejection([{ path, errors: [error] }]));
 }
 
-function refusedBy(refusal: JobRefusal, request: ApiRequest): Reply {
-  switch (refusal.kind) {
+function rejectionResponse(rejection: JobRejection, request: ApiRequest): Reply {
+  switch (rejection.kind) {
     case "no-job":
-      return noJob(request);
+      return jobNotFound(request);
     case "no-run":
-      return noRun(request);
+      return runNotFound(request);
     case "exists":
       return message(409, "Job with this id already exists");
     case "runs":
       return message(409, "There are active job runs. Override with stopCurrentJobRuns=true");
     case "has-dependents":
-      return message(409, `Other jobs depend on this job: ${refusal.dependents.join(", ")}`);
+      return message(409, `Other jobs depend on this job: ${rejection.dependents.join(", ")}`);
     case "unknown-dependencies":
-      return invalid("/dependencies", `job not found: ${refusal.ids.join(", ")}`);
+      return validationError("/dependencies", `job not found: ${rejection.ids.join(", ")}`);
     case "cycle":
-      return invalid("/dependencies", "would create a dependency cycle");
+      return validationError("/dependencies", "would create a dependency cycle");
   }
 }

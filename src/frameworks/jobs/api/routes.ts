@@ -9,19 +9,19 @@ type Row = readonly [method: JobsRoute["method"], path: string, handle: JobsHand
 const METRONOME: readonly Row[] = [
   ["GET", "/v1/jobs", metronome.listJobs],
   ["POST", "/v1/jobs", metronome.postJob],
-  ["GET", "/v1/jobs/{id}", metronome.showOneJob],
+  ["GET", "/v1/jobs/{id}", metronome.getJob],
   ["PUT", "/v1/jobs/{id}", metronome.putJob],
   ["DELETE", "/v1/jobs/{id}", metronome.deleteJob],
   ["GET", "/v1/jobs/{id}/schedules", metronome.listSchedules],
   ["POST", "/v1/jobs/{id}/schedules", metronome.postSchedule],
-  ["GET", "/v1/jobs/{id}/schedules/{schedule}", metronome.showOneSchedule],
+  ["GET", "/v1/jobs/{id}/schedules/{schedule}", metronome.getSchedule],
   ["PUT", "/v1/jobs/{id}/schedules/{schedule}", metronome.putSchedule],
   ["DELETE", "/v1/jobs/{id}/schedules/{schedule}", metronome.deleteSchedule],
   ["GET", "/v1/jobs/{id}/runs", metronome.listRuns],
   ["POST", "/v1/jobs/{id}/runs", metronome.postRun],
-  ["GET", "/v1/jobs/{id}/runs/{run}", metronome.showOneRun],
+  ["GET", "/v1/jobs/{id}/runs/{run}", metronome.getRun],
   ["POST", "/v1/jobs/{id}/runs/{run}/actions/stop", metronome.stopRun],
-  ["GET", "/v1/queue", metronome.showQueue],
+  ["GET", "/v1/queue", metronome.getQueue],
   ["POST", "/v0/scheduled-jobs", metronome.postJob],
   ["PUT", "/v0/scheduled-jobs/{id}", metronome.putScheduledJob],
 ];
@@ -34,11 +34,11 @@ const CHRONOS: readonly Row[] = [
   ["POST", "/dependency", chronos.postDependent],
   ["PUT", "/dependency", chronos.postDependent],
   ["PUT", "/job/success/{id}", chronos.markSuccess],
-  ["GET", "/job/{id}", chronos.showOneJob],
+  ["GET", "/job/{id}", chronos.getJob],
   ["PUT", "/job/{id}", chronos.runJob],
   ["DELETE", "/job/{id}", chronos.deleteJob],
   ["DELETE", "/task/kill/{id}", chronos.killTasks],
-  ["GET", "/graph/dot", chronos.showGraph],
+  ["GET", "/graph/dot", chronos.getGraph],
 ];
 
 export const JOB_ROUTES: readonly JobsRoute[] = [

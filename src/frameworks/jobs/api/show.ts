@@ -1,14 +1,14 @@
 // Renders jobs, schedules and runs in Metronome's JSON format. Tepui's extensions are included only if they differ from
 // their defaults.
-import type { Job, JobProgress, JobsState, Run, RunInHand, Task } from "../core/model.ts";
+import type { Job, JobProgress, JobsState, Run, RunState, Task } from "../core/model.ts";
 import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/turn.ts";
-import { showCron } from "../cron.ts";
-import { RESTART } from "../definitions/shape.ts";
-import type { JobDefinition, JobUcr, Restart, Schedule, Work } from "../definitions/types.ts";
+import { renderCron } from "../cron.ts";
+import { DEFAULT_RESTART } from "../definitions/shape.ts";
+import type { JobDefinition, JobUcr, RestartSpec, RunSpec, Schedule } from "../definitions/types.ts";
 
 /** @param nextOf returns a schedule's next run time, if it has one */
-export function showJob(
+export function renderJob(
   state: JobsState,
   { definition, progress }: Job,
   embed: ReadonlySet<string>,
@@ -16,14 +16,14 @@ export function showJob(
 ): object {
   const { id } = definition;
   return {
-    ...showDefinition(definition, nextOf),
-    ...(embed.has("activeRuns") ? { activeRuns: activeRuns(state, id).map(showRun) } : {}),
+    ...renderDefinition(definition, nextOf),
+    ...(embed.has("activeRuns") ? { activeRuns: activeRuns(state, id).map(renderRun) } : {}),
     ...(embed.has("historySummary") ? { historySummary: summaryOf(progress) } : {}),
-    ...(embed.has("history") ? { history: { ...summaryOf(progress), ...endedRuns(state, id) } } : {}),
+    ...(embed.has("history") ? { history: { ...summaryOf(progress), ...finishedRuns(state, id) } } : {}),
   };
 }
 
-export function showDefinition(
+export function renderDefinition(
   { id, description, labels, dependencies, schedules, run }: JobDefinition,
   nextOf: (schedule: Schedule) => number | undefined = () => undefined,
 ): object {
@@ -32,45 +32,46 @@ export function showDefinition(
     ...(description === undefined ? {} : { description }),
     ...(dependencies.length === 0 ? {} : { dependencies }),
     labels,
-    run: showWork(run),
-    schedules: schedules.map((schedule) => showSchedule(schedule, nextOf(schedule))),
+    run: renderRunSpec(run),
+    schedules: schedules.map((schedule) => renderSchedule(schedule, nextOf(schedule))),
   };
 }
 
-function showWork({ instances, priority, restart, secrets, ucr, ...work }: Work): object {
+function renderRunSpec({ instances, priority, restart, secrets, ucr, ...runSpec }: RunSpec): object {
   return {
-    ...work,
-    ...(ucr === undefined ? {} : { ucr: showUcr(ucr) }),
+    ...runSpec,
+    ...(ucr === undefined ? {} : { ucr: renderUcr(ucr) }),
     ...(Object.keys(secrets).length === 0 ? {} : { secrets }),
     ...(instances === 1 ? {} : { instances }),
     ...(priority === 0 ? {} : { priority }),
-    restart: showRestart(restart),
+    restart: renderRestart(restart),
   };
 }
 
 /** Earlier releases stored `appc` and `privileged` without applying them. */
-function showUcr({ image, privileged }: JobUcr): JobUcr {
+function renderUcr({ image, privileged }: JobUcr): JobUcr {
   return {
     image: image.kind === "appc" ? { ...image, kind: "docker" } : image,
     ...(privileged === undefined ? {} : { privileged: false }),
   };
 }
 
-function showRestart(restart: Restart): object {
-  const own = Object.entries(restart).filter(
-    ([name, value]) => name === "policy" || value !== (RESTART as Readonly<Record<string, unknown>>)[name],
+function renderRestart(restart: RestartSpec): object {
+  const nonDefault = Object.entries(restart).filter(
+    ([name, value]) =>
+      name === "policy" || value !== (DEFAULT_RESTART as Readonly<Record<string, unknown>>)[name],
   );
-  return Object.fromEntries(own);
+  return Object.fromEntries(nonDefault);
 }
 
-export function showSchedule(stored: Schedule, next?: number): object {
+export function renderSchedule(stored: Schedule, next?: number): object {
   const { id, cron: _, cronText: __, missedRuns, ...schedule } = stored;
   return {
     id,
-    ...showCron(stored),
+    ...renderCron(stored),
     ...schedule,
     ...(missedRuns === "LATEST" ? {} : { missedRuns }),
-    ...(next === undefined ? {} : { nextRunAt: timeText(next) }),
+    ...(next === undefined ? {} : { nextRunAt: formatTime(next) }),
   };
 }
 
@@ -84,46 +85,46 @@ function summaryOf({ successCount, failureCount, lastSuccessAt, lastFailureAt }:
 }
 
 /** Newest first. */
-function endedRuns({ runs, runsOf }: JobsState, jobId: string): object {
+function finishedRuns({ runs, runsByJob: runsOf }: JobsState, jobId: string): object {
   const all = [...(runsOf.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
-  const ended = all.filter(({ run }) => run.end !== undefined);
-  const isSuccess = ({ run }: RunInHand): boolean => run.end?.outcome === "succeeded";
+  const finished = all.filter(({ run }) => run.end !== undefined);
+  const isSuccess = ({ run }: RunState): boolean => run.end?.outcome === "succeeded";
   return {
-    successfulFinishedRuns: ended.filter(isSuccess).map(showEnded),
-    failedFinishedRuns: ended.filter((hand) => !isSuccess(hand)).map(showEnded),
+    successfulFinishedRuns: finished.filter(isSuccess).map(renderFinishedRun),
+    failedFinishedRuns: finished.filter((runState) => !isSuccess(runState)).map(renderFinishedRun),
   };
 }
 
-function showEnded(hand: RunInHand): object {
-  const { id, createdAt, end } = hand.run;
+function renderFinishedRun(runState: RunState): object {
+  const { id, createdAt, end } = runState.run;
   return {
     id,
-    createdAt: timeText(createdAt),
+    createdAt: formatTime(createdAt),
     finishedAt: timeOrNull(end?.at),
-    tasks: tasksOf(hand).map((task) => taskIdOf(hand.run, task.index, task.attempt)),
+    tasks: tasksOf(runState).map((task) => taskIdOf(runState.run, task.index, task.attempt)),
     ...(end?.message === undefined ? {} : { message: end.message }),
   };
 }
 
-export function showRun(hand: RunInHand): object {
-  const { id, jobId, createdAt, end, stopping } = hand.run;
-  const told = end ?? stopping;
+export function renderRun(runState: RunState): object {
+  const { id, jobId, createdAt, end, stopping } = runState.run;
+  const result = end ?? stopping;
   return {
     id,
     jobId,
-    status: statusOf(hand),
-    createdAt: timeText(createdAt),
+    status: statusOf(runState),
+    createdAt: formatTime(createdAt),
     completedAt: timeOrNull(end?.at),
-    tasks: tasksOf(hand).map((task) => showTask(hand.run, task)),
-    ...(told?.message === undefined ? {} : { message: told.message }),
+    tasks: tasksOf(runState).map((task) => renderTask(runState.run, task)),
+    ...(result?.message === undefined ? {} : { message: result.message }),
   };
 }
 
-function tasksOf({ tasks }: RunInHand): readonly Task[] {
+function tasksOf({ tasks }: RunState): readonly Task[] {
   return [...tasks.values()].sort((a, b) => a.index - b.index);
 }
 
-function showTask(run: Run, { index, attempt, state, startedAt, endedAt, message, host }: Task): object {
+function renderTask(run: Run, { index, attempt, state, startedAt, endedAt, message, host }: Task): object {
   return {
     id: taskIdOf(run, index, attempt),
     status: state,
@@ -134,17 +135,17 @@ function showTask(run: Run, { index, attempt, state, startedAt, endedAt, message
   };
 }
 
-function statusOf({ run, tasks }: RunInHand): string {
+function statusOf({ run, tasks }: RunState): string {
   if (run.end !== undefined) return run.end.outcome === "succeeded" ? "SUCCESS" : "FAILED";
   if (tasks.size === 0) return "INITIAL";
   return [...tasks.values()].some(({ startedAt }) => startedAt !== undefined) ? "ACTIVE" : "STARTING";
 }
 
 function timeOrNull(ms: number | undefined): string | null {
-  return ms === undefined ? null : timeText(ms);
+  return ms === undefined ? null : formatTime(ms);
 }
 
 /** Formats a time as `2016-07-15T13:02:59.735+0000`. */
-function timeText(ms: number): string {
+function formatTime(ms: number): string {
   return new Date(ms).toISOString().replace("Z", "+0000");
 }

@@ -1,58 +1,58 @@
 // Dispatches the timers (alarms) that are due.
 import { heapPop } from "../../../kernel/heap.ts";
-import { ALARMS_PER_TURN_MAX, LEFTOVERS_PER_TURN_MAX } from "./limits.ts";
-import type { Alarm, RunInHand } from "./model.ts";
-import { askAgain } from "./reconciling.ts";
-import { askForOffers, giveUpLaunch, refreshWaiting } from "./runs.ts";
-import { runDue } from "./schedules.ts";
-import { isEarlier, setAlarm, type Turn } from "./turn.ts";
-import { giveUpTask } from "./updates.ts";
+import { ALARMS_PER_STEP_MAX, ORPHAN_DELETES_PER_STEP_MAX } from "./limits.ts";
+import type { Alarm, RunState } from "./model.ts";
+import { reconcileUnconfirmed } from "./reconciling.ts";
+import { handleLaunchTimeout, refreshWaiting, reviveOffers } from "./runs.ts";
+import { runDueSchedule } from "./schedules.ts";
+import { isEarlier, type Step, setAlarm } from "./turn.ts";
+import { handleUnreachableTimeout } from "./updates.ts";
 
 /** Handles one batch. If more alarms are due, the next step runs immediately. */
-export function handleAlarms(turn: Turn): void {
-  const { alarms } = turn.state;
-  for (let handled = 0; handled < ALARMS_PER_TURN_MAX; handled++) {
-    if ((alarms[0]?.at ?? Number.POSITIVE_INFINITY) > turn.nowMs) return;
+export function handleAlarms(step: Step): void {
+  const { alarms } = step.state;
+  for (let handled = 0; handled < ALARMS_PER_STEP_MAX; handled++) {
+    if ((alarms[0]?.at ?? Number.POSITIVE_INFINITY) > step.nowMs) return;
     const alarm = heapPop(alarms, isEarlier);
-    if (alarm !== undefined) handle(turn, alarm);
+    if (alarm !== undefined) handleAlarm(step, alarm);
   }
 }
 
-function handle(turn: Turn, alarm: Alarm): void {
-  if (alarm.kind === "schedule") runDue(turn, alarm.jobId, alarm.scheduleId);
-  else if (alarm.kind === "ask-again") askAgain(turn);
-  else if (alarm.kind === "revive-again") reviveAgain(turn);
-  else if (alarm.kind === "tidy") tidy(turn);
+function handleAlarm(step: Step, alarm: Alarm): void {
+  if (alarm.kind === "schedule") runDueSchedule(step, alarm.jobId, alarm.scheduleId);
+  else if (alarm.kind === "ask-again") reconcileUnconfirmed(step);
+  else if (alarm.kind === "revive-again") retryRevive(step);
+  else if (alarm.kind === "tidy") deleteOrphanedTasks(step);
   else {
-    const hand = turn.state.runs.get(alarm.runId);
-    if (hand === undefined) return;
-    if (alarm.kind === "launch-by") giveUpLaunch(turn, hand);
-    else handleOfTask(turn, hand, alarm);
+    const runState = step.state.runs.get(alarm.runId);
+    if (runState === undefined) return;
+    if (alarm.kind === "launch-by") handleLaunchTimeout(step, runState);
+    else handleTaskAlarm(step, runState, alarm);
   }
 }
 
-function handleOfTask(
-  turn: Turn,
-  hand: RunInHand,
+function handleTaskAlarm(
+  step: Step,
+  runState: RunState,
   { kind, index }: Extract<Alarm, { readonly index: number }>,
 ): void {
-  const task = hand.tasks.get(index);
+  const task = runState.tasks.get(index);
   if (task === undefined) return;
-  if (kind === "unreachable") giveUpTask(turn, hand, task);
-  else if (task.phase === "waiting" && (task.retryAt ?? 0) <= turn.nowMs) {
-    hand.ready.add(index);
-    refreshWaiting(turn, hand);
+  if (kind === "unreachable") handleUnreachableTimeout(step, runState, task);
+  else if (task.phase === "waiting" && (task.retryAt ?? 0) <= step.nowMs) {
+    runState.ready.add(index);
+    refreshWaiting(step, runState);
   }
 }
 
-function reviveAgain(turn: Turn): void {
-  turn.state.isReviving = false;
-  if (turn.state.waiting.size > 0) askForOffers(turn);
+function retryRevive(step: Step): void {
+  step.state.isReviving = false;
+  if (step.state.waiting.size > 0) reviveOffers(step);
 }
 
-function tidy({ state, kept, nowMs }: Turn): void {
-  for (const { runId, index } of state.leftovers.splice(0, LEFTOVERS_PER_TURN_MAX)) {
+function deleteOrphanedTasks({ state, writes: kept, nowMs }: Step): void {
+  for (const { runId, index } of state.orphanedTasks.splice(0, ORPHAN_DELETES_PER_STEP_MAX)) {
     kept.push({ kind: "task", runId, index, value: undefined });
   }
-  if (state.leftovers.length > 0) setAlarm(state, { at: nowMs + 1, kind: "tidy" });
+  if (state.orphanedTasks.length > 0) setAlarm(state, { at: nowMs + 1, kind: "tidy" });
 }

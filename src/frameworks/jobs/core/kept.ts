@@ -3,7 +3,7 @@ import type { JobDefinition } from "../definitions/types.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
 
 /** An entry whose `value` is undefined deletes its key. */
-export type Kept =
+export type JobsStoreEntry =
   /** The framework id. */
   | { readonly kind: "framework"; readonly value: string | undefined }
   | { readonly kind: "job"; readonly id: string; readonly value: JobDefinition | undefined }
@@ -16,7 +16,7 @@ export type Kept =
       readonly value: Task | undefined;
     };
 
-export function keyOf(entry: Kept): string {
+export function storeKeyOf(entry: JobsStoreEntry): string {
   if (entry.kind === "framework") return entry.kind;
   if (entry.kind === "task") return `task/${entry.runId}/${entry.index}`;
   return `${entry.kind}/${entry.id}`;
@@ -26,7 +26,7 @@ export function keyOf(entry: Kept): string {
  * Returns undefined for an unknown key.
  * @param value parsed JSON; it is not validated, because only this framework writes to the store
  */
-export function entryOf(key: string, value: unknown): Kept | undefined {
+export function parseStoreEntry(key: string, value: unknown): JobsStoreEntry | undefined {
   const [kind, id = "", index = ""] = key.split("/");
   switch (kind) {
     case "framework":

@@ -1,30 +1,30 @@
 // The limits and timeouts of the jobs framework.
 
 /** Finished runs retained per job. Successful and unsuccessful runs are counted separately. */
-export const ENDED_RUNS_MAX = 10;
+export const FINISHED_RUNS_MAX = 10;
 /** Maximum tasks per run. */
 export const RUN_TASKS_MAX = 10_000;
 /** Maximum launches per step. A step's writes must fit into one store transaction. */
-export const LAUNCHES_PER_TURN_MAX = 400;
+export const LAUNCHES_PER_STEP_MAX = 400;
 /** Maximum alarms handled per step, for the same reason. */
-export const ALARMS_PER_TURN_MAX = 50;
+export const ALARMS_PER_STEP_MAX = 50;
 /** Maximum missed runs that a schedule catches up on per step. The rest follow in later steps. */
-export const MADE_UP_PER_TURN_MAX = 20;
+export const CATCH_UP_RUNS_PER_STEP_MAX = 20;
 /** Maximum orphaned task keys deleted per step. */
-export const LEFTOVERS_PER_TURN_MAX = 500;
+export const ORPHAN_DELETES_PER_STEP_MAX = 500;
 /** A schedule checkpoint further in the future than this was written under a wrong clock, and is reset. */
 export const CLOCK_AHEAD_MS_MAX = 24 * 3_600_000;
 /** The longest timer delay, which bounds how long a wall clock change goes unnoticed. */
 export const SLEEP_MS_MAX = 10_000;
 /** The reconciliation interval for launches without a status update. */
-export const ASK_AGAIN_MS = 5_000;
+export const RECONCILE_INTERVAL_MS = 5_000;
 /** The interval at which REVIVE is repeated while runs are waiting, in case the call was lost. */
-export const REVIVE_AGAIN_MS = 60_000;
+export const REVIVE_INTERVAL_MS = 60_000;
 /** An unreachable task is considered lost after this time. */
 export const UNREACHABLE_MS_MAX = 5 * 60_000;
 /** A task fails after this many consecutive launches that never reached an agent. */
 export const LOST_LAUNCHES_MAX = 20;
 /** The capacity of each calendar cache. A full cache is cleared. */
-export const REMEMBERED_MAX = 20_000;
+export const CALENDAR_CACHE_SIZE_MAX = 20_000;
 /** The filter duration for declined offers. A new run revives offers. */
 export const DECLINE_SECONDS = 300;

@@ -1,13 +1,13 @@
 // The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
 // The maps that hold them are mutable, and only the core modifies them.
-import type { JobDefinition, Work } from "../definitions/types.ts";
+import type { JobDefinition, RunSpec } from "../definitions/types.ts";
 
 export interface JobsState {
   frameworkId?: string;
   readonly jobs: Map<string, Job>;
-  readonly runs: Map<string, RunInHand>;
+  readonly runs: Map<string, RunState>;
   /** Run ids by job, oldest first. Includes deleted jobs that still have active runs. */
-  readonly runsOf: Map<string, Set<string>>;
+  readonly runsByJob: Map<string, Set<string>>;
   /** By job: the jobs that depend on it. */
   readonly dependents: Map<string, Set<string>>;
   /** The runs that have tasks waiting for an offer. */
@@ -19,11 +19,11 @@ export interface JobsState {
   /** A min-heap by time. Obsolete alarms are ignored when they fire. */
   readonly alarms: Alarm[];
   /** The ids of tasks that are reconciled until a status update arrives. */
-  readonly unclear: Set<string>;
+  readonly unconfirmedTasks: Set<string>;
   /** Whether a reconciliation alarm is set. */
-  isAsking: boolean;
+  isReconciling: boolean;
   /** The tasks of deleted runs, whose store keys are still to be deleted. */
-  readonly leftovers: { readonly runId: string; readonly index: number }[];
+  readonly orphanedTasks: { readonly runId: string; readonly index: number }[];
 }
 
 export interface Job {
@@ -49,7 +49,7 @@ export interface Run {
   readonly id: string;
   readonly jobId: string;
   /** The job's run spec when the run was created. */
-  readonly work: Work;
+  readonly work: RunSpec;
   readonly createdAt: number;
   readonly cause: RunCause;
   /** The run fails if no task has been launched by this time. */
@@ -57,8 +57,8 @@ export interface Run {
   /** The runs that this run replaces. It starts after they have finished. */
   readonly replaces?: readonly string[];
   /** Set when the run is being stopped. It finishes when its last task has terminated. */
-  readonly stopping?: Ending;
-  readonly end?: Ending & { readonly at: number };
+  readonly stopping?: RunResult;
+  readonly end?: RunResult & { readonly at: number };
 }
 
 export type RunCause =
@@ -66,20 +66,20 @@ export type RunCause =
   | { readonly kind: "schedule"; readonly scheduleId: string; readonly at: number }
   | { readonly kind: "dependencies" };
 
-export interface Ending {
+export interface RunResult {
   readonly outcome: "succeeded" | "failed" | "stopped";
   readonly message?: string;
 }
 
 /** A run with its tasks and derived counters. */
-export interface RunInHand {
+export interface RunState {
   run: Run;
   /** By index. Indexes from `tasks.size` on have never been launched. */
   readonly tasks: Map<number, Task>;
   /** The number of tasks that are launched and not terminal. */
   live: number;
   /** The number of tasks that are terminal and will not be retried. */
-  over: number;
+  finished: number;
   failed: number;
   /** The indexes of tasks whose retry backoff has elapsed. */
   readonly ready: Set<number>;

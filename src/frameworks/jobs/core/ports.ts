@@ -5,12 +5,12 @@ import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
-import type { OfferRest } from "../../services/parts.ts";
-import type { JobDefinition, Schedule, Work } from "../definitions/types.ts";
-import type { Kept } from "./kept.ts";
+import type { RemainingOffer } from "../../services/parts.ts";
+import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
+import type { JobsStoreEntry } from "./kept.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 
-export interface JobsPorts extends RuntimePorts<Kept> {
+export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
   readonly calendar: Calendar;
   readonly place: PlaceTask;
 }
@@ -21,12 +21,12 @@ export interface Calendar {
   /** Returns the last occurrence in the range (`afterMs`, `beforeMs`]. */
   last(schedule: Schedule, afterMs: number, beforeMs: number): number | undefined;
   /** Sets the start of an interval that has none to `nowMs`. */
-  begin(schedule: Schedule, nowMs: number): Schedule;
+  resolveStart(schedule: Schedule, nowMs: number): Schedule;
   /** Formats a UTC time as `20261224180000`. */
-  stamp(ms: number): string;
+  formatTimestamp(ms: number): string;
 }
 
-export type PlaceTask = (offer: OfferRest, request: TaskToPlace) => TaskPlacement;
+export type PlaceTask = (offer: RemainingOffer, request: TaskToPlace) => TaskPlacement;
 
 export interface TaskToPlace {
   readonly taskId: string;
@@ -34,7 +34,7 @@ export interface TaskToPlace {
   readonly runId: string;
   readonly index: number;
   readonly attempt: number;
-  readonly work: Work;
+  readonly work: RunSpec;
   /** The scheduled time, if a schedule triggered the run. */
   readonly scheduledAt?: number;
   /** When the run was created. */
@@ -48,7 +48,7 @@ export type TaskPlacement =
   | {
       readonly kind: "placed";
       readonly operations: Extract<SchedulerAction, { kind: "accept" }>["operations"];
-      readonly rest: OfferRest;
+      readonly rest: RemainingOffer;
     };
 
 export type JobsInput =
@@ -63,14 +63,17 @@ export interface RunningJobs {
   state(): JobsState;
   take(input: JobsInput): Promise<void>;
   /** @param mode "create" fails if the job exists, "replace" fails if it does not, and "either" upserts */
-  define(definition: JobDefinition, mode: "create" | "replace" | "either"): Promise<Result<Job, JobRefusal>>;
-  remove(jobId: string, options?: { readonly stopRuns?: boolean }): Promise<Result<Job, JobRefusal>>;
+  define(
+    definition: JobDefinition,
+    mode: "create" | "replace" | "either",
+  ): Promise<Result<Job, JobRejection>>;
+  remove(jobId: string, options?: { readonly stopRuns?: boolean }): Promise<Result<Job, JobRejection>>;
   /** @param args appended to the command of this run */
-  start(jobId: string, args?: readonly string[]): Promise<Result<Run, JobRefusal>>;
+  start(jobId: string, args?: readonly string[]): Promise<Result<Run, JobRejection>>;
   /** Records a successful run without running anything, and triggers dependent jobs. */
-  markSucceeded(jobId: string): Promise<Result<Job, JobRefusal>>;
+  markSucceeded(jobId: string): Promise<Result<Job, JobRejection>>;
   /** Does nothing if the run has finished. */
-  stopRun(jobId: string, runId: string): Promise<Result<Run, JobRefusal>>;
+  stopRun(jobId: string, runId: string): Promise<Result<Run, JobRejection>>;
   /** Records the request in the audit log with the write that follows from `act`, which calls one method of this object. */
   onBehalfOf<Value>(request: UserRequest, act: () => Value): Value;
   /** Returns the schedule's next run time, or undefined if it is disabled or exhausted. */
@@ -79,7 +82,7 @@ export interface RunningJobs {
   stop(cause?: Error): void;
 }
 
-export type JobRefusal =
+export type JobRejection =
   | { readonly kind: "exists" }
   | { readonly kind: "no-job" }
   | { readonly kind: "no-run" }

@@ -1,61 +1,61 @@
 // Task reconciliation: for all tasks after each subscription, and periodically for launches without a status update.
-import { ASK_AGAIN_MS } from "./limits.ts";
+import { RECONCILE_INTERVAL_MS } from "./limits.ts";
 import type { JobsState, Task } from "./model.ts";
-import { askForOffers, killTasks } from "./runs.ts";
-import { nameOfTask, setAlarm, type Turn, taskIdOf } from "./turn.ts";
+import { killTasks, reviveOffers } from "./runs.ts";
+import { parseTaskId, type Step, setAlarm, taskIdOf } from "./turn.ts";
 
 /** Reconciles the task periodically until a status update arrives. */
-export function awaitWord({ state, nowMs }: Pick<Turn, "state" | "nowMs">, taskId: string): void {
-  state.unclear.add(taskId);
-  if (state.isAsking) return;
-  state.isAsking = true;
-  setAlarm(state, { at: nowMs + ASK_AGAIN_MS, kind: "ask-again" });
+export function expectStatusUpdate({ state, nowMs }: Pick<Step, "state" | "nowMs">, taskId: string): void {
+  state.unconfirmedTasks.add(taskId);
+  if (state.isReconciling) return;
+  state.isReconciling = true;
+  setAlarm(state, { at: nowMs + RECONCILE_INTERVAL_MS, kind: "ask-again" });
 }
 
 /** Resends the framework's state, because earlier calls may have been lost and earlier offers are invalid. */
-export function onSubscribed(turn: Turn, frameworkId: string): void {
-  const { state, kept, actions } = turn;
+export function onSubscribed(step: Step, frameworkId: string): void {
+  const { state, writes: kept, actions } = step;
   if (state.frameworkId !== frameworkId) {
     state.frameworkId = frameworkId;
     kept.push({ kind: "framework", value: frameworkId });
   }
   const tasks = [];
-  for (const hand of state.runs.values()) {
-    if (hand.live === 0) continue;
-    for (const task of hand.tasks.values()) {
+  for (const runState of state.runs.values()) {
+    if (runState.live === 0) continue;
+    for (const task of runState.tasks.values()) {
       if (task.phase !== "live") continue;
-      const taskId = taskIdOf(hand.run, task.index, task.attempt);
-      awaitWord(turn, taskId);
+      const taskId = taskIdOf(runState.run, task.index, task.attempt);
+      expectStatusUpdate(step, taskId);
       tasks.push({ taskId, agentId: task.agentId });
     }
-    if (hand.run.stopping !== undefined) killTasks(turn, hand);
+    if (runState.run.stopping !== undefined) killTasks(step, runState);
   }
   if (tasks.length > 0) actions.push({ kind: "reconcile", tasks });
   // Implicit reconciliation finds tasks that this framework does not know, which are then killed.
   actions.push({ kind: "reconcile", tasks: [] });
   // A role update may have been lost while the framework was disconnected.
   actions.push({ kind: "roles", roles: [...state.roles] });
-  if (state.waiting.size > 0) askForOffers(turn);
+  if (state.waiting.size > 0) reviveOffers(step);
   else actions.push({ kind: "suppress", roles: [] });
 }
 
-export function askAgain(turn: Turn): void {
-  const { state, nowMs, actions } = turn;
-  state.isAsking = false;
-  const tasks = [...state.unclear].flatMap((taskId) => {
-    const task = taskCalled(state, taskId);
-    if (task === undefined) state.unclear.delete(taskId);
-    const isOldEnough = task !== undefined && task.launchedAt + ASK_AGAIN_MS <= nowMs;
+export function reconcileUnconfirmed(step: Step): void {
+  const { state, nowMs, actions } = step;
+  state.isReconciling = false;
+  const tasks = [...state.unconfirmedTasks].flatMap((taskId) => {
+    const task = findLiveTask(state, taskId);
+    if (task === undefined) state.unconfirmedTasks.delete(taskId);
+    const isOldEnough = task !== undefined && task.launchedAt + RECONCILE_INTERVAL_MS <= nowMs;
     return isOldEnough ? [{ taskId, agentId: task.agentId }] : [];
   });
   if (tasks.length > 0) actions.push({ kind: "reconcile", tasks });
-  if (state.unclear.size === 0) return;
-  state.isAsking = true;
-  setAlarm(state, { at: nowMs + ASK_AGAIN_MS, kind: "ask-again" });
+  if (state.unconfirmedTasks.size === 0) return;
+  state.isReconciling = true;
+  setAlarm(state, { at: nowMs + RECONCILE_INTERVAL_MS, kind: "ask-again" });
 }
 
-function taskCalled({ runs }: JobsState, taskId: string): Task | undefined {
-  const name = nameOfTask(taskId);
-  const task = name && runs.get(name.runId)?.tasks.get(name.index);
-  return task?.phase === "live" && task.attempt === name?.attempt ? task : undefined;
+function findLiveTask({ runs }: JobsState, taskId: string): Task | undefined {
+  const parsed = parseTaskId(taskId);
+  const task = parsed && runs.get(parsed.runId)?.tasks.get(parsed.index);
+  return task?.phase === "live" && task.attempt === parsed?.attempt ? task : undefined;
 }

@@ -1,14 +1,14 @@
 // The run lifecycle: create, stop, finish and delete. A run's result and its effect on dependent jobs are persisted
 // atomically, so dependents are triggered exactly once.
 import { below } from "../../../kernel/random.ts";
-import type { Work } from "../definitions/types.ts";
-import { ENDED_RUNS_MAX, REVIVE_AGAIN_MS } from "./limits.ts";
-import type { Ending, Job, JobsState, Run, RunCause, RunInHand, Task } from "./model.ts";
-import { keepProgress, keepRun, keepTask, roleOf, setAlarm, type Turn, taskIdOf } from "./turn.ts";
+import type { RunSpec } from "../definitions/types.ts";
+import { FINISHED_RUNS_MAX, REVIVE_INTERVAL_MS } from "./limits.ts";
+import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
+import { roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./turn.ts";
 
 const SECOND_MS = 1_000;
-const LETTERS = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-const DRAWN_LETTERS = 5;
+const ID_ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
+const ID_SUFFIX_LENGTH = 5;
 
 export interface RunRequest {
   readonly cause: RunCause;
@@ -17,194 +17,196 @@ export interface RunRequest {
   readonly replaces?: readonly string[];
 }
 
-export function makeRun(turn: Turn, { definition }: Job, request: RunRequest): Run {
-  const { state, nowMs } = turn;
+export function createRun(step: Step, { definition }: Job, request: RunRequest): Run {
+  const { state, nowMs } = step;
   const { launchBy = Number.POSITIVE_INFINITY, ...cause } = request;
   const run: Run = {
-    id: newId(turn),
+    id: newRunId(step),
     jobId: definition.id,
     work: definition.run,
     createdAt: nowMs,
     launchBy: Math.min(nowMs + definition.run.maxLaunchDelay * SECOND_MS, launchBy),
     ...cause,
   };
-  const hand = addRun(state, run);
-  keepRun(turn, hand, run);
-  refreshWaiting(turn, hand);
+  const runState = addRun(state, run);
+  saveRun(step, runState, run);
+  refreshWaiting(step, runState);
   return run;
 }
 
-function newId({ state, ports, nowMs }: Turn): string {
-  const draw = (): string => LETTERS.charAt(below(ports.random, LETTERS.length));
+function newRunId({ state, ports, nowMs }: Step): string {
+  const randomCharacter = (): string => ID_ALPHABET.charAt(below(ports.random, ID_ALPHABET.length));
   for (;;) {
-    const id = ports.calendar.stamp(nowMs) + Array.from({ length: DRAWN_LETTERS }, draw).join("");
+    const id =
+      ports.calendar.formatTimestamp(nowMs) +
+      Array.from({ length: ID_SUFFIX_LENGTH }, randomCharacter).join("");
     if (!state.runs.has(id)) return id;
   }
 }
 
 /** Adds a run without tasks to the state. */
-export function addRun(state: JobsState, run: Run): RunInHand {
-  const hand: RunInHand = { run, tasks: new Map(), live: 0, over: 0, failed: 0, ready: new Set() };
-  state.runs.set(run.id, hand);
-  const runs = state.runsOf.get(run.jobId) ?? new Set();
-  state.runsOf.set(run.jobId, runs.add(run.id));
+export function addRun(state: JobsState, run: Run): RunState {
+  const runState: RunState = { run, tasks: new Map(), live: 0, finished: 0, failed: 0, ready: new Set() };
+  state.runs.set(run.id, runState);
+  const runs = state.runsByJob.get(run.jobId) ?? new Set();
+  state.runsByJob.set(run.jobId, runs.add(run.id));
   if (run.end === undefined) setAlarm(state, { at: run.launchBy, kind: "launch-by", runId: run.id });
-  return hand;
+  return runState;
 }
 
 /** Returns the job's unfinished runs, oldest first. */
-export function activeRuns({ runs, runsOf }: JobsState, jobId: string): readonly RunInHand[] {
+export function activeRuns({ runs, runsByJob: runsOf }: JobsState, jobId: string): readonly RunState[] {
   const all = [...(runsOf.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []);
   return all.filter(({ run }) => run.end === undefined);
 }
 
 /** Updates the run's membership in `waiting`, and revives offers if it has just become launchable. */
-export function refreshWaiting(turn: Turn, hand: RunInHand): void {
-  const { state } = turn;
-  const { id } = hand.run;
-  if (!canLaunch(state, hand)) state.waiting.delete(id);
+export function refreshWaiting(step: Step, runState: RunState): void {
+  const { state } = step;
+  const { id } = runState.run;
+  if (!canLaunch(state, runState)) state.waiting.delete(id);
   else if (!state.waiting.has(id)) {
     state.waiting.add(id);
-    joinRole(turn, roleOf(hand.run.work));
-    askForOffers(turn);
+    joinRole(step, roleOf(runState.run.work));
+    reviveOffers(step);
   }
 }
 
 /** Roles are never removed, because another run may need them soon. */
-function joinRole({ state, actions }: Turn, role: string): void {
+function joinRole({ state, actions }: Step, role: string): void {
   if (state.roles.has(role)) return;
   state.roles.add(role);
   actions.push({ kind: "roles", roles: [...state.roles] });
 }
 
-export function askForOffers({ state, actions, nowMs }: Turn): void {
+export function reviveOffers({ state, actions, nowMs }: Step): void {
   actions.push({ kind: "revive", roles: [] });
   if (state.isReviving) return;
   state.isReviving = true;
-  setAlarm(state, { at: nowMs + REVIVE_AGAIN_MS, kind: "revive-again" });
+  setAlarm(state, { at: nowMs + REVIVE_INTERVAL_MS, kind: "revive-again" });
 }
 
-export function canLaunch(state: JobsState, { run, live, ready, tasks }: RunInHand): boolean {
+export function canLaunch(state: JobsState, { run, live, ready, tasks }: RunState): boolean {
   if (run.end !== undefined || run.stopping !== undefined || live >= parallelOf(run.work)) return false;
   if (ready.size === 0 && tasks.size >= run.work.instances) return false;
   return !(run.replaces ?? []).some((id) => isActive(state, id));
 }
 
-function parallelOf({ parallel, instances }: Work): number {
+function parallelOf({ parallel, instances }: RunSpec): number {
   return parallel ?? instances;
 }
 
 function isActive({ runs }: JobsState, runId: string): boolean {
-  const hand = runs.get(runId);
-  return hand !== undefined && hand.run.end === undefined;
+  const runState = runs.get(runId);
+  return runState !== undefined && runState.run.end === undefined;
 }
 
 /** Kills the run's tasks. The run finishes when all of them have terminated. */
-export function stopRun(turn: Turn, hand: RunInHand, stopping: Ending): void {
-  if (hand.run.end !== undefined || hand.run.stopping !== undefined) return;
-  keepRun(turn, hand, { ...hand.run, stopping });
-  refreshWaiting(turn, hand);
-  killTasks(turn, hand);
-  endIfOver(turn, hand);
+export function stopRun(step: Step, runState: RunState, stopping: RunResult): void {
+  if (runState.run.end !== undefined || runState.run.stopping !== undefined) return;
+  saveRun(step, runState, { ...runState.run, stopping });
+  refreshWaiting(step, runState);
+  killTasks(step, runState);
+  finishRunIfDone(step, runState);
 }
 
-export function killTasks(turn: Turn, { run, tasks }: RunInHand): void {
+export function killTasks(step: Step, { run, tasks }: RunState): void {
   for (const { phase, index, attempt, agentId } of tasks.values()) {
-    if (phase === "live") turn.actions.push({ kind: "kill", taskId: taskIdOf(run, index, attempt), agentId });
+    if (phase === "live") step.actions.push({ kind: "kill", taskId: taskIdOf(run, index, attempt), agentId });
   }
 }
 
 /** Call this whenever one of the run's tasks terminates. */
-export function endIfOver(turn: Turn, hand: RunInHand): void {
-  const { run, live, over, failed } = hand;
+export function finishRunIfDone(step: Step, runState: RunState): void {
+  const { run, live, finished: over, failed } = runState;
   if (run.end !== undefined || live > 0) return;
-  if (run.stopping !== undefined) endRun(turn, hand, run.stopping);
-  else if (over >= run.work.instances) endRun(turn, hand, endingOf(hand, failed));
+  if (run.stopping !== undefined) finishRun(step, runState, run.stopping);
+  else if (over >= run.work.instances) finishRun(step, runState, resultOf(runState, failed));
 }
 
-function endingOf({ run, tasks }: RunInHand, failed: number): Ending {
+function resultOf({ run, tasks }: RunState, failed: number): RunResult {
   if (failed === 0) return { outcome: "succeeded" };
   const first = [...tasks.values()].find(({ phase }) => phase === "failed");
-  const which = run.work.instances === 1 ? "" : `${failed} of ${run.work.instances} tasks failed; `;
-  const of = which === "" ? "" : `task ${first?.index}: `;
-  return { outcome: "failed", message: `${which}${of}${first?.message ?? first?.state ?? ""}` };
+  const summary = run.work.instances === 1 ? "" : `${failed} of ${run.work.instances} tasks failed; `;
+  const taskPrefix = summary === "" ? "" : `task ${first?.index}: `;
+  return { outcome: "failed", message: `${summary}${taskPrefix}${first?.message ?? first?.state ?? ""}` };
 }
 
-function endRun(turn: Turn, hand: RunInHand, ending: Ending): void {
-  const { state, nowMs } = turn;
-  const { jobId } = hand.run;
-  keepRun(turn, hand, { ...hand.run, end: { ...ending, at: nowMs } });
-  state.waiting.delete(hand.run.id);
+function finishRun(step: Step, runState: RunState, result: RunResult): void {
+  const { state, nowMs } = step;
+  const { jobId } = runState.run;
+  saveRun(step, runState, { ...runState.run, end: { ...result, at: nowMs } });
+  state.waiting.delete(runState.run.id);
   const job = state.jobs.get(jobId);
   if (job === undefined) {
-    forgetRun(turn, hand.run.id);
+    deleteRun(step, runState.run.id);
     return;
   }
-  countEnd(turn, job, ending);
-  for (const next of activeRuns(state, jobId)) refreshWaiting(turn, next);
-  forgetOldest(turn, jobId);
-  if (ending.outcome === "succeeded") startDependents(turn, jobId);
+  recordResult(step, job, result);
+  for (const next of activeRuns(state, jobId)) refreshWaiting(step, next);
+  pruneHistory(step, jobId);
+  if (result.outcome === "succeeded") startDependents(step, jobId);
 }
 
-export function countEnd(turn: Turn, job: Job, { outcome }: Ending): void {
+export function recordResult(step: Step, job: Job, { outcome }: RunResult): void {
   const { successCount, failureCount } = job.progress;
-  const { nowMs } = turn;
+  const { nowMs } = step;
   if (outcome === "succeeded")
-    keepProgress(turn, job, { successCount: successCount + 1, lastSuccessAt: nowMs });
-  else keepProgress(turn, job, { failureCount: failureCount + 1, lastFailureAt: nowMs });
+    saveProgress(step, job, { successCount: successCount + 1, lastSuccessAt: nowMs });
+  else saveProgress(step, job, { failureCount: failureCount + 1, lastFailureAt: nowMs });
 }
 
-export function startDependents(turn: Turn, jobId: string): void {
-  for (const id of turn.state.dependents.get(jobId) ?? []) {
-    const job = turn.state.jobs.get(id);
+export function startDependents(step: Step, jobId: string): void {
+  for (const id of step.state.dependents.get(jobId) ?? []) {
+    const job = step.state.jobs.get(id);
     if (job === undefined) continue;
     const met = new Set([...job.progress.met, jobId]);
     const isComplete = job.definition.dependencies.every((dependency) => met.has(dependency.id));
-    const next = keepProgress(turn, job, { met: isComplete ? [] : [...met] });
-    if (isComplete) makeRun(turn, next, { cause: { kind: "dependencies" } });
+    const next = saveProgress(step, job, { met: isComplete ? [] : [...met] });
+    if (isComplete) createRun(step, next, { cause: { kind: "dependencies" } });
   }
 }
 
-function forgetOldest(turn: Turn, jobId: string): void {
-  const { runs, runsOf } = turn.state;
-  const ended = [...(runsOf.get(jobId) ?? [])].filter((id) => runs.get(id)?.run.end !== undefined);
-  const succeeded = ended.filter((id) => runs.get(id)?.run.end?.outcome === "succeeded");
-  const others = ended.filter((id) => !succeeded.includes(id));
+function pruneHistory(step: Step, jobId: string): void {
+  const { runs, runsByJob: runsOf } = step.state;
+  const finished = [...(runsOf.get(jobId) ?? [])].filter((id) => runs.get(id)?.run.end !== undefined);
+  const succeeded = finished.filter((id) => runs.get(id)?.run.end?.outcome === "succeeded");
+  const others = finished.filter((id) => !succeeded.includes(id));
   for (const list of [succeeded, others]) {
-    for (const id of list.slice(0, Math.max(0, list.length - ENDED_RUNS_MAX))) forgetRun(turn, id);
+    for (const id of list.slice(0, Math.max(0, list.length - FINISHED_RUNS_MAX))) deleteRun(step, id);
   }
 }
 
 /** Deletes the run. Its task keys are deleted in batches, because they may not fit into one transaction. */
-export function forgetRun(turn: Turn, runId: string): void {
-  const { state, kept, nowMs } = turn;
-  const hand = state.runs.get(runId);
-  if (hand === undefined) return;
+export function deleteRun(step: Step, runId: string): void {
+  const { state, writes: kept, nowMs } = step;
+  const runState = state.runs.get(runId);
+  if (runState === undefined) return;
   state.runs.delete(runId);
   state.waiting.delete(runId);
-  const others = state.runsOf.get(hand.run.jobId);
+  const others = state.runsByJob.get(runState.run.jobId);
   others?.delete(runId);
-  if (others?.size === 0) state.runsOf.delete(hand.run.jobId);
+  if (others?.size === 0) state.runsByJob.delete(runState.run.jobId);
   kept.push({ kind: "run", id: runId, value: undefined });
-  for (const index of hand.tasks.keys()) state.leftovers.push({ runId, index });
-  if (hand.tasks.size > 0) setAlarm(state, { at: nowMs, kind: "tidy" });
+  for (const index of runState.tasks.keys()) state.orphanedTasks.push({ runId, index });
+  if (runState.tasks.size > 0) setAlarm(state, { at: nowMs, kind: "tidy" });
 }
 
 /** Fails the run if it has launched no task by its launch deadline. */
-export function giveUpLaunch(turn: Turn, hand: RunInHand): void {
-  if (hand.run.end !== undefined || hand.tasks.size > 0) return;
-  const seconds = Math.round((hand.run.launchBy - hand.run.createdAt) / SECOND_MS);
-  stopRun(turn, hand, { outcome: "failed", message: `no task could be launched within ${seconds} s` });
+export function handleLaunchTimeout(step: Step, runState: RunState): void {
+  if (runState.run.end !== undefined || runState.tasks.size > 0) return;
+  const seconds = Math.round((runState.run.launchBy - runState.run.createdAt) / SECOND_MS);
+  stopRun(step, runState, { outcome: "failed", message: `no task could be launched within ${seconds} s` });
 }
 
 /** Records the end of an attempt, then schedules a retry or finishes the run if it is complete. */
-export function endTask(turn: Turn, hand: RunInHand, task: Task): void {
-  keepTask(turn, hand, task);
-  turn.state.unclear.delete(taskIdOf(hand.run, task.index, task.attempt));
-  if (task.retryAt !== undefined && task.retryAt > turn.nowMs) {
+export function finishAttempt(step: Step, runState: RunState, task: Task): void {
+  saveTask(step, runState, task);
+  step.state.unconfirmedTasks.delete(taskIdOf(runState.run, task.index, task.attempt));
+  if (task.retryAt !== undefined && task.retryAt > step.nowMs) {
     const { index, retryAt } = task;
-    setAlarm(turn.state, { at: retryAt, kind: "retry", runId: hand.run.id, index });
+    setAlarm(step.state, { at: retryAt, kind: "retry", runId: runState.run.id, index });
   }
-  refreshWaiting(turn, hand);
-  endIfOver(turn, hand);
+  refreshWaiting(step, runState);
+  finishRunIfDone(step, runState);
 }

@@ -1,52 +1,52 @@
 // Creates runs for due schedules. A schedule's checkpoint is persisted atomically with the runs it creates, so each
 // occurrence runs at most once, even across failovers and clock changes.
 import type { Schedule } from "../definitions/types.ts";
-import { CLOCK_AHEAD_MS_MAX, MADE_UP_PER_TURN_MAX } from "./limits.ts";
+import { CATCH_UP_RUNS_PER_STEP_MAX, CLOCK_AHEAD_MS_MAX } from "./limits.ts";
 import type { Job, JobsState } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
-import { activeRuns, makeRun, stopRun } from "./runs.ts";
-import { keepProgress, setAlarm, type Turn } from "./turn.ts";
+import { activeRuns, createRun, stopRun } from "./runs.ts";
+import { type Step, saveProgress, setAlarm } from "./turn.ts";
 
 const SECOND_MS = 1_000;
 
 /** Sets the alarm for the schedule's next occurrence. */
-export function awaitNext(
+export function setScheduleAlarm(
   { state, ports }: { readonly state: JobsState; readonly ports: Pick<JobsPorts, "calendar"> },
   { definition, progress }: Job,
   schedule: Schedule,
 ): void {
-  const through = progress.schedules[schedule.id];
-  if (!schedule.enabled || through === undefined) return;
-  const at = ports.calendar.next(schedule, through);
+  const checkpoint = progress.schedules[schedule.id];
+  if (!schedule.enabled || checkpoint === undefined) return;
+  const at = ports.calendar.next(schedule, checkpoint);
   if (at !== undefined)
     setAlarm(state, { at, kind: "schedule", jobId: definition.id, scheduleId: schedule.id });
 }
 
 /** Does nothing for an obsolete alarm of a schedule that has changed. */
-export function runDue(turn: Turn, jobId: string, scheduleId: string): void {
-  const job = turn.state.jobs.get(jobId);
+export function runDueSchedule(step: Step, jobId: string, scheduleId: string): void {
+  const job = step.state.jobs.get(jobId);
   const schedule = job?.definition.schedules.find(({ id }) => id === scheduleId);
-  const through = job?.progress.schedules[scheduleId];
-  if (job === undefined || schedule === undefined || through === undefined || !schedule.enabled) return;
-  const due = dueTimes(turn, schedule, through);
-  const dealtWith = due.at(-1) ?? notStartable(turn, schedule, through);
-  if (dealtWith === through) return;
-  const schedules = { ...job.progress.schedules, [scheduleId]: dealtWith };
-  const next = keepProgress(turn, job, { schedules });
-  for (const at of due) runOnce(turn, next, schedule, at);
-  awaitNext(turn, next, schedule);
+  const checkpoint = job?.progress.schedules[scheduleId];
+  if (job === undefined || schedule === undefined || checkpoint === undefined || !schedule.enabled) return;
+  const due = dueTimes(step, schedule, checkpoint);
+  const nextCheckpoint = due.at(-1) ?? skipExpired(step, schedule, checkpoint);
+  if (nextCheckpoint === checkpoint) return;
+  const schedules = { ...job.progress.schedules, [scheduleId]: nextCheckpoint };
+  const next = saveProgress(step, job, { schedules });
+  for (const at of due) triggerRun(step, next, schedule, at);
+  setScheduleAlarm(step, next, schedule);
 }
 
 /** Returns the due occurrences that are within their starting deadline, oldest first. */
-function dueTimes({ ports, nowMs }: Turn, schedule: Schedule, through: number): readonly number[] {
-  const after = Math.max(through, nowMs - deadlineMs(schedule) - 1);
+function dueTimes({ ports, nowMs }: Step, schedule: Schedule, checkpoint: number): readonly number[] {
+  const after = Math.max(checkpoint, nowMs - deadlineMs(schedule) - 1);
   if (schedule.missedRuns === "LATEST") {
     const last = ports.calendar.last(schedule, after, nowMs);
     return last === undefined ? [] : [last];
   }
   const due: number[] = [];
   let at = ports.calendar.next(schedule, after);
-  while (at !== undefined && at <= nowMs && due.length < MADE_UP_PER_TURN_MAX) {
+  while (at !== undefined && at <= nowMs && due.length < CATCH_UP_RUNS_PER_STEP_MAX) {
     due.push(at);
     at = ports.calendar.next(schedule, at);
   }
@@ -54,26 +54,26 @@ function dueTimes({ ports, nowMs }: Turn, schedule: Schedule, through: number): 
 }
 
 /** Advances the checkpoint past the occurrences that have missed their starting deadline. */
-function notStartable({ nowMs }: Turn, schedule: Schedule, through: number): number {
-  return Math.max(through, nowMs - deadlineMs(schedule) - 1);
+function skipExpired({ nowMs }: Step, schedule: Schedule, checkpoint: number): number {
+  return Math.max(checkpoint, nowMs - deadlineMs(schedule) - 1);
 }
 
 function deadlineMs({ startingDeadlineSeconds }: Schedule): number {
   return startingDeadlineSeconds * SECOND_MS;
 }
 
-function runOnce(turn: Turn, { definition }: Job, schedule: Schedule, at: number): void {
-  const job = turn.state.jobs.get(definition.id);
+function triggerRun(step: Step, { definition }: Job, schedule: Schedule, at: number): void {
+  const job = step.state.jobs.get(definition.id);
   if (job === undefined) return;
   const cause = { kind: "schedule", scheduleId: schedule.id, at } as const;
   const request = { cause, launchBy: at + deadlineMs(schedule) };
-  const others = activeRuns(turn.state, definition.id);
-  if (others.length === 0 || schedule.concurrencyPolicy === "ALLOW") makeRun(turn, job, request);
+  const active = activeRuns(step.state, definition.id);
+  if (active.length === 0 || schedule.concurrencyPolicy === "ALLOW") createRun(step, job, request);
   else if (schedule.concurrencyPolicy === "REPLACE") {
     const message = "replaced by a newer run";
-    for (const hand of others) stopRun(turn, hand, { outcome: "stopped", message });
-    const replaces = others.filter(({ run }) => run.end === undefined).map(({ run }) => run.id);
-    makeRun(turn, job, { ...request, ...(replaces.length === 0 ? {} : { replaces }) });
+    for (const runState of active) stopRun(step, runState, { outcome: "stopped", message });
+    const replaces = active.filter(({ run }) => run.end === undefined).map(({ run }) => run.id);
+    createRun(step, job, { ...request, ...(replaces.length === 0 ? {} : { replaces }) });
   }
 }
 
@@ -81,12 +81,12 @@ function runOnce(turn: Turn, { definition }: Job, schedule: Schedule, at: number
  * Resets checkpoints that a clock running far ahead left in the future, so that those occurrences still run. Smaller
  * backward clock steps are ignored, so that recent runs are not repeated.
  */
-export function forgetWrongFuture(turn: Turn): void {
-  for (const job of turn.state.jobs.values()) {
+export function resetFutureCheckpoints(step: Step): void {
+  for (const job of step.state.jobs.values()) {
     const entries = Object.entries(job.progress.schedules);
-    if (!entries.some(([, through]) => through > turn.nowMs + CLOCK_AHEAD_MS_MAX)) continue;
-    const schedules = Object.fromEntries(entries.map(([id, at]) => [id, Math.min(at, turn.nowMs)]));
-    const next = keepProgress(turn, job, { schedules });
-    for (const schedule of next.definition.schedules) awaitNext(turn, next, schedule);
+    if (!entries.some(([, checkpoint]) => checkpoint > step.nowMs + CLOCK_AHEAD_MS_MAX)) continue;
+    const schedules = Object.fromEntries(entries.map(([id, at]) => [id, Math.min(at, step.nowMs)]));
+    const next = saveProgress(step, job, { schedules });
+    for (const schedule of next.definition.schedules) setScheduleAlarm(step, next, schedule);
   }
 }

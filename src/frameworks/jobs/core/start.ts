@@ -4,22 +4,22 @@ import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
 import { handleAlarms } from "./alarms.ts";
-import { defineJob, markSucceeded, removeJob, startJob, stopRunOf } from "./definitions.ts";
-import type { Kept } from "./kept.ts";
-import { useOffers } from "./launching.ts";
+import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./definitions.ts";
+import type { JobsStoreEntry } from "./kept.ts";
+import { handleOffers } from "./launching.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
 import { onSubscribed } from "./reconciling.ts";
-import { restore } from "./restore.ts";
-import { forgetWrongFuture } from "./schedules.ts";
-import type { Turn } from "./turn.ts";
-import { takeStatus } from "./updates.ts";
+import { restoreJobsState } from "./restore.ts";
+import { resetFutureCheckpoints } from "./schedules.ts";
+import type { Step } from "./turn.ts";
+import { handleStatusUpdate } from "./updates.ts";
 
 /** @param entries the whole store, in any order */
-export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJobs {
+export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
   const { clock } = ports;
-  const state = restore(entries, clock.wallMs(), ports);
-  const outbox = new Outbox<Kept, SchedulerAction>({
+  const state = restoreJobsState(entries, clock.wallMs(), ports);
+  const outbox = new Outbox<JobsStoreEntry, SchedulerAction>({
     persist: (groups, onBehalfOf) => ports.persist(groups, onBehalfOf),
     send: (actions) => {
       for (const action of coalesce(actions)) ports.send(action);
@@ -29,39 +29,39 @@ export function startJobs(ports: JobsPorts, entries: Iterable<Kept>): RunningJob
   /** Starts at infinity, so that the first step checks for checkpoints left in the future by a wrong clock. */
   let lastMs = Number.POSITIVE_INFINITY;
 
-  function takeTurn<Answer>(work: (turn: Turn) => Answer): Promise<Answer> {
+  function runStep<Value>(apply: (step: Step) => Value): Promise<Value> {
     if (outbox.error !== undefined) return Promise.reject(outbox.error);
     const nowMs = clock.wallMs();
-    const turn: Turn = { state, ports, nowMs, kept: [], actions: [] };
-    if (nowMs < lastMs) forgetWrongFuture(turn);
+    const step: Step = { state, ports, nowMs, writes: [], actions: [] };
+    if (nowMs < lastMs) resetFutureCheckpoints(step);
     lastMs = nowMs;
-    const answer = work(turn);
-    sleep();
-    if (turn.kept.length > 0) outbox.auditCurrentRequest();
-    return outbox.add({ entries: turn.kept, actions: turn.actions }).then(() => answer);
+    const result = apply(step);
+    resetTimer();
+    if (step.writes.length > 0) outbox.auditCurrentRequest();
+    return outbox.add({ entries: step.writes, actions: step.actions }).then(() => result);
   }
 
-  function sleep(): void {
+  function resetTimer(): void {
     timer?.cancel();
     const next = state.alarms[0]?.at ?? Number.POSITIVE_INFINITY;
     const delay = Math.min(Math.max(next - clock.wallMs(), 0), SLEEP_MS_MAX);
-    timer = clock.after(delay, () => void takeTurn(handleAlarms).catch(() => undefined));
+    timer = clock.after(delay, () => void runStep(handleAlarms).catch(() => undefined));
   }
 
-  sleep();
+  resetTimer();
   return {
     state: () => state,
-    take: (input) => takeTurn((turn) => take(turn, input)),
-    define: (definition, mode) => takeTurn((turn) => defineJob(turn, definition, mode)),
-    remove: (id, { stopRuns = false } = {}) => takeTurn((turn) => removeJob(turn, id, stopRuns)),
-    start: (id, args) => takeTurn((turn) => startJob(turn, id, args)),
-    markSucceeded: (id) => takeTurn((turn) => markSucceeded(turn, id)),
-    stopRun: (jobId, runId) => takeTurn((turn) => stopRunOf(turn, jobId, runId)),
+    take: (input) => runStep((step) => handleInput(step, input)),
+    define: (definition, mode) => runStep((step) => defineJob(step, definition, mode)),
+    remove: (id, { stopRuns = false } = {}) => runStep((step) => removeJob(step, id, stopRuns)),
+    start: (id, args) => runStep((step) => startJob(step, id, args)),
+    markSucceeded: (id) => runStep((step) => markSucceeded(step, id)),
+    stopRun: (jobId, runId) => runStep((step) => stopJobRun(step, jobId, runId)),
     onBehalfOf: (request, act) => outbox.onBehalfOf(request, act),
     next: ({ progress }, schedule) => {
-      const through = progress.schedules[schedule.id];
-      if (!schedule.enabled || through === undefined) return undefined;
-      return ports.calendar.next(schedule, Math.max(through, clock.wallMs()));
+      const checkpoint = progress.schedules[schedule.id];
+      if (!schedule.enabled || checkpoint === undefined) return undefined;
+      return ports.calendar.next(schedule, Math.max(checkpoint, clock.wallMs()));
     },
     stop: (cause) => {
       timer?.cancel();
@@ -77,8 +77,8 @@ function coalesce(actions: readonly SchedulerAction[]): readonly SchedulerAction
   return last === undefined ? others : [...others, last];
 }
 
-function take(turn: Turn, input: JobsInput): void {
-  if (input.kind === "subscribed") onSubscribed(turn, input.frameworkId);
-  else if (input.kind === "offers") useOffers(turn, input.offers);
-  else takeStatus(turn, input.status);
+function handleInput(step: Step, input: JobsInput): void {
+  if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
+  else if (input.kind === "offers") handleOffers(step, input.offers);
+  else handleStatusUpdate(step, input.status);
 }

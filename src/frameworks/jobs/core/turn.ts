@@ -2,21 +2,21 @@
 // afterwards.
 import { heapPush } from "../../../kernel/heap.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
-import type { Work } from "../definitions/types.ts";
-import type { Kept } from "./kept.ts";
-import type { Alarm, Job, JobProgress, JobsState, Run, RunInHand, Task } from "./model.ts";
+import type { RunSpec } from "../definitions/types.ts";
+import type { JobsStoreEntry } from "./kept.ts";
+import type { Alarm, Job, JobProgress, JobsState, Run, RunState, Task } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
 
-export interface Turn {
+export interface Step {
   readonly state: JobsState;
   readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
   /** Wall clock time. */
   readonly nowMs: number;
-  readonly kept: Kept[];
+  readonly writes: JobsStoreEntry[];
   readonly actions: SchedulerAction[];
 }
 
-const ANY_ROLE = "*";
+const DEFAULT_ROLE = "*";
 
 export const NO_PROGRESS: JobProgress = { schedules: {}, met: [], successCount: 0, failureCount: 0 };
 
@@ -24,20 +24,20 @@ export function newState(): JobsState {
   return {
     jobs: new Map(),
     runs: new Map(),
-    runsOf: new Map(),
+    runsByJob: new Map(),
     dependents: new Map(),
     waiting: new Set(),
-    roles: new Set([ANY_ROLE]),
+    roles: new Set([DEFAULT_ROLE]),
     isReviving: false,
     alarms: [],
-    unclear: new Set(),
-    isAsking: false,
-    leftovers: [],
+    unconfirmedTasks: new Set(),
+    isReconciling: false,
+    orphanedTasks: [],
   };
 }
 
 /** Returns the role whose offers the run's tasks use. */
-export function roleOf({ role = ANY_ROLE }: Work): string {
+export function roleOf({ role = DEFAULT_ROLE }: RunSpec): string {
   return role;
 }
 
@@ -49,7 +49,7 @@ export function isEarlier(a: Alarm, b: Alarm): boolean {
   return a.at < b.at;
 }
 
-export function keepProgress({ state, kept }: Turn, job: Job, changed: Partial<JobProgress>): Job {
+export function saveProgress({ state, writes: kept }: Step, job: Job, changed: Partial<JobProgress>): Job {
   const { id } = job.definition;
   const next = { ...job, progress: { ...job.progress, ...changed } };
   state.jobs.set(id, next);
@@ -57,30 +57,30 @@ export function keepProgress({ state, kept }: Turn, job: Job, changed: Partial<J
   return next;
 }
 
-export function keepRun({ kept }: Turn, hand: RunInHand, run: Run): void {
-  hand.run = run;
+export function saveRun({ writes: kept }: Step, runState: RunState, run: Run): void {
+  runState.run = run;
   kept.push({ kind: "run", id: run.id, value: run });
 }
 
 /** Persists the task and updates the run's counters. */
-export function keepTask(turn: Turn, hand: RunInHand, task: Task): void {
-  setTask(hand, task, turn.nowMs);
-  turn.kept.push({ kind: "task", runId: hand.run.id, index: task.index, value: task });
+export function saveTask(step: Step, runState: RunState, task: Task): void {
+  setTask(runState, task, step.nowMs);
+  step.writes.push({ kind: "task", runId: runState.run.id, index: task.index, value: task });
 }
 
-export function setTask(hand: RunInHand, task: Task, nowMs: number): void {
-  count(hand, hand.tasks.get(task.index), -1);
-  count(hand, task, 1);
-  hand.tasks.set(task.index, task);
-  if (task.phase === "waiting" && (task.retryAt ?? 0) <= nowMs) hand.ready.add(task.index);
-  else hand.ready.delete(task.index);
+export function setTask(runState: RunState, task: Task, nowMs: number): void {
+  updateCounters(runState, runState.tasks.get(task.index), -1);
+  updateCounters(runState, task, 1);
+  runState.tasks.set(task.index, task);
+  if (task.phase === "waiting" && (task.retryAt ?? 0) <= nowMs) runState.ready.add(task.index);
+  else runState.ready.delete(task.index);
 }
 
-function count(hand: RunInHand, task: Task | undefined, by: 1 | -1): void {
+function updateCounters(runState: RunState, task: Task | undefined, delta: 1 | -1): void {
   if (task === undefined || task.phase === "waiting") return;
-  if (task.phase === "live") hand.live += by;
-  else hand.over += by;
-  if (task.phase === "failed") hand.failed += by;
+  if (task.phase === "live") runState.live += delta;
+  else runState.finished += delta;
+  if (task.phase === "failed") runState.failed += delta;
 }
 
 /** `<job>_<run>.<index>.<attempt>` */
@@ -88,13 +88,13 @@ export function taskIdOf({ jobId, id }: Pick<Run, "id" | "jobId">, index: number
   return `${jobId}_${id}.${index}.${attempt}`;
 }
 
-export interface TaskName {
+export interface ParsedTaskId {
   readonly runId: string;
   readonly index: number;
   readonly attempt: number;
 }
 
-export function nameOfTask(taskId: string): TaskName | undefined {
+export function parseTaskId(taskId: string): ParsedTaskId | undefined {
   const match = /_(\d{14}[A-Za-z0-9]{5})\.(\d+)\.(\d+)$/.exec(taskId);
   if (match === null) return undefined;
   return { runId: match[1] ?? "", index: Number(match[2]), attempt: Number(match[3]) };

@@ -1,45 +1,47 @@
 // The schema of a Chronos job. As in Chronos, numbers and booleans may be strings, and strings may be numbers.
 import {
+  bool,
+  double,
   fail,
-  flag,
+  integer,
   list,
   object,
   oneOf,
   optional,
-  type Reader,
-  real,
   required,
+  type Schema,
   text,
-  whole,
   withDefault,
 } from "../../services/definitions/reader.ts";
-import { readMode, someText } from "../../services/definitions/shapes.ts";
-import { readPeriod } from "../interval.ts";
+import { nonEmptyText, readMode } from "../../services/definitions/shapes.ts";
+import { parsePeriod } from "../interval.ts";
 import { id } from "./shape.ts";
 
-type ValueOf<Of> = Of extends Reader<infer Value> ? Value : never;
+type ValueOf<Of> = Of extends Schema<infer Value> ? Value : never;
 export type ChronosJob = ValueOf<typeof chronosJob>;
 export type ChronosContainer = ValueOf<typeof container>;
 
-function converted<Value>(reader: Reader<Value>, convert: (json: unknown) => unknown): Reader<Value> {
+function converted<Value>(reader: Schema<Value>, convert: (json: unknown) => unknown): Schema<Value> {
   return { read: (json, path, notes) => reader.read(convert(json), path, notes) };
 }
 
-function numeric(reader: Reader<number>): Reader<number> {
+function numeric(reader: Schema<number>): Schema<number> {
   return converted(reader, (json) => (typeof json === "string" && json.trim() !== "" ? Number(json) : json));
 }
 
 /** Zero means the default in Chronos. */
-function amount(min: number, byDefault: number) {
-  const reader = converted(numeric(real({ min })), (json) => (json === 0 || json === "0" ? byDefault : json));
-  return withDefault(reader, byDefault);
+function amount(min: number, defaultValue: number) {
+  const reader = converted(numeric(double({ min })), (json) =>
+    json === 0 || json === "0" ? defaultValue : json,
+  );
+  return withDefault(reader, defaultValue);
 }
 
 const BOOLEANS = new Map(Object.entries({ true: true, false: false, 1: true, 0: false }));
 const string = converted(text(), (json) =>
   Number.isFinite(json) || typeof json === "boolean" ? String(json) : json,
 );
-const boolean = converted(flag, (json) =>
+const boolean = converted(bool, (json) =>
   typeof json === "object" ? json : (BOOLEANS.get(String(json).trim().toLowerCase()) ?? json),
 );
 const pairs = withDefault(list(object({ key: required(string), value: required(string) })), []);
@@ -56,12 +58,14 @@ function unsupported(...defaults: readonly unknown[]) {
   });
 }
 
-const constraint: Reader<{ attribute: string; operator: "IS" | "LIKE" | "UNLIKE"; value: string }> = {
+const constraint: Schema<{ attribute: string; operator: "IS" | "LIKE" | "UNLIKE"; value: string }> = {
   read(json, path, notes) {
     const parts = list(string).read(json, path, notes);
     if (parts === undefined) return undefined;
-    const [attribute = "", given = "", value = ""] = parts;
-    const operator = (["EQUALS", "LIKE", "UNLIKE"] as const).find((name) => name === given.toUpperCase());
+    const [attribute = "", operatorName = "", value = ""] = parts;
+    const operator = (["EQUALS", "LIKE", "UNLIKE"] as const).find(
+      (name) => name === operatorName.toUpperCase(),
+    );
     if (parts.length !== 3 || attribute === "" || operator === undefined)
       return fail(notes, path, "must be [attribute, EQUALS or LIKE or UNLIKE, value]");
     return { attribute, operator: operator === "EQUALS" ? "IS" : operator, value };
@@ -70,14 +74,14 @@ const constraint: Reader<{ attribute: string; operator: "IS" | "LIKE" | "UNLIKE"
 
 const container = object({
   type: withDefault(oneOf("DOCKER", "MESOS"), "DOCKER"),
-  image: required(someText),
+  image: required(nonEmptyText),
   forcePullImage: withDefault(boolean, false),
   network: withDefault(oneOf("HOST", "BRIDGE", "USER"), "HOST"),
   networkName: withDefault(string, ""),
   networkInfos: withDefault(
     list(
       object({
-        name: required(someText),
+        name: required(nonEmptyText),
         labels: pairs,
         protocol: unsupported("IPv4"),
         portMappings: unsupported([]),
@@ -88,8 +92,8 @@ const container = object({
   volumes: withDefault(
     list(
       object({
-        containerPath: required(someText),
-        hostPath: required(someText),
+        containerPath: required(nonEmptyText),
+        hostPath: required(nonEmptyText),
         mode: withDefault(readMode, "RW"),
         external: unsupported(),
       }),
@@ -99,8 +103,8 @@ const container = object({
   parameters: pairs,
 });
 
-const fetched = object({
-  uri: required(someText),
+const fetchItem = object({
+  uri: required(nonEmptyText),
   cache: withDefault(boolean, false),
   extract: withDefault(boolean, true),
   executable: withDefault(boolean, false),
@@ -115,20 +119,20 @@ export const chronosJob = object({
   description: withDefault(string, ""),
   schedule: withDefault<string | null>(text(), null),
   scheduleTimeZone: withDefault(text(), ""),
-  epsilon: withDefault<string | null>(text({ matches: (value) => readPeriod(value) !== undefined }), null),
+  epsilon: withDefault<string | null>(text({ matches: (value) => parsePeriod(value) !== undefined }), null),
   parents: withDefault(list(string, { unique: true }), []),
-  retries: withDefault(numeric(whole({ min: 0 })), 2),
-  maxCompletionTime: withDefault(numeric(whole({ min: 0 })), 0),
+  retries: withDefault(numeric(integer({ min: 0 })), 2),
+  maxCompletionTime: withDefault(numeric(integer({ min: 0 })), 0),
   cpus: amount(0.01, 0.1),
   mem: amount(1, 128),
-  disk: withDefault(numeric(real({ min: 0 })), 256),
+  disk: withDefault(numeric(double({ min: 0 })), 256),
   disabled: withDefault(boolean, false),
   concurrent: withDefault(boolean, false),
   highPriority: withDefault(boolean, false),
   runAsUser: withDefault(string, ""),
   environmentVariables: withDefault(list(object({ name: required(string), value: required(string) })), []),
-  uris: withDefault(list(someText), []),
-  fetch: withDefault(list(fetched), []),
+  uris: withDefault(list(nonEmptyText), []),
+  fetch: withDefault(list(fetchItem), []),
   container: withDefault<ChronosContainer | null>(container, null),
   constraints: withDefault(list(constraint), []),
   owner: withDefault(string, ""),

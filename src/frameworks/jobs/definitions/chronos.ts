@@ -1,19 +1,19 @@
 // Converts Chronos jobs to job definitions, and renders job definitions in Chronos' format.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { isSameValue } from "../../services/core/same-value.ts";
-import { detailsOf, isObject, newNotes } from "../../services/definitions/reader.ts";
+import { isDeepEqual } from "../../services/core/same-value.ts";
+import { detailsOf, isObject, newIssues } from "../../services/definitions/reader.ts";
 import type { Job } from "../core/model.ts";
 import { NO_PROGRESS } from "../core/turn.ts";
 import { hasOffset, periodMs } from "../interval.ts";
 import { type ChronosContainer, type ChronosJob, chronosJob } from "./chronos-shape.ts";
-import { inWords, unknownOf } from "./read.ts";
-import { problemsOfJob } from "./rules.ts";
-import { RESTART } from "./shape.ts";
-import type { JobDefinition, JobNetwork, Schedule, Work } from "./types.ts";
+import { toErrorMessage, unknownFieldErrors } from "./read.ts";
+import { validateJob } from "./rules.ts";
+import { DEFAULT_RESTART } from "./shape.ts";
+import type { JobDefinition, JobNetwork, RunSpec, Schedule } from "./types.ts";
 
 const SCHEDULE_ID = "default";
 /** Maps validation error paths to Chronos' field names. */
-const OWN_NAMES: Readonly<Record<string, string>> = {
+const CHRONOS_FIELD_NAMES: Readonly<Record<string, string>> = {
   "/schedules(0)/interval": "schedule",
   "/schedules(0)/timezone": "scheduleTimeZone",
   "/run/placement/constraints": "constraints:",
@@ -28,23 +28,23 @@ const RETRIES_UNLIMITED = 2 ** 31 - 1;
  * @param findExisting returns the stored job with that name, if any
  * @returns the definition, or an error message that names the invalid fields
  */
-export function readChronosJob(
+export function parseChronosJob(
   json: unknown,
-  before: (name: string) => JobDefinition | undefined = () => undefined,
+  findExisting: (name: string) => JobDefinition | undefined = () => undefined,
 ): Result<JobDefinition, string> {
-  const notes = newNotes();
+  const notes = newIssues();
   const job = chronosJob.read(json, "", notes);
-  const details = [...detailsOf(notes.faults), ...unknownOf(notes)];
-  if (job === undefined || details.length > 0) return err(sentence(details));
-  const conflict = conflictIn(job);
+  const details = [...detailsOf(notes.violations), ...unknownFieldErrors(notes)];
+  if (job === undefined || details.length > 0) return err(formatErrors(details));
+  const conflict = findConflict(job);
   if (conflict !== undefined) return err(conflict);
-  const stored = before(job.name);
-  const definition = stored === undefined ? definitionOf(job) : updated(stored, definitionOf(job));
-  const problems = problemsOfJob(definition);
-  return problems.length === 0 ? ok(definition) : err(sentence(problems));
+  const stored = findExisting(job.name);
+  const definition = stored === undefined ? definitionOf(job) : applyUpdate(stored, definitionOf(job));
+  const errors = validateJob(definition);
+  return errors.length === 0 ? ok(definition) : err(formatErrors(errors));
 }
 
-function conflictIn({ container, disabled, parents, schedule }: ChronosJob): string | undefined {
+function findConflict({ container, disabled, parents, schedule }: ChronosJob): string | undefined {
   if (parents.length > 0 && (schedule ?? "") !== "") return "a job cannot have both schedule and parents";
   if (parents.length > 0 && disabled) return "disabled is only for jobs with a schedule";
   if (container?.type === "MESOS" && container.parameters.length > 0)
@@ -58,38 +58,42 @@ function conflictIn({ container, disabled, parents, schedule }: ChronosJob): str
  * Applies only the fields that differ from the stored job's GET response. This preserves settings that Chronos' format
  * cannot express: cron expressions, secrets, GPUs and instances.
  */
-function updated(stored: JobDefinition, posted: JobDefinition): JobDefinition {
-  const shown = chronosJob.read(
-    showChronosJob({ definition: stored, progress: NO_PROGRESS }),
+function applyUpdate(stored: JobDefinition, posted: JobDefinition): JobDefinition {
+  const rendered = chronosJob.read(
+    renderChronosJob({ definition: stored, progress: NO_PROGRESS }),
     "",
-    newNotes(),
+    newIssues(),
   );
-  if (shown === undefined) return posted;
-  const base = definitionOf(shown);
+  if (rendered === undefined) return posted;
+  const base = definitionOf(rendered);
   const [baseSchedule, postedSchedule] = [base.schedules[0], posted.schedules[0]];
   const hasSameTimes = postedSchedule !== undefined && postedSchedule.interval === baseSchedule?.interval;
-  const { run, ...definition } = merged(stored, base, posted);
+  const { run, ...definition } = merge(stored, base, posted);
   return {
     ...definition,
-    run: isSameValue(base.run.restart, posted.run.restart) ? run : { ...run, restart: posted.run.restart },
+    run: isDeepEqual(base.run.restart, posted.run.restart) ? run : { ...run, restart: posted.run.restart },
     schedules: hasSameTimes
-      ? stored.schedules.map((schedule) => merged(schedule, baseSchedule, postedSchedule))
+      ? stored.schedules.map((schedule) => merge(schedule, baseSchedule, postedSchedule))
       : posted.schedules,
   };
 }
 
 /** A three-way merge; lists are replaced as a whole. */
-function merged<Value>(stored: Value, base: Value | undefined, posted: Value): Value {
-  if (isSameValue(base, posted)) return stored;
+function merge<Value>(stored: Value, base: Value | undefined, posted: Value): Value {
+  if (isDeepEqual(base, posted)) return stored;
   if (!isObject(stored) || !isObject(base) || !isObject(posted)) return posted;
   const names = [...new Set([...Object.keys(stored), ...Object.keys(posted)])];
-  const entries = names.map((name) => [name, merged(stored[name], base[name], posted[name])]);
+  const entries = names.map((name) => [name, merge(stored[name], base[name], posted[name])]);
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined));
 }
 
-function sentence(details: readonly { readonly path: string; readonly errors: readonly string[] }[]): string {
-  const named = details.map(({ path, errors }) => [OWN_NAMES[path] ?? path.slice(1), errors] as const);
-  return named.map(([name, errors]) => `${name} ${errors.map(inWords).join(", ")}`).join("; ");
+function formatErrors(
+  details: readonly { readonly path: string; readonly errors: readonly string[] }[],
+): string {
+  const named = details.map(
+    ({ path, errors }) => [CHRONOS_FIELD_NAMES[path] ?? path.slice(1), errors] as const,
+  );
+  return named.map(([name, errors]) => `${name} ${errors.map(toErrorMessage).join(", ")}`).join("; ");
 }
 
 function definitionOf(job: ChronosJob): JobDefinition {
@@ -103,7 +107,7 @@ function definitionOf(job: ChronosJob): JobDefinition {
     },
     dependencies: parents.map((id) => ({ id })),
     schedules: parents.length === 0 ? [scheduleOf(job)] : [],
-    run: workOf(withFetchedCommand(job)),
+    run: runSpecOf(withFetchedCommand(job)),
   };
 }
 
@@ -134,13 +138,13 @@ function withFetchedCommand(job: ChronosJob): ChronosJob {
   return { ...job, command: `'./${name}'`, shell: true, fetch: [...job.fetch, file] };
 }
 
-function workOf(job: ChronosJob): Work {
+function runSpecOf(job: ChronosJob): RunSpec {
   const { command, shell, cpus, mem, disk, epsilon, runAsUser, maxCompletionTime, retries } = job;
-  const words = [...(command === "" ? [] : [command]), ...job.arguments];
+  const argv = [...(command === "" ? [] : [command]), ...job.arguments];
   const delay = epsilon === null ? LAUNCH_DELAY_SECONDS : secondsOf(epsilon);
   return {
     // Chronos appends the arguments to a shell command, although its documentation says that it ignores them.
-    ...(shell && command !== "" ? { cmd: words.join(" ") } : { args: words }),
+    ...(shell && command !== "" ? { cmd: argv.join(" ") } : { args: argv }),
     ...{ cpus, mem, disk, gpus: 0 },
     ...(runAsUser === "" ? {} : { user: runAsUser }),
     env: Object.fromEntries(job.environmentVariables.map(({ name, value }) => [name, value])),
@@ -149,7 +153,7 @@ function workOf(job: ChronosJob): Work {
     ...containerOf(job.container),
     placement: { constraints: job.constraints },
     maxLaunchDelay: job.parents.length > 0 ? delay : Math.max(delay, LAUNCH_DELAY_SECONDS),
-    restart: { ...RESTART, policy: "ON_FAILURE", retries },
+    restart: { ...DEFAULT_RESTART, policy: "ON_FAILURE", retries },
     instances: 1,
     priority: job.highPriority ? 1 : 0,
     ...(maxCompletionTime === 0 ? {} : { timeLimitSeconds: maxCompletionTime }),
@@ -157,7 +161,7 @@ function workOf(job: ChronosJob): Work {
 }
 
 /** Deduplicates URIs, because Chronos' job list returns each one in both `fetch` and `uris`. */
-function artifactsOf({ fetch, uris }: ChronosJob): Work["artifacts"] {
+function artifactsOf({ fetch, uris }: ChronosJob): RunSpec["artifacts"] {
   const fetched = new Set(fetch.map(({ uri }) => uri));
   return [
     ...uris
@@ -167,14 +171,16 @@ function artifactsOf({ fetch, uris }: ChronosJob): Work["artifacts"] {
   ];
 }
 
-function containerOf(of: ChronosContainer | null): Pick<Work, "docker" | "ucr" | "networks" | "volumes"> {
-  if (of === null) return { networks: [], volumes: [] };
-  const { type, image, forcePullImage, parameters, volumes } = of;
+function containerOf(
+  container: ChronosContainer | null,
+): Pick<RunSpec, "docker" | "ucr" | "networks" | "volumes"> {
+  if (container === null) return { networks: [], volumes: [] };
+  const { type, image, forcePullImage, parameters, volumes } = container;
   return {
     ...(type === "DOCKER"
       ? { docker: { image, forcePullImage, parameters } }
       : { ucr: { image: { id: image, forcePull: forcePullImage } } }),
-    networks: networksOf(of),
+    networks: networksOf(container),
     volumes: volumes.map(({ containerPath, hostPath, mode }) => ({ containerPath, hostPath, mode })),
   };
 }
@@ -191,7 +197,7 @@ function networksOf({ network, networkName, networkInfos }: ChronosContainer): r
   }));
 }
 
-export function showChronosJob({ definition, progress }: Job): object {
+export function renderChronosJob({ definition, progress }: Job): object {
   const { id, description = "", labels, dependencies, schedules, run } = definition;
   const { cmd, args = [], cpus, mem, disk, user = "", env, artifacts, placement, restart } = run;
   const [schedule] = schedules;
@@ -212,8 +218,8 @@ export function showChronosJob({ definition, progress }: Job): object {
     concurrent: schedule?.concurrencyPolicy === "ALLOW",
     successCount: progress.successCount,
     errorCount: progress.failureCount,
-    lastSuccess: timeOrNothing(progress.lastSuccessAt),
-    lastError: timeOrNothing(progress.lastFailureAt),
+    lastSuccess: timeOrEmpty(progress.lastSuccessAt),
+    lastError: timeOrEmpty(progress.lastFailureAt),
     environmentVariables: Object.entries(env).flatMap(([name, value]) =>
       typeof value === "string" ? [{ name, value }] : [],
     ),
@@ -226,14 +232,14 @@ export function showChronosJob({ definition, progress }: Job): object {
       OPERATORS[operator],
       value,
     ]),
-    ...showContainer(run),
+    ...renderContainer(run),
     ...(dependencies.length > 0
       ? { parents: dependencies.map((parent) => parent.id), epsilon: `PT${run.maxLaunchDelay}S` }
-      : showSchedule(schedule)),
+      : renderSchedule(schedule)),
   };
 }
 
-function showSchedule(schedule: Schedule | undefined): object {
+function renderSchedule(schedule: Schedule | undefined): object {
   if (schedule === undefined) return { schedule: "" };
   const { interval = "", timezone, startingDeadlineSeconds } = schedule;
   const [times = "", start = "", period = ""] = interval.split("/");
@@ -245,7 +251,7 @@ function showSchedule(schedule: Schedule | undefined): object {
   };
 }
 
-function showContainer({ docker, ucr, volumes, networks }: Work): object {
+function renderContainer({ docker, ucr, volumes, networks }: RunSpec): object {
   const image = docker?.image ?? ucr?.image.id;
   if (image === undefined) return {};
   const [network] = networks;
@@ -267,6 +273,6 @@ function showContainer({ docker, ucr, volumes, networks }: Work): object {
   };
 }
 
-function timeOrNothing(ms: number | undefined): string {
+function timeOrEmpty(ms: number | undefined): string {
   return ms === undefined ? "" : new Date(ms).toISOString();
 }

@@ -2,15 +2,15 @@
 
 import { pushAll } from "../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { ignoredOf } from "../../services/definitions/ignored.ts";
-import { detailsOf, type Notes, newNotes, type Reader } from "../../services/definitions/reader.ts";
-import { type Detail, type Refusal, refusal } from "../../services/definitions/refusal.ts";
-import { problemsOfJob, problemsOfSchedule } from "./rules.ts";
-import { wholeJob, wholeSchedule } from "./shape.ts";
+import { toFieldWarnings } from "../../services/definitions/ignored.ts";
+import { detailsOf, type Issues, newIssues, type Schema } from "../../services/definitions/reader.ts";
+import { createRejection, type Detail, type Rejection } from "../../services/definitions/refusal.ts";
+import { validateJob, validateSchedule } from "./rules.ts";
+import { jobSchema, scheduleSchema } from "./shape.ts";
 import type { JobDefinition, Schedule } from "./types.ts";
 
 /** Readable messages for the JSON reader's error keys. */
-const WORDS: Readonly<Record<string, string>> = {
+const ERROR_MESSAGES: Readonly<Record<string, string>> = {
   "error.expected.jsarray": "must be an array",
   "error.expected.jsboolean": "must be a boolean",
   "error.expected.jsnumber": "must be a number",
@@ -26,7 +26,7 @@ const WORDS: Readonly<Record<string, string>> = {
 };
 
 /** Response-only fields. They are ignored on input, because clients send GET responses back. */
-const SHOWN_ONLY: ReadonlySet<string> = new Set([
+const RESPONSE_ONLY_FIELDS: ReadonlySet<string> = new Set([
   "activeRuns",
   "cronText",
   "history",
@@ -34,41 +34,41 @@ const SHOWN_ONLY: ReadonlySet<string> = new Set([
   "nextRunAt",
 ]);
 
-export function readJob(json: unknown): Result<JobDefinition, Refusal> {
-  return read(wholeJob, json, problemsOfJob);
+export function parseJob(json: unknown): Result<JobDefinition, Rejection> {
+  return parseAndValidate(jobSchema, json, validateJob);
 }
 
-export function readSchedule(json: unknown): Result<Schedule, Refusal> {
-  return read(wholeSchedule, json, problemsOfSchedule);
+export function parseSchedule(json: unknown): Result<Schedule, Rejection> {
+  return parseAndValidate(scheduleSchema, json, validateSchedule);
 }
 
-function read<Value>(
-  reader: Reader<Value>,
+function parseAndValidate<Value>(
+  reader: Schema<Value>,
   json: unknown,
-  problemsOf: (value: Value) => readonly Detail[],
-): Result<Value, Refusal> {
-  const notes = newNotes();
+  validate: (value: Value) => readonly Detail[],
+): Result<Value, Rejection> {
+  const notes = newIssues();
   const value = reader.read(json, "", notes);
-  const details = [...faultsOf(notes), ...unknownOf(notes)];
-  if (value !== undefined) pushAll(details, problemsOf(value));
-  return value === undefined || details.length > 0 ? err(notValid(details)) : ok(value);
+  const details = [...schemaErrors(notes), ...unknownFieldErrors(notes)];
+  if (value !== undefined) pushAll(details, validate(value));
+  return value === undefined || details.length > 0 ? err(validationRejection(details)) : ok(value);
 }
 
-export function notValid(details: readonly Detail[]): Refusal {
-  return refusal(422, "Object is not valid", details);
+export function validationRejection(details: readonly Detail[]): Rejection {
+  return createRejection(422, "Object is not valid", details);
 }
 
-function faultsOf({ faults }: Notes): readonly Detail[] {
-  return detailsOf(faults).map(({ path, errors }) => ({ path, errors: errors.map(inWords) }));
+function schemaErrors({ violations: faults }: Issues): readonly Detail[] {
+  return detailsOf(faults).map(({ path, errors }) => ({ path, errors: errors.map(toErrorMessage) }));
 }
 
-export function inWords(error: string): string {
-  return WORDS[error] ?? (error.includes(" is undefined on object") ? "is missing" : error);
+export function toErrorMessage(error: string): string {
+  return ERROR_MESSAGES[error] ?? (error.includes(" is undefined on object") ? "is missing" : error);
 }
 
-export function unknownOf({ unknown }: Notes): readonly Detail[] {
-  const slips = unknown.filter(({ name }) => !SHOWN_ONLY.has(name));
-  return ignoredOf(slips).map(({ path, nearest, reason }) => {
+export function unknownFieldErrors({ ignoredFields: unknown }: Issues): readonly Detail[] {
+  const unknownFields = unknown.filter(({ name }) => !RESPONSE_ONLY_FIELDS.has(name));
+  return toFieldWarnings(unknownFields).map(({ path, nearest, reason }) => {
     if (reason !== undefined) return { path, errors: [reason] };
     const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;
     return { path, errors: [`is not a known field${hint}`] };

@@ -1,14 +1,14 @@
 // Cross-field validation rules for jobs and schedules.
-import { problemOfRole } from "../../../contract/role-names.ts";
-import { isExpression } from "../../services/definitions/common-rules.ts";
+import { validateRole } from "../../../contract/role-names.ts";
+import { isValidRegex } from "../../services/definitions/common-rules.ts";
 import type { Detail } from "../../services/definitions/refusal.ts";
-import { readInterval } from "../interval.ts";
+import { parseInterval } from "../interval.ts";
 import { isTimeZone } from "../time-zone.ts";
-import type { JobDefinition, Schedule, Work } from "./types.ts";
+import type { JobDefinition, RunSpec, Schedule } from "./types.ts";
 
 type Rule<Subject> = readonly [path: string, isBroken: (subject: Subject) => boolean, error: string];
 
-const OF_WORK: readonly Rule<Work>[] = [
+const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
   [
     "",
     ({ cmd, args = [], docker, ucr }) => (cmd ?? docker ?? ucr) === undefined && args.length === 0,
@@ -21,7 +21,7 @@ const OF_WORK: readonly Rule<Work>[] = [
   [
     "/placement/constraints",
     ({ placement }) =>
-      placement.constraints.some(({ operator, value = "" }) => operator !== "IS" && !isExpression(value)),
+      placement.constraints.some(({ operator, value = "" }) => operator !== "IS" && !isValidRegex(value)),
     "LIKE and UNLIKE need a valid regular expression",
   ],
   [
@@ -58,12 +58,12 @@ const OF_WORK: readonly Rule<Work>[] = [
   ],
 ];
 
-function problemsOfRole({ role }: Work): readonly Detail[] {
-  const problem = role === undefined ? null : problemOfRole(role);
-  return problem === null ? [] : [{ path: "/run/role", errors: [problem] }];
+function validateRunRole({ role }: RunSpec): readonly Detail[] {
+  const error = role === undefined ? null : validateRole(role);
+  return error === null ? [] : [{ path: "/run/role", errors: [error] }];
 }
 
-const OF_SCHEDULES: readonly Rule<Schedule>[] = [
+const SCHEDULE_RULES: readonly Rule<Schedule>[] = [
   [
     "",
     ({ cron, cronText = cron, interval }) => (cronText === undefined) === (interval === undefined),
@@ -71,13 +71,13 @@ const OF_SCHEDULES: readonly Rule<Schedule>[] = [
   ],
   [
     "/interval",
-    ({ interval }) => interval !== undefined && readInterval(interval) === undefined,
+    ({ interval }) => interval !== undefined && parseInterval(interval) === undefined,
     "must be an ISO 8601 repeating interval, such as R/2026-12-24T18:00:00Z/PT1H",
   ],
   ["/timezone", ({ timezone }) => !isTimeZone(timezone), "must be an IANA time zone"],
 ];
 
-const OF_JOBS: readonly Rule<JobDefinition>[] = [
+const JOB_RULES: readonly Rule<JobDefinition>[] = [
   [
     "/dependencies",
     ({ dependencies, schedules }) => dependencies.length > 0 && schedules.length > 0,
@@ -90,24 +90,28 @@ const OF_JOBS: readonly Rule<JobDefinition>[] = [
   ],
 ];
 
-export function problemsOfJob(job: JobDefinition): readonly Detail[] {
-  const schedules = job.schedules.flatMap((schedule, at) =>
-    problemsOfSchedule(schedule, `/schedules(${at})`),
+export function validateJob(job: JobDefinition): readonly Detail[] {
+  const schedules = job.schedules.flatMap((schedule, index) =>
+    validateSchedule(schedule, `/schedules(${index})`),
   );
   return [
-    ...broken(OF_JOBS, job, ""),
-    ...broken(OF_WORK, job.run, "/run"),
-    ...problemsOfRole(job.run),
+    ...checkRules(JOB_RULES, job, ""),
+    ...checkRules(RUN_SPEC_RULES, job.run, "/run"),
+    ...validateRunRole(job.run),
     ...schedules,
   ];
 }
 
-export function problemsOfSchedule(schedule: Schedule, path = ""): readonly Detail[] {
-  return broken(OF_SCHEDULES, schedule, path);
+export function validateSchedule(schedule: Schedule, path = ""): readonly Detail[] {
+  return checkRules(SCHEDULE_RULES, schedule, path);
 }
 
-function broken<Subject>(rules: readonly Rule<Subject>[], subject: Subject, base: string): readonly Detail[] {
-  return rules.flatMap(([path, isBroken, error]) =>
-    isBroken(subject) ? [{ path: `${base}${path}` || "/", errors: [error] }] : [],
+function checkRules<Subject>(
+  rules: readonly Rule<Subject>[],
+  subject: Subject,
+  base: string,
+): readonly Detail[] {
+  return rules.flatMap(([path, isViolated, error]) =>
+    isViolated(subject) ? [{ path: `${base}${path}` || "/", errors: [error] }] : [],
   );
 }

@@ -10,7 +10,7 @@ export interface JobDefinition {
   /** The job runs whenever all of these have succeeded since its last run. Mutually exclusive with `schedules`. */
   readonly dependencies: readonly JobDependency[];
   readonly schedules: readonly Schedule[];
-  readonly run: Work;
+  readonly run: RunSpec;
 }
 
 export interface JobDependency {
@@ -47,7 +47,7 @@ export type ConcurrencyPolicy = "ALLOW" | "FORBID" | "REPLACE";
 export type MissedRuns = "LATEST" | "ALL";
 
 /** The specification of a job's runs: Metronome's `run` object. */
-export interface Work {
+export interface RunSpec {
   readonly cmd?: string;
   readonly args?: readonly string[];
   readonly cpus: number;
@@ -67,7 +67,7 @@ export interface Work {
   /** The run fails if no task is launched within this many seconds of its creation. */
   readonly maxLaunchDelay: number;
   readonly taskKillGracePeriodSeconds?: number;
-  readonly restart: Restart;
+  readonly restart: RestartSpec;
   /** The number of tasks. Their indexes start at 0. */
   readonly instances: number;
   /** The maximum number of concurrent tasks. Default: all. */
@@ -80,7 +80,7 @@ export interface Work {
   readonly role?: string;
 }
 
-export interface Restart {
+export interface RestartSpec {
   /** `NEVER`: a task that has started is not restarted, even if its agent is lost. */
   readonly policy: "NEVER" | "ON_FAILURE";
   /** Failures later than this after the run's creation are not retried. */

@@ -2,40 +2,40 @@
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Trust } from "../../../contract/cluster-request.ts";
-import { newHttpServer, type TlsPort } from "../../../contract/http-server.ts";
-import { type AllowedHost, type PageGuard, pageGuard } from "../../../contract/page-guard.ts";
+import { createHttpServer, type TlsPort } from "../../../contract/http-server.ts";
+import { type AllowedHost, createOriginGuard, type OriginGuard } from "../../../contract/page-guard.ts";
 import { readBody } from "../../../contract/request-body.ts";
-import { UNCHANGING, type Verbosity } from "../../../contract/verbosity.ts";
-import type { Tracer } from "../../../kernel/ports.ts";
+import { FIXED_VERBOSITY, type Verbosity } from "../../../contract/verbosity.ts";
+import type { Logger } from "../../../kernel/ports.ts";
 import type { RunningJobs } from "../../jobs/core/ports.ts";
 import type { KeyStore } from "../../sdk/index.ts";
-import type { OutsideClock } from "../../sdk/outside.ts";
+import type { PlatformClock } from "../../sdk/outside.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { Leadership, Services } from "../parts.ts";
-import { type AskMasters, Gate } from "./access.ts";
-import type { About, ApiContext } from "./context.ts";
-import { enter, type Target, targetOf } from "./entrance.ts";
+import { type Authorizer, Gate } from "./access.ts";
+import type { ApiContext, ServerInfo } from "./context.ts";
+import { dispatch, type Target, targetOf } from "./entrance.ts";
 import { EventHub } from "./event-hub.ts";
 import * as limits from "./limits.ts";
 import { accepts } from "./media-types.ts";
-import { PASSED_ON, passOn } from "./pass-on.ts";
+import { proxyRequest, VIA_HEADER } from "./pass-on.ts";
 import { json, message, type Reply } from "./reply.ts";
 import { clientIpOf, schemeOf } from "./request.ts";
 import { send } from "./send.ts";
-import { Traffic } from "./traffic.ts";
+import { RequestCounter } from "./traffic.ts";
 
 export interface ServicesApiOptions {
   readonly leadership: Leadership;
   readonly settings: DefinitionSettings;
-  readonly about: Pick<About, "version" | "masters">;
-  readonly clock: OutsideClock;
-  readonly tracer: Tracer;
+  readonly serverInfo: Pick<ServerInfo, "version" | "masters">;
+  readonly clock: PlatformClock;
+  readonly logger: Logger;
   /** Returns the jobs framework while it is active in this process. */
   readonly jobs?: () => RunningJobs | undefined;
   /** The store behind /v2/secrets. */
   readonly secretStore?: KeyStore;
   /** If absent, every request is allowed. */
-  readonly askMasters?: AskMasters;
+  readonly authorizer?: Authorizer;
   /** TLS settings for proxying to the leader. Null for plain HTTP. */
   readonly trust?: Trust | null;
   readonly tls?: TlsPort;
@@ -57,18 +57,18 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
 class HttpApi implements ServicesApi {
   readonly #options: ServicesApiOptions;
   readonly #server: Server;
-  readonly #guard: PageGuard;
+  readonly #guard: OriginGuard;
   readonly #gate: Gate | null;
   readonly #events: EventHub;
-  readonly #traffic: Traffic = new Traffic();
+  readonly #traffic: RequestCounter = new RequestCounter();
 
   constructor(options: ServicesApiOptions) {
-    const { leadership, clock, askMasters, allowedHosts = [], tls } = options;
+    const { leadership, clock, authorizer, allowedHosts = [], tls } = options;
     this.#options = options;
     this.#events = new EventHub(leadership, clock);
-    this.#gate = askMasters === undefined ? null : new Gate(askMasters, clock);
-    this.#guard = pageGuard({ own: () => [leadership.now().address ?? ""], allowed: allowedHosts });
-    this.#server = newHttpServer(
+    this.#gate = authorizer === undefined ? null : new Gate(authorizer, clock);
+    this.#guard = createOriginGuard({ own: () => [leadership.now().address ?? ""], allowed: allowedHosts });
+    this.#server = createHttpServer(
       { connections: { name: "SERVICES_CONNECTIONS_MAX", max: limits.SERVICES_CONNECTIONS_MAX }, tls },
       (request, response) => void this.#handle(request, response),
     );
@@ -80,7 +80,7 @@ class HttpApi implements ServicesApi {
       this.#server.listen(port, host, () => {
         this.#server.off("error", reject);
         this.#server.on("error", (error) =>
-          this.#options.tracer.error("http server", { error: error.message }),
+          this.#options.logger.error("http server", { error: error.message }),
         );
         resolve({ host, port: (this.#server.address() as AddressInfo).port });
       });
@@ -98,26 +98,26 @@ class HttpApi implements ServicesApi {
   /** An unexpected exception is logged and fails only this request, with HTTP 500. */
   async #handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     response.on("error", () => response.destroy());
-    const left = this.#traffic.enter();
-    response.once("close", () => left(response.statusCode));
+    const finish = this.#traffic.enter();
+    response.once("close", () => finish(response.statusCode));
     try {
-      const reply = await this.#answer(request, response);
+      const reply = await this.#respond(request, response);
       if (reply !== null) await send(response, reply);
     } catch (error) {
-      this.#options.tracer.error("request failed", { path: request.url, error: String(error) });
+      this.#options.logger.error("request failed", { path: request.url, error: String(error) });
       if (response.headersSent) response.destroy();
       else await send(response, message(500, "Internal error")).catch(() => response.destroy());
     }
   }
 
   /** Returns null if the response was already started or the client is gone. */
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<Reply | null> {
-    const foreign = this.#guard(request.headers);
-    if (foreign !== null) return message(403, foreign);
+  async #respond(request: IncomingMessage, response: ServerResponse): Promise<Reply | null> {
+    const originError = this.#guard(request.headers);
+    if (originError !== null) return message(403, originError);
     const target = targetOf(request);
     if (target === null) return message(400, "The path has invalid percent-encoding");
     if (target.path === "/ping") return pong(request);
-    if (this.#traffic.atOnce - this.#events.readers > limits.SERVICES_REQUESTS_MAX)
+    if (this.#traffic.active - this.#events.subscriberCount > limits.SERVICES_REQUESTS_MAX)
       return message(
         503,
         `Too many concurrent requests: the limit is ${limits.SERVICES_REQUESTS_MAX} (SERVICES_REQUESTS_MAX)`,
@@ -129,12 +129,12 @@ class HttpApi implements ServicesApi {
         413,
         `The body is longer than ${limits.SERVICES_BODY_BYTES_MAX} bytes (SERVICES_BODY_BYTES_MAX)`,
       );
-    const services = await this.#servicesFor(request, response, body.bytes);
+    const services = await this.#servicesOrProxy(request, response, body.bytes);
     if (services === null || "status" in services) return services;
-    return await this.#answerHere(services, request, response, target, body.bytes);
+    return await this.#respondAsLeader(services, request, response, target, body.bytes);
   }
 
-  async #answerHere(
+  async #respondAsLeader(
     services: Services,
     request: IncomingMessage,
     response: ServerResponse,
@@ -142,21 +142,21 @@ class HttpApi implements ServicesApi {
     body: Uint8Array,
   ): Promise<Reply | null> {
     const context = this.#contextOf(services);
-    response.setHeader("X-Marathon-Leader", `${schemeOf(request)}://${context.about.address}`);
+    response.setHeader("X-Marathon-Leader", `${schemeOf(request)}://${context.serverInfo.address}`);
     response.setHeader("X-Frame-Options", "DENY");
     response.setHeader("X-XSS-Protection", "1; mode=block");
     if (target.path !== "/v2/events")
-      return await enter(services, context, request, target, body, this.#gate);
+      return await dispatch(services, context, request, target, body, this.#gate);
     if (request.method !== "GET" || !accepts(request.headers.accept, "text/event-stream"))
       return { status: 405 };
     const admission = await this.#gate?.admit(request, "see", true);
     if (admission?.kind === "refused") return admission.reply;
-    if (admission?.rights.seesAll === false)
+    if (admission?.rights.mayViewAll === false)
       return message(
         403,
         "The event stream covers all services, so it requires permission to view all of them",
       );
-    if (this.#events.readers >= limits.EVENT_STREAMS_MAX)
+    if (this.#events.subscriberCount >= limits.EVENT_STREAMS_MAX)
       return message(503, `${limits.EVENT_STREAMS_MAX} event streams are open (EVENT_STREAMS_MAX)`);
     response.writeHead(200, {
       "Cache-Control": "no-cache, no-store, must-revalidate",
@@ -172,32 +172,32 @@ class HttpApi implements ServicesApi {
    * Returns the services if this process is the leader. Otherwise proxies the request and returns null, or an error
    * response if no leader responds.
    */
-  async #servicesFor(
+  async #servicesOrProxy(
     request: IncomingMessage,
     response: ServerResponse,
     body: Uint8Array,
   ): Promise<Services | Reply | null> {
     const { leadership, clock, trust = null } = this.#options;
     const until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
-    const hasCome = request.headers[PASSED_ON] !== undefined;
+    const wasProxied = request.headers[VIA_HEADER] !== undefined;
     let reason = "Could not determine the current leader";
     while (!response.destroyed) {
       const { services, address } = leadership.now();
       if (services !== undefined) return services;
-      if (address !== undefined && !hasCome) {
-        const passed = await passOn(request, response, { to: address, trust, body });
-        if (passed.kind === "answered") return null;
-        reason = `The leader at ${address} did not respond: ${passed.reason}`;
-        if (passed.kind === "broken") return message(502, reason);
+      if (address !== undefined && !wasProxied) {
+        const proxied = await proxyRequest(request, response, { to: address, trust, body });
+        if (proxied.kind === "answered") return null;
+        reason = `The leader at ${address} did not respond: ${proxied.reason}`;
+        if (proxied.kind === "broken") return message(502, reason);
       }
       if (clock.monotonicMs() >= until) return message(502, reason);
-      await new Promise<void>((resolve) => clock.after(limits.LEADER_LOOK_MS, resolve));
+      await new Promise<void>((resolve) => clock.after(limits.LEADER_POLL_MS, resolve));
     }
     return null;
   }
 
   #contextOf(services: Services): ApiContext {
-    const { leadership, settings, about, clock, tracer, verbosity = UNCHANGING } = this.#options;
+    const { leadership, settings, serverInfo, clock, logger, verbosity = FIXED_VERBOSITY } = this.#options;
     const jobs = this.#options.jobs?.();
     return {
       services,
@@ -205,11 +205,11 @@ class HttpApi implements ServicesApi {
       ...(this.#options.secretStore === undefined ? {} : { secretStore: this.#options.secretStore }),
       settings,
       clock,
-      tracer,
+      logger,
       verbosity,
       events: this.#events,
       traffic: this.#traffic,
-      about: { ...about, address: leadership.now().address ?? "" },
+      serverInfo: { ...serverInfo, address: leadership.now().address ?? "" },
       abdicate: () => leadership.abdicate(),
     };
   }

@@ -1,10 +1,10 @@
 // Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
 // for the new leader.
 import type { ServiceRule } from "../../../contract/service-rules.ts";
-import { headersOf, type Identity, trustOf } from "../../sdk/identity.ts";
-import type { Outside } from "../../sdk/outside.ts";
-import { StoreLink } from "../../sdk/store-link.ts";
-import type { AskMasters } from "./access.ts";
+import { type Identity, identityHeaders, identityTrust } from "../../sdk/identity.ts";
+import type { Platform } from "../../sdk/outside.ts";
+import { LeaderClient } from "../../sdk/store-link.ts";
+import type { Authorizer } from "./access.ts";
 import { VERDICT_TIMEOUT_MS } from "./limits.ts";
 
 const PATH = "/tepui/v1/can-i";
@@ -13,34 +13,38 @@ const PATH = "/tepui/v1/can-i";
  * @param masters `host:port` of each master
  * @param identity this process's own credential
  */
-export function askMastersBy(outside: Outside, masters: readonly string[], own: Identity = {}): AskMasters {
-  const trust = trustOf(own);
+export function createMasterAuthorizer(
+  outside: Platform,
+  masters: readonly string[],
+  identity: Identity = {},
+): Authorizer {
+  const trust = identityTrust(identity);
   // No client certificate: a request with the client's header must not be authenticated as this process.
-  const plain = outside.connect(
+  const anonymous = outside.connect(
     trust === null ? null : { ...(trust.ca === undefined ? {} : { ca: trust.ca }) },
   );
-  const withOwnName = outside.connect(trust);
+  const authenticated = outside.connect(trust);
   const route = { next: 0 };
   return async ({ authorization, certificate }, words) => {
     const headers: Readonly<Record<string, string>> =
       certificate !== undefined
-        ? headersOf(own)
+        ? identityHeaders(identity)
         : authorization === undefined
           ? {}
           : { Authorization: authorization };
-    const transport = certificate === undefined ? plain : withOwnName;
-    const link = new StoreLink({
+    const transport = certificate === undefined ? anonymous : authenticated;
+    const link = new LeaderClient({
       masters,
       headers,
       transport,
-      outside,
-      patienceMs: VERDICT_TIMEOUT_MS,
+      platform: outside,
+      timeoutMs: VERDICT_TIMEOUT_MS,
       route,
     });
     try {
       const body = JSON.stringify({ words, as: certificate });
-      const { status, text } = await link.askText({ method: "POST", path: PATH, body });
-      return verdictIn(status, text, certificate?.name);
+      const { status, text } = await link.requestText({ method: "POST", path: PATH, body });
+      return parseVerdict(status, text, certificate?.name);
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       return { status: 503, isAllowed: false, reason };
@@ -52,7 +56,11 @@ export function askMastersBy(outside: Outside, masters: readonly string[], own: 
  * @param expectedName the principal that the verdict must be about; an older master ignores `as` and reports on the
  * sender
  */
-function verdictIn(status: number, text: string, asked: string | undefined): Awaited<ReturnType<AskMasters>> {
+function parseVerdict(
+  status: number,
+  text: string,
+  expectedName: string | undefined,
+): Awaited<ReturnType<Authorizer>> {
   if (status !== 200) return { status, isAllowed: false, reason: text };
   const { name, isAllowed, reason, services } = JSON.parse(text) as {
     readonly name: unknown;
@@ -60,7 +68,7 @@ function verdictIn(status: number, text: string, asked: string | undefined): Awa
     readonly reason: unknown;
     readonly services?: readonly ServiceRule[];
   };
-  if (asked !== undefined && name !== asked && name !== null)
+  if (expectedName !== undefined && name !== expectedName && name !== null)
     return {
       status,
       isAllowed: false,

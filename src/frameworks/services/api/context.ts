@@ -1,34 +1,34 @@
 // The dependencies that every handler receives.
 import type { Verbosity } from "../../../contract/verbosity.ts";
-import type { Tracer } from "../../../kernel/ports.ts";
+import type { Logger } from "../../../kernel/ports.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
 import type { KeyStore } from "../../sdk/index.ts";
-import type { OutsideClock } from "../../sdk/outside.ts";
+import type { PlatformClock } from "../../sdk/outside.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
 import type { EventHub } from "./event-hub.ts";
-import type { UsedServices } from "./restricted.ts";
+import type { HandlerServices } from "./restricted.ts";
 import type { Rights } from "./rights.ts";
-import { timeText } from "./time-text.ts";
-import type { Traffic } from "./traffic.ts";
+import { toTimestamp } from "./time-text.ts";
+import type { RequestCounter } from "./traffic.ts";
 
 export interface ApiContext extends JobsApiContext {
-  readonly services: UsedServices;
+  readonly services: HandlerServices;
   /** The client's rights, on routes that are authorized by path. */
   readonly rights?: Rights;
   readonly secretStore?: KeyStore;
   readonly settings: DefinitionSettings;
-  readonly clock: OutsideClock;
-  readonly tracer: Tracer;
+  readonly clock: PlatformClock;
+  readonly logger: Logger;
   readonly events: EventHub;
-  readonly traffic: Traffic;
+  readonly traffic: RequestCounter;
   readonly verbosity: Verbosity;
-  readonly about: About;
+  readonly serverInfo: ServerInfo;
   /** Gives up leadership. */
   readonly abdicate: () => void;
 }
 
 /** Information about this server, for /v2/info and /v2/leader. */
-export interface About {
+export interface ServerInfo {
   /** The Tepui version. */
   readonly version: string;
   /** The advertised `host:port`. */
@@ -37,11 +37,11 @@ export interface About {
   readonly masters: readonly string[];
 }
 
-export function nowText({ clock }: Pick<ApiContext, "clock">): string {
-  return timeText(clock.wallMs());
+export function currentTimestamp({ clock }: Pick<ApiContext, "clock">): string {
+  return toTimestamp(clock.wallMs());
 }
 
 /** Publishes an event that originates in the API instead of the core. */
 export function publish(context: ApiContext, eventType: string, fields: object): void {
-  context.events.publish({ ...fields, eventType, timestamp: nowText(context) });
+  context.events.publish({ ...fields, eventType, timestamp: currentTimestamp(context) });
 }

@@ -2,18 +2,18 @@
 import type { IncomingMessage } from "node:http";
 import { pathOfJob } from "../../../contract/service-rules.ts";
 import { JobForbidden, restrictedJobs } from "../../jobs/api/restricted.ts";
-import { absolutePath, type Refusal } from "../definitions/index.ts";
+import { absolutePath, type Rejection } from "../definitions/index.ts";
 import type { Services } from "../parts.ts";
 import type { Gate } from "./access.ts";
 import type { ApiContext } from "./context.ts";
-import { queryRefusal } from "./ignored-input.ts";
-import { isAcceptable, isReadable } from "./media-types.ts";
-import { message, type Reply, refused } from "./reply.ts";
+import { validateQuery } from "./ignored-input.ts";
+import { isAcceptable, isSupportedContentType } from "./media-types.ts";
+import { errorReply, message, type Reply } from "./reply.ts";
 import { type ApiRequest, clientIpOf, schemeOf } from "./request.ts";
 import { RestrictedServices } from "./restricted.ts";
 import type { Rights } from "./rights.ts";
 import type { Route } from "./routes.ts";
-import { type Routed, routed } from "./routing.ts";
+import { matchRoute, type RouteMatch } from "./routing.ts";
 
 export interface Target {
   /** Percent-decoded, with repeated slashes collapsed, because clients request `/v2/apps//id`. */
@@ -22,11 +22,11 @@ export interface Target {
 }
 
 /** Routes that are authorized by service path. Includes `info`, which clients read before they deploy. */
-const BY_PATH = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|info)(\/|$)/;
+const SERVICE_PATHS = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|info)(\/|$)/;
 /** Metronome and Chronos routes, which are authorized by job path. */
-const OF_JOBS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
+const JOB_PATHS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
 
-const UNKNOWN = message(500, "URI not found");
+const URI_NOT_FOUND = message(500, "URI not found");
 
 /** Returns null if the percent-encoding is invalid. */
 export function targetOf({ url = "/" }: IncomingMessage): Target | null {
@@ -40,7 +40,7 @@ export function targetOf({ url = "/" }: IncomingMessage): Target | null {
 }
 
 /** @param gate null if authentication is disabled */
-export async function enter(
+export async function dispatch(
   services: Services,
   context: ApiContext,
   request: IncomingMessage,
@@ -49,30 +49,30 @@ export async function enter(
   gate: Gate | null,
 ): Promise<Reply> {
   const { method = "GET", headers, url = "/" } = request;
-  const found = routed(method, path);
-  if (found.kind === "unknown") return UNKNOWN;
-  if (method === "OPTIONS") return options(found);
-  if (found.kind === "other-methods") return message(405, "Method Not Allowed");
-  const { route, named } = found;
+  const match = matchRoute(method, path);
+  if (match.kind === "unknown") return URI_NOT_FOUND;
+  if (method === "OPTIONS") return optionsReply(match);
+  if (match.kind === "other-methods") return message(405, "Method Not Allowed");
+  const { route, params } = match;
   if (!isAcceptable(route, headers.accept)) return message(406, "Not Acceptable");
-  if (body.length > 0 && !isReadable(route, headers["content-type"]))
+  if (body.length > 0 && !isSupportedContentType(route, headers["content-type"]))
     return message(415, "Unsupported Media Type");
-  const badQuery = queryRefusal(route, query);
+  const badQuery = validateQuery(route, query);
   if (badQuery !== undefined) return badQuery;
-  const isByPath = BY_PATH.test(route.path) || OF_JOBS.test(route.path);
+  const isByPath = SERVICE_PATHS.test(route.path) || JOB_PATHS.test(route.path);
   const admission = await gate?.admit(request, route.permission, isByPath);
   if (admission?.kind === "refused") return admission.reply;
-  const asked = {
+  const apiRequest = {
     method,
     path: url.split("?")[0] ?? "/",
-    named,
+    params,
     query,
     body,
     clientIp: clientIpOf(request),
-    origin: `${schemeOf(request)}://${headers.host ?? context.about.address}`,
+    origin: `${schemeOf(request)}://${headers.host ?? context.serverInfo.address}`,
   };
-  if (admission === undefined || !isByPath) return await route.handle(context, asked);
-  return await handleAs(admission.rights, { ...context, services }, route, asked);
+  if (admission === undefined || !isByPath) return await route.handle(context, apiRequest);
+  return await handleAs(admission.rights, { ...context, services }, route, apiRequest);
 }
 
 async function handleAs(
@@ -81,14 +81,14 @@ async function handleAs(
   route: Route,
   request: ApiRequest,
 ): Promise<Reply> {
-  const refusal = refusalOfTarget(rights, route, request);
-  if (refusal !== undefined) return refused(refusal);
+  const rejection = checkTarget(rights, route, request);
+  if (rejection !== undefined) return errorReply(rejection);
   const services = new RestrictedServices(context.services, rights);
   const jobs = context.jobs === undefined ? {} : { jobs: restrictedJobs(context.jobs, rights) };
   try {
     return await route.handle({ ...context, rights, services, ...jobs }, request);
   } catch (error) {
-    if (error instanceof JobForbidden) return refused(error.refusal);
+    if (error instanceof JobForbidden) return errorReply(error.rejection);
     throw error;
   }
 }
@@ -96,18 +96,18 @@ async function handleAs(
 /**
  * Rejects a request for a forbidden app, pod or job whether or not it exists, so that the response can name the rule.
  */
-function refusalOfTarget(rights: Rights, route: Route, { named: { id } }: ApiRequest): Refusal | undefined {
-  const isJob = OF_JOBS.test(route.path);
+function checkTarget(rights: Rights, route: Route, { params: { id } }: ApiRequest): Rejection | undefined {
+  const isJob = JOB_PATHS.test(route.path);
   const isService = /^\/v2\/(apps|pods|queue)\//.test(route.path) && id?.endsWith("*") !== true;
   if (id === undefined || !(isJob || isService)) return undefined;
   const path = isJob ? pathOfJob(id) : absolutePath(`/${id}`);
-  if (route.permission === "change") return rights.refusalToChange(path);
+  if (route.permission === "change") return rights.checkChange(path);
   // Clients try a name as an app and as a pod before they try it as a group.
-  return !isJob && rights.maySee(`${path}/%`) ? undefined : rights.refusalToSee(path);
+  return !isJob && rights.mayView(`${path}/%`) ? undefined : rights.checkView(path);
 }
 
-function options(found: Exclude<Routed, { kind: "unknown" }>): Reply {
-  const methods = found.methods.includes("GET") ? [...new Set(["HEAD", ...found.methods])] : found.methods;
+function optionsReply(match: Exclude<RouteMatch, { kind: "unknown" }>): Reply {
+  const methods = match.methods.includes("GET") ? [...new Set(["HEAD", ...match.methods])] : match.methods;
   return {
     status: 200,
     headers: { Allow: [...methods, "OPTIONS"].join(",") },

@@ -1,20 +1,20 @@
 // What the submitter of a definition must be authorized for: the Unix users that its tasks run as, and the secrets that
 // they receive.
 import { taskUser } from "../../../contract/service-rules.ts";
-import type { Work } from "../../jobs/definitions/types.ts";
+import type { RunSpec as Work } from "../../jobs/definitions/types.ts";
 import type { Secrets } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 
 /** The framework user, which a task inherits if its definition has none. */
 const DEFAULT_USER = "root";
 
-export interface LaunchNeeds {
+export interface LaunchRequirements {
   readonly users: readonly string[];
   /** The secrets' sources. */
   readonly secrets: readonly string[];
 }
 
-export function needsOfSpec({ kind, definition }: RunSpec): LaunchNeeds {
+export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequirements {
   if (kind === "app") {
     const { user, container, secrets, env = {} } = definition;
     const references = [...Object.values(env), ...(container?.volumes ?? []), container?.docker?.pullConfig];
@@ -35,7 +35,7 @@ export function needsOfSpec({ kind, definition }: RunSpec): LaunchNeeds {
   };
 }
 
-export function needsOfJob({ user, docker, secrets, env, volumes }: Work): LaunchNeeds {
+export function requirementsOfJob({ user, docker, secrets, env, volumes }: Work): LaunchRequirements {
   return {
     users: [taskUser(user || DEFAULT_USER, docker?.parameters)],
     secrets: sourcesOf(secrets, [...Object.values(env), ...volumes]),

@@ -7,25 +7,25 @@ export const SERVICES_CONNECTIONS_MAX = 10_000;
 /** Concurrent requests, excluding event streams. Further requests get a 503. */
 export const SERVICES_REQUESTS_MAX = 1_000;
 /** Rendering a long response yields to the event loop after this time. */
-export const ANSWER_SLICE_MS = 10;
+export const RESPONSE_SLICE_MS = 10;
 /** A client that reads nothing of its response for this long is disconnected. */
-export const ANSWER_STALL_MS_MAX = 60_000;
+export const RESPONSE_STALL_MS_MAX = 60_000;
 export const EVENT_STREAMS_MAX = 1_000;
 /** An event subscriber is disconnected when its unsent data exceeds this. */
 export const EVENTS_UNSENT_BYTES_MAX = 8 * 1024 * 1024;
 /** Heartbeat interval of event streams. Some clients time out after five seconds. */
-export const EVENTS_SILENCE_MS_MAX = 3_000;
+export const EVENTS_HEARTBEAT_MS = 3_000;
 /** How long a request waits for a leader to be elected before it fails. */
 export const LEADER_WAIT_MS_MAX = 5_000;
 /** Poll interval while waiting for a leader. */
-export const LEADER_LOOK_MS = 50;
+export const LEADER_POLL_MS = 50;
 /** Connect timeout for proxying to the leader. */
-export const PASS_ON_TIMEOUT_MS = 5_000;
+export const PROXY_CONNECT_TIMEOUT_MS = 5_000;
 /** How long authorization verdicts are cached, and therefore how long a revoked token can still work. */
-export const VERDICT_MS_MAX = 10_000;
+export const VERDICT_CACHE_MS = 10_000;
 /** Maximum number of cached verdicts. */
 export const VERDICTS_MAX = 10_000;
 /** Timeout of an authorization request to the masters. */
 export const VERDICT_TIMEOUT_MS = 5_000;
 /** Interval of the leadership check while event streams are open. */
-export const EVENTS_LOOK_MS = 1_000;
+export const EVENTS_TICK_MS = 1_000;

@@ -7,8 +7,8 @@ export function accepts(accepted: string | undefined, type: string): boolean {
   const [kind] = type.split("/");
   return accepted.split(",").some((range) => {
     const [name = "", ...parameters] = range.split(";").map((part) => part.trim().toLowerCase());
-    const isRefused = parameters.some((parameter) => /^q=0(\.0*)?$/.test(parameter));
-    return !isRefused && (name === "*/*" || name === `${kind}/*` || name === type);
+    const isExcluded = parameters.some((parameter) => /^q=0(\.0*)?$/.test(parameter));
+    return !isExcluded && (name === "*/*" || name === `${kind}/*` || name === type);
   });
 }
 
@@ -17,7 +17,7 @@ export function isAcceptable({ type }: Route, accepted: string | undefined): boo
 }
 
 /** A body without a Content-Type is treated as JSON. */
-export function isReadable({ body }: Route, contentType: string | undefined): boolean {
+export function isSupportedContentType({ body }: Route, contentType: string | undefined): boolean {
   return (
     body !== "json" ||
     contentType === undefined ||

@@ -1,10 +1,10 @@
 // Proxies requests, including event streams, from a standby to the leader.
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { requestCluster, type Trust } from "../../../contract/cluster-request.ts";
-import { PASS_ON_TIMEOUT_MS } from "./limits.ts";
+import { PROXY_CONNECT_TIMEOUT_MS } from "./limits.ts";
 
 /** Marks a proxied request, which is never proxied again. */
-export const PASSED_ON = "x-marathon-via";
+export const VIA_HEADER = "x-marathon-via";
 
 /** Headers that apply to one connection and must not be forwarded. */
 const HOP_BY_HOP = [
@@ -12,40 +12,44 @@ const HOP_BY_HOP = [
   "content-length",
 ];
 
-export interface Passing {
+export interface ProxyOptions {
   /** The leader's `host:port`. */
   readonly to: string;
   readonly trust: Trust | null;
   readonly body: Uint8Array;
 }
 
-/** `unreached` means that nothing was sent, so a retry is safe. */
-export type Passed =
+/** `connectionError` means that nothing was sent, so a retry is safe. */
+export type ProxyResult =
   | { readonly kind: "answered" }
   | { readonly kind: "unreached" | "broken"; readonly reason: string };
 
-export function passOn(
+export function proxyRequest(
   request: IncomingMessage,
   response: ServerResponse,
-  { to, trust, body }: Passing,
-): Promise<Passed> {
+  { to, trust, body }: ProxyOptions,
+): Promise<ProxyResult> {
   return new Promise((resolve) => {
-    const headers = { ...withoutHops(request.headers), "content-length": body.length, [PASSED_ON]: "tepui" };
+    const headers = {
+      ...withoutHopByHop(request.headers),
+      "content-length": body.length,
+      [VIA_HEADER]: "tepui",
+    };
     const options = { method: request.method ?? "GET", headers, agent: false as const };
     const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, trust);
     let kind: "unreached" | "broken" = "unreached";
-    const timer = setTimeout(() => outgoing.destroy(new Error("connect timeout")), PASS_ON_TIMEOUT_MS);
+    const timer = setTimeout(() => outgoing.destroy(new Error("connect timeout")), PROXY_CONNECT_TIMEOUT_MS);
     outgoing.once("socket", (socket) =>
       socket.once("connect", () => {
         clearTimeout(timer);
         kind = "broken";
       }),
     );
-    outgoing.once("response", (answer) => {
-      response.writeHead(answer.statusCode ?? 502, withoutHops(answer.headers));
+    outgoing.once("response", (upstream) => {
+      response.writeHead(upstream.statusCode ?? 502, withoutHopByHop(upstream.headers));
       response.flushHeaders();
-      answer.once("error", () => response.destroy());
-      answer.pipe(response);
+      upstream.once("error", () => response.destroy());
+      upstream.pipe(response);
       resolve({ kind: "answered" });
     });
     outgoing.once("error", (error) => {
@@ -60,6 +64,6 @@ export function passOn(
   });
 }
 
-function withoutHops(headers: IncomingMessage["headers"]): IncomingMessage["headers"] {
+function withoutHopByHop(headers: IncomingMessage["headers"]): IncomingMessage["headers"] {
   return Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_BY_HOP.includes(name)));
 }

@@ -1,7 +1,7 @@
 // The response type of handlers, and builders for Marathon's response formats.
 import { randomUUID } from "node:crypto";
-import type { Refusal } from "../definitions/index.ts";
-import type { Changed, Locked } from "../parts.ts";
+import type { Rejection } from "../definitions/index.ts";
+import type { ChangeResult, DeploymentConflict } from "../parts.ts";
 
 export interface Reply {
   readonly status: number;
@@ -27,21 +27,23 @@ export function json(value: unknown, status = 200, headers: Reply["headers"] = {
  * Responds with an array, or with `{"name": [...]}`.
  * @param render called lazily for each item
  */
-export function rows<Item>(items: Iterable<Item>, show: (item: Item) => unknown, name?: string): Reply {
-  return inPieces(name === undefined ? listPieces(items, show) : fieldPieces(name, listPieces(items, show)));
+export function jsonList<Item>(items: Iterable<Item>, render: (item: Item) => unknown, name?: string): Reply {
+  return jsonPieces(
+    name === undefined ? listPieces(items, render) : fieldPieces(name, listPieces(items, render)),
+  );
 }
 
-export function inPieces(pieces: Iterable<string>): Reply {
+export function jsonPieces(pieces: Iterable<string>): Reply {
   return { status: 200, content: { kind: "pieces", pieces } };
 }
 
-export function* listPieces<Item>(items: Iterable<Item>, show: (item: Item) => unknown): Iterable<string> {
-  let before = "[";
+export function* listPieces<Item>(items: Iterable<Item>, render: (item: Item) => unknown): Iterable<string> {
+  let separator = "[";
   for (const item of items) {
-    yield before + JSON.stringify(show(item));
-    before = ",";
+    yield separator + JSON.stringify(render(item));
+    separator = ",";
   }
-  yield before === "[" ? "[]" : "]";
+  yield separator === "[" ? "[]" : "]";
 }
 
 function* fieldPieces(name: string, value: Iterable<string>): Iterable<string> {
@@ -55,7 +57,7 @@ export function message(status: number, text: string, more: object = {}): Reply 
 }
 
 /** Marathon's 404 for reads. Its 404 for writes has no `details`. */
-export function nothingThere(text: string): Reply {
+export function notFound(text: string): Reply {
   return message(404, text, { details: [] });
 }
 
@@ -68,20 +70,20 @@ export function notValid(path: string, error: string): Reply {
   return message(422, "Object is not valid", { details: [{ path, errors: [error] }] });
 }
 
-export function refused(refusal: Refusal | Locked): Reply {
-  if (refusal.kind === "refused") return json(refusal.body, refusal.status);
-  return message(409, LOCKED, { deployments: refusal.deploymentIds.map((id) => ({ id })) });
+export function errorReply(rejection: Rejection | DeploymentConflict): Reply {
+  if (rejection.kind === "refused") return json(rejection.body, rejection.status);
+  return message(409, LOCKED, { deployments: rejection.deploymentIds.map((id) => ({ id })) });
 }
 
 /**
  * Clients expect an id to wait for even if no deployment was needed. An unknown id looks like a finished deployment.
  */
-export function deploymentIdOf({ deploymentId }: Pick<Changed, "deploymentId">): string {
+export function deploymentIdOf({ deploymentId }: Pick<ChangeResult, "deploymentId">): string {
   return deploymentId ?? randomUUID();
 }
 
-export function deployed(
-  changed: Pick<Changed, "deploymentId" | "version">,
+export function deploymentReply(
+  changed: Pick<ChangeResult, "deploymentId" | "version">,
   status = 200,
   headers: Reply["headers"] = {},
 ): Reply {

@@ -1,8 +1,8 @@
 // The request type of handlers, and accessors for its path parameters, query and body.
 import type { IncomingMessage } from "node:http";
-import { textOf } from "../../../contract/text-bytes.ts";
+import { decodeText } from "../../../contract/text-bytes.ts";
 import type { Result } from "../../../kernel/result.ts";
-import { absolutePath, parseBody, type Refusal } from "../definitions/index.ts";
+import { absolutePath, parseBody, type Rejection } from "../definitions/index.ts";
 import type { PathId } from "../definitions/types.ts";
 
 export interface ApiRequest {
@@ -10,7 +10,7 @@ export interface ApiRequest {
   /** The raw path, without the query. */
   readonly path: string;
   /** Path parameters captured by the route's pattern. */
-  readonly named: Readonly<Record<string, string>>;
+  readonly params: Readonly<Record<string, string>>;
   readonly query: URLSearchParams;
   /** Empty if the request has no body. */
   readonly body: Uint8Array;
@@ -20,18 +20,18 @@ export interface ApiRequest {
 }
 
 /** Parses a boolean query parameter. Case is ignored, because Python clients send `True`. Any other value is false. */
-export function flag({ query }: ApiRequest, name: string, otherwise = false): boolean {
+export function queryFlag({ query }: ApiRequest, name: string, defaultValue = false): boolean {
   const value = query.get(name);
-  return value === null ? otherwise : value.trim().toLowerCase() === "true";
+  return value === null ? defaultValue : value.trim().toLowerCase() === "true";
 }
 
 /** Ids in URLs are always absolute, so `/v2/apps/id` equals `/v2/apps//id`. */
-export function idIn({ named }: ApiRequest): PathId {
-  return absolutePath(`/${named.id ?? ""}`);
+export function idParam({ params }: ApiRequest): PathId {
+  return absolutePath(`/${params.id ?? ""}`);
 }
 
-export function bodyOf({ body }: ApiRequest): Result<unknown, Refusal> {
-  return parseBody(textOf(body));
+export function bodyOf({ body }: ApiRequest): Result<unknown, Rejection> {
+  return parseBody(decodeText(body));
 }
 
 export function clientIpOf({ socket }: IncomingMessage): string {

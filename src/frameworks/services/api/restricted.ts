@@ -3,34 +3,44 @@
 import { err, type Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import { rollbackTarget } from "../core/healthy-versions.ts";
-import { isSameValue } from "../core/same-value.ts";
-import { countOf, isSameConfig } from "../core/spec.ts";
-import { keysOfChanges } from "../definitions/changed-map.ts";
+import { isDeepEqual } from "../core/same-value.ts";
+import { instanceCountOf, isSameConfig } from "../core/spec.ts";
+import { changedKeys } from "../definitions/changed-map.ts";
 import { parentsOf, ROOT } from "../definitions/paths.ts";
-import type { Refusal } from "../definitions/refusal.ts";
+import type { Rejection } from "../definitions/refusal.ts";
 import type { PathId } from "../definitions/types.ts";
-import type { Group, RunSpec, ServicesState, Wanted } from "../model.ts";
-import type { Changed, ChangeOptions, Killed, KillOptions, Locked, Services } from "../parts.ts";
-import { type LaunchNeeds, needsOfSpec } from "./launch-needs.ts";
+import type { DesiredState, Group, RunSpec, ServicesState } from "../model.ts";
+import type {
+  ChangeOptions,
+  ChangeResult,
+  DeploymentConflict,
+  KillOptions,
+  KillResult,
+  Services,
+} from "../parts.ts";
+import { type LaunchRequirements, requirementsOfSpec } from "./launch-needs.ts";
 import type { Rights } from "./rights.ts";
 
 /** The part of `Services` that handlers use, with authorization failures added to the results. */
-export interface UsedServices extends Pick<Services, "state" | "resetDelay"> {
-  change<Refused>(
-    change: (wanted: Wanted, version: string) => Result<Wanted, Refused>,
+export interface HandlerServices extends Pick<Services, "state" | "resetDelay"> {
+  change<ChangeError>(
+    change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
     options?: ChangeOptions,
-  ): Promise<Result<Changed, Refused | Locked | Refusal>>;
-  kill(instanceIds: readonly string[], options?: KillOptions): Promise<Result<Killed, Locked | Refusal>>;
+  ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict | Rejection>>;
+  kill(
+    instanceIds: readonly string[],
+    options?: KillOptions,
+  ): Promise<Result<KillResult, DeploymentConflict | Rejection>>;
   cancelDeployment(
     id: string,
     options: { readonly force: boolean },
-  ): Promise<Result<Changed | undefined, Locked | Refusal>>;
+  ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>>;
 }
 
-export class RestrictedServices implements UsedServices {
+export class RestrictedServices implements HandlerServices {
   readonly #services: Services;
   readonly #rights: Rights;
-  #seen: { readonly of: ServicesState; readonly state: ServicesState } | undefined;
+  #cachedView: { readonly of: ServicesState; readonly state: ServicesState } | undefined;
 
   constructor(services: Services, rights: Rights) {
     this.#services = services;
@@ -39,52 +49,55 @@ export class RestrictedServices implements UsedServices {
 
   state(): ServicesState {
     const all = this.#services.state();
-    const { maySee, seesAll } = this.#rights;
-    if (seesAll) return all;
-    if (this.#seen?.of !== all) this.#seen = { of: all, state: seenOf(all, maySee) };
-    return this.#seen.state;
+    const { mayView, mayViewAll } = this.#rights;
+    if (mayViewAll) return all;
+    if (this.#cachedView?.of !== all) this.#cachedView = { of: all, state: filterState(all, mayView) };
+    return this.#cachedView.state;
   }
 
   /**
    * The core decides synchronously, so a change with a Unix user that is not yet authorized is retried after the
    * masters respond.
    */
-  async change<Refused>(
-    change: (wanted: Wanted, version: string) => Result<Wanted, Refused>,
+  async change<ChangeError>(
+    change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
     options: ChangeOptions = {},
-  ): Promise<Result<Changed, Refused | Locked | Refusal>> {
+  ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict | Rejection>> {
     const { restart = [] } = options;
-    let needs = needsOfAll([]);
+    let requirements = combinedRequirements([]);
     let isComplete = true;
     const about: PathId[] = [];
     // Filled in when the core applies the change, before it writes the record.
     const record = { action: "restarted service", about };
-    const authorized = (wanted: Wanted, version: string): Result<Wanted, Refused | Refusal> => {
-      const next = change(wanted, version);
+    const authorized = (
+      desired: DesiredState,
+      version: string,
+    ): Result<DesiredState, ChangeError | Rejection> => {
+      const next = change(desired, version);
       if (!next.ok) return next;
-      for (const id of new Set([...changedIn(wanted, next.value), ...restart])) about.push(id);
-      if (restart.length === 0) record.action = actionOf(wanted, next.value);
-      const forbidden = this.#objection(about);
+      for (const id of new Set([...changedPaths(desired, next.value), ...restart])) about.push(id);
+      if (restart.length === 0) record.action = actionOf(desired, next.value);
+      const forbidden = this.#checkChanges(about);
       if (forbidden !== undefined) return err(forbidden);
-      needs = needsOfAll(launchedBy(wanted, next.value, restart));
-      isComplete = this.#rights.knows(needs);
-      const objection = this.#rights.refusalToLaunch(needs);
-      return objection === undefined ? next : err(objection);
+      requirements = combinedRequirements(launchedBy(desired, next.value, restart));
+      isComplete = this.#rights.hasUserVerdicts(requirements);
+      const rejection = this.#rights.checkLaunch(requirements);
+      return rejection === undefined ? next : err(rejection);
     };
     const changed = await this.#audited(record, () => this.#services.change(authorized, options));
     if (isComplete) return changed;
-    await this.#rights.askAbout(needs);
+    await this.#rights.loadUserVerdicts(requirements);
     return await this.change(change, options);
   }
 
   async kill(
     instanceIds: readonly string[],
     options?: KillOptions,
-  ): Promise<Result<Killed, Locked | Refusal>> {
+  ): Promise<Result<KillResult, DeploymentConflict | Rejection>> {
     const { instances } = this.#services.state();
     const about = [...new Set(instanceIds.flatMap((id) => instances.get(id)?.specId ?? []))];
-    const objection = this.#objection(about);
-    if (objection !== undefined) return err(objection);
+    const rejection = this.#checkChanges(about);
+    if (rejection !== undefined) return err(rejection);
     return await this.#audited({ action: "killed instances of", about }, () =>
       this.#services.kill(instanceIds, options),
     );
@@ -93,16 +106,16 @@ export class RestrictedServices implements UsedServices {
   async cancelDeployment(
     id: string,
     options: { readonly force: boolean },
-  ): Promise<Result<Changed | undefined, Locked | Refusal>> {
+  ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>> {
     const { deployments, versions } = this.#services.state();
     const deployment = deployments.get(id);
     const previous = options.force ? [] : [...(deployment?.before.values() ?? [])];
     const restored = previous.map((spec) => spec && rollbackTarget(versions, spec));
-    const needs = needsOfAll(restored);
+    const requirements = combinedRequirements(restored);
     const about = [...(deployment?.after.keys() ?? [])];
-    await this.#rights.askAbout(needs);
-    const objection = this.#objection(about) ?? this.#rights.refusalToLaunch(needs);
-    if (objection !== undefined) return err(objection);
+    await this.#rights.loadUserVerdicts(requirements);
+    const rejection = this.#checkChanges(about) ?? this.#rights.checkLaunch(requirements);
+    if (rejection !== undefined) return err(rejection);
     return await this.#audited(
       { action: options.force ? "cancelled the deployment of" : "rolled back", about },
       () => this.#services.cancelDeployment(id, options),
@@ -110,7 +123,7 @@ export class RestrictedServices implements UsedServices {
   }
 
   resetDelay(specId: PathId): boolean {
-    return this.#objection([specId]) === undefined && this.#services.resetDelay(specId);
+    return this.#checkChanges([specId]) === undefined && this.#services.resetDelay(specId);
   }
 
   #audited<Value>(record: Omit<UserRequest, "principal">, act: () => Value): Value {
@@ -119,82 +132,85 @@ export class RestrictedServices implements UsedServices {
     return this.#services.onBehalfOf(Object.assign(record, { principal }), act);
   }
 
-  #objection(ids: readonly PathId[]): Refusal | undefined {
+  #checkChanges(ids: readonly PathId[]): Rejection | undefined {
     const id = ids.find((each) => !this.#rights.mayChange(each));
-    return id === undefined ? undefined : this.#rights.refusalToChange(id);
+    return id === undefined ? undefined : this.#rights.checkChange(id);
   }
 }
 
-function actionOf(wanted: Wanted, next: Wanted): string {
-  const ids = differing(wanted.specs, next.specs);
+function actionOf(desired: DesiredState, next: DesiredState): string {
+  const ids = changedIds(desired.specs, next.specs);
   return ids.length > 0 && ids.every((id) => !next.specs.has(id)) ? "deleted service" : "changed service";
 }
 
 /** Returns the run specs for which the change launches instances. Scaling down launches none. */
 function launchedBy(
-  wanted: Wanted,
-  next: Wanted,
+  desired: DesiredState,
+  next: DesiredState,
   restart: readonly PathId[],
 ): readonly (RunSpec | undefined)[] {
-  const launched = differing(wanted.specs, next.specs).filter((id) => {
-    const [old, spec] = [wanted.specs.get(id), next.specs.get(id)];
+  const launched = changedIds(desired.specs, next.specs).filter((id) => {
+    const [old, spec] = [desired.specs.get(id), next.specs.get(id)];
     return (
-      old === undefined || spec === undefined || countOf(spec) > countOf(old) || !isSameConfig(old, spec)
+      old === undefined ||
+      spec === undefined ||
+      instanceCountOf(spec) > instanceCountOf(old) ||
+      !isSameConfig(old, spec)
     );
   });
   return [...launched, ...restart].map((id) => next.specs.get(id));
 }
 
-function needsOfAll(specs: readonly (RunSpec | undefined)[]): LaunchNeeds {
-  const all = specs.flatMap((spec) => (spec === undefined ? [] : [needsOfSpec(spec)]));
+function combinedRequirements(specs: readonly (RunSpec | undefined)[]): LaunchRequirements {
+  const all = specs.flatMap((spec) => (spec === undefined ? [] : [requirementsOfSpec(spec)]));
   return { users: all.flatMap(({ users }) => users), secrets: all.flatMap(({ secrets }) => secrets) };
 }
 
 /** Returns the ids of changed apps, pods and groups. An ancestor group counts only if its own settings changed. */
-function changedIn(wanted: Wanted, next: Wanted): readonly PathId[] {
-  const specs = differing(wanted.specs, next.specs);
-  const groups = differing(wanted.groups, next.groups);
-  const around = new Set([...specs, ...groups].flatMap(parentsOf));
-  const isAsked = (id: PathId): boolean =>
-    !around.has(id) || !isTouched(wanted.groups.get(id), next.groups.get(id));
-  return [...specs, ...groups.filter(isAsked)];
+function changedPaths(desired: DesiredState, next: DesiredState): readonly PathId[] {
+  const specs = changedIds(desired.specs, next.specs);
+  const groups = changedIds(desired.groups, next.groups);
+  const ancestors = new Set([...specs, ...groups].flatMap(parentsOf));
+  const isExplicit = (id: PathId): boolean =>
+    !ancestors.has(id) || !isImplicitChange(desired.groups.get(id), next.groups.get(id));
+  return [...specs, ...groups.filter(isExplicit)];
 }
 
-function differing<Value>(
+function changedIds<Value>(
   old: ReadonlyMap<PathId, Value>,
   next: ReadonlyMap<PathId, Value>,
 ): readonly PathId[] {
-  return [...keysOfChanges(old, next)].filter((id) => old.get(id) !== next.get(id));
+  return [...changedKeys(old, next)].filter((id) => old.get(id) !== next.get(id));
 }
 
 /** True if the group was only created, deleted or given a new version because of its contents. */
-function isTouched(old: Group | undefined, next: Group | undefined): boolean {
+function isImplicitChange(old: Group | undefined, next: Group | undefined): boolean {
   if (old === undefined || next === undefined) return true;
-  return isSameValue({ ...old, version: next.version }, next);
+  return isDeepEqual({ ...old, version: next.version }, next);
 }
 
-function seenOf(state: ServicesState, maySee: (id: PathId) => boolean): ServicesState {
-  const { wanted, deployments, instances } = state;
-  const specs = only(wanted.specs, maySee);
-  const around = new Set([ROOT, ...[...specs.keys()].flatMap(parentsOf)]);
-  const groups = only(wanted.groups, (id) => around.has(id) || maySee(id));
-  const instancesOf = only(state.instancesOf, maySee);
+function filterState(state: ServicesState, mayView: (id: PathId) => boolean): ServicesState {
+  const { desired, deployments, instances } = state;
+  const specs = filterKeys(desired.specs, mayView);
+  const ancestors = new Set([ROOT, ...[...specs.keys()].flatMap(parentsOf)]);
+  const groups = filterKeys(desired.groups, (id) => ancestors.has(id) || mayView(id));
+  const instancesOf = filterKeys(state.instancesOf, mayView);
   return {
     ...state,
-    wanted: { groups, specs },
-    versions: only(state.versions, maySee),
+    desired: { groups, specs },
+    versions: filterKeys(state.versions, mayView),
     instances: new Map([...instances].filter(([, { specId }]) => instancesOf.has(specId))),
     instancesOf,
-    deployments: new Map([...deployments].filter(([, { after }]) => [...after.keys()].every(maySee))),
-    delays: only(state.delays, maySee),
-    lastFailures: only(state.lastFailures, maySee),
-    offers: only(state.offers, maySee),
+    deployments: new Map([...deployments].filter(([, { after }]) => [...after.keys()].every(mayView))),
+    delays: filterKeys(state.delays, mayView),
+    lastFailures: filterKeys(state.lastFailures, mayView),
+    offers: filterKeys(state.offers, mayView),
   };
 }
 
-function only<Value>(
+function filterKeys<Value>(
   all: ReadonlyMap<PathId, Value>,
-  isMeant: (id: PathId) => boolean,
+  predicate: (id: PathId) => boolean,
 ): ReadonlyMap<PathId, Value> {
-  return new Map([...all].filter(([id]) => isMeant(id)));
+  return new Map([...all].filter(([id]) => predicate(id)));
 }

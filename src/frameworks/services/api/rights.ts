@@ -1,9 +1,9 @@
 // The per-path permissions of one request's client for services, jobs and secrets. Each denial names the rule that
 // caused it.
-import { pathOfSecret, ruleFor, type ServiceRule, viewRuleFor } from "../../../contract/service-rules.ts";
+import { findRule, findViewRule, pathOfSecret, type ServiceRule } from "../../../contract/service-rules.ts";
 import { absolutePath } from "../definitions/paths.ts";
-import { type Refusal, refusal } from "../definitions/refusal.ts";
-import type { LaunchNeeds } from "./launch-needs.ts";
+import { createRejection, type Rejection } from "../definitions/refusal.ts";
+import type { LaunchRequirements } from "./launch-needs.ts";
 
 /** The masters' verdict on one permission. */
 export interface Grant {
@@ -18,69 +18,69 @@ export interface RightsOptions {
   readonly view: Grant;
   readonly change: Grant;
   /** Checks `run_tasks` with the masters. Resolves to undefined if it is allowed. */
-  readonly runAs: (user: string) => Promise<Refusal | undefined>;
+  readonly runAs: (user: string) => Promise<Rejection | undefined>;
 }
 
 export class Rights {
   readonly principal: string | null;
   readonly #options: RightsOptions;
-  readonly #users = new Map<string, Refusal | undefined>();
+  readonly #users = new Map<string, Rejection | undefined>();
 
   constructor(options: RightsOptions) {
     this.principal = options.principal;
     this.#options = options;
   }
 
-  get seesAll(): boolean {
+  get mayViewAll(): boolean {
     const { denial, rules } = this.#options.view;
     return denial === null && rules.every(({ isAllowed }) => isAllowed);
   }
 
-  readonly maySee = (path: string): boolean => this.#viewDenial(path) === null;
+  readonly mayView = (path: string): boolean => this.#viewDenial(path) === null;
 
   readonly mayChange = (path: string): boolean => this.#changeDenial(path) === null;
 
-  refusalToSee(path: string): Refusal | undefined {
+  checkView(path: string): Rejection | undefined {
     return forbidden(`view_services ${path}`, this.#viewDenial(path));
   }
 
-  refusalToChange(path: string): Refusal | undefined {
+  checkChange(path: string): Rejection | undefined {
     return forbidden(`change_services ${path}`, this.#changeDenial(path));
   }
 
   /** A source that contains `..` must be allowed both as written and normalized, since either may be looked up. */
-  refusalOfSecret(source: string): Refusal | undefined {
+  checkSecret(source: string): Rejection | undefined {
     const path = pathOfSecret(source);
     const denial = this.#changeDenial(path) ?? this.#changeDenial(absolutePath(path));
     return forbidden(`secret ${source} needs change_services ${path}`, denial);
   }
 
   /** False if `checkLaunch` cannot decide until `loadUserVerdicts` has resolved. */
-  knows({ users }: LaunchNeeds): boolean {
+  hasUserVerdicts({ users }: LaunchRequirements): boolean {
     return users.every((user) => this.#users.has(user));
   }
 
-  async askAbout({ users }: LaunchNeeds): Promise<void> {
+  async loadUserVerdicts({ users }: LaunchRequirements): Promise<void> {
     for (const user of users)
       if (!this.#users.has(user)) this.#users.set(user, await this.#options.runAs(user));
   }
 
-  refusalToLaunch({ users, secrets }: LaunchNeeds): Refusal | undefined {
-    const unasked = refusal(503, "The definition changed while it was being authorized; try again");
+  checkLaunch({ users, secrets }: LaunchRequirements): Rejection | undefined {
+    const notLoaded = createRejection(503, "The definition changed while it was being authorized; try again");
     return [
-      ...users.map((user) => (this.#users.has(user) ? this.#users.get(user) : unasked)),
-      ...secrets.map((source) => this.refusalOfSecret(source)),
+      ...users.map((user) => (this.#users.has(user) ? this.#users.get(user) : notLoaded)),
+      ...secrets.map((source) => this.checkSecret(source)),
     ].find((each) => each !== undefined);
   }
 
   #viewDenial(path: string): string | null {
     const { view, change } = this.#options;
-    return denialBy(viewRuleFor({ view: view.rules, change: change.rules }, path), view);
+    return denialBy(findViewRule({ view: view.rules, change: change.rules }, path), view);
   }
 
   #changeDenial(path: string): string | null {
     const { change } = this.#options;
-    return denialBy(ruleFor(change.rules, path), change);
+    return denialBy(findRule(change.rules, path), change);
   }
 }
 
@@ -89,6 +89,6 @@ function denialBy(rule: ServiceRule | undefined, { denial }: Grant): string | nu
   return denial === null ? null : `no ACL rule allows this path, and ${denial}`;
 }
 
-function forbidden(what: string, denial: string | null): Refusal | undefined {
-  return denial === null ? undefined : refusal(403, `Permission denied (${what}): ${denial}`);
+function forbidden(permission: string, denial: string | null): Rejection | undefined {
+  return denial === null ? undefined : createRejection(403, `Permission denied (${permission}): ${denial}`);
 }

@@ -2,44 +2,44 @@
 import { JOB_ROUTES } from "../../jobs/api/routes.ts";
 import type { ApiContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
-import { listApps, showAppOrApps } from "./handlers/apps.ts";
+import { getAppOrApps, listApps } from "./handlers/apps.ts";
 import { cancelDeployment, listDeployments } from "./handlers/deployments.ts";
 import {
-  appsOfGroup,
   deleteGroup,
-  groupVersion,
-  groupVersions,
+  getGroup,
+  getGroupVersion,
+  listGroupApps,
+  listGroupVersions,
   patchOneGroup,
   postGroup,
   putGroup,
-  showGroup,
 } from "./handlers/groups.ts";
-import { showMetrics, showPrometheus } from "./handlers/metrics.ts";
+import { getMetrics, getPrometheusMetrics } from "./handlers/metrics.ts";
 import {
   deletePod,
-  hasPods,
+  getPod,
+  getPodStatus,
+  headPods,
   killPodInstance,
   killPodInstances,
+  listPodStatuses,
   listPods,
-  podStatus,
-  podStatuses,
   postPod,
   putPod,
-  showOnePod,
 } from "./handlers/pods.ts";
-import { resetDelay, showQueue } from "./handlers/queue.ts";
+import { getQueue, resetDelay } from "./handlers/queue.ts";
 import { deleteSecret, listSecrets, putSecret } from "./handlers/secrets.ts";
 import {
-  endLeadership,
+  deleteLeader,
+  getInfo,
+  getLeader,
   listLoggers,
   listPlugins,
   setLogLevel,
-  showInfo,
-  showLeader,
   welcome,
 } from "./handlers/system.ts";
-import { killTaskOfApp, killTasks, killTasksOfApp, listTasks, tasksOfApp } from "./handlers/tasks.ts";
-import { appVersion, appVersions, podVersion, podVersions } from "./handlers/versions.ts";
+import { killTaskOfApp, killTasks, killTasksOfApp, listAppTasks, listTasks } from "./handlers/tasks.ts";
+import { getAppVersion, getPodVersion, listAppVersions, listPodVersions } from "./handlers/versions.ts";
 import { deleteVolumes, listVolumes } from "./handlers/volumes.ts";
 import type { Reply } from "./reply.ts";
 import type { ApiRequest } from "./request.ts";
@@ -65,37 +65,43 @@ export interface Route {
 
 export const ROUTES: readonly Route[] = [
   { method: "GET", path: "/", permission: "see", handle: welcome, type: "text" },
-  { method: "GET", path: "/metrics", permission: "see", handle: showMetrics },
-  { method: "GET", path: "/metrics/prometheus", permission: "see", handle: showPrometheus, type: "text" },
+  { method: "GET", path: "/metrics", permission: "see", handle: getMetrics },
+  {
+    method: "GET",
+    path: "/metrics/prometheus",
+    permission: "see",
+    handle: getPrometheusMetrics,
+    type: "text",
+  },
   { method: "GET", path: "/logging", permission: "see", handle: listLoggers },
   { method: "POST", path: "/logging", permission: "change", handle: setLogLevel, body: "json" },
-  { method: "GET", path: "/v2/info", permission: "see", handle: showInfo },
-  { method: "GET", path: "/v2/leader", permission: "see", handle: showLeader },
-  { method: "DELETE", path: "/v2/leader", permission: "change", handle: endLeadership },
+  { method: "GET", path: "/v2/info", permission: "see", handle: getInfo },
+  { method: "GET", path: "/v2/leader", permission: "see", handle: getLeader },
+  { method: "DELETE", path: "/v2/leader", permission: "change", handle: deleteLeader },
   { method: "GET", path: "/v2/plugins", permission: "see", handle: listPlugins },
 
   { method: "GET", path: "/v2/apps", permission: "see", handle: listApps },
   { method: "POST", path: "/v2/apps", permission: "change", handle: postApp, body: "json" },
   { method: "PUT", path: "/v2/apps", permission: "change", handle: updateApps, body: "json" },
   { method: "PATCH", path: "/v2/apps", permission: "change", handle: updateApps, body: "json" },
-  { method: "GET", path: "/v2/apps/{id+}/tasks", permission: "see", handle: tasksOfApp },
+  { method: "GET", path: "/v2/apps/{id+}/tasks", permission: "see", handle: listAppTasks },
   { method: "DELETE", path: "/v2/apps/{id+}/tasks", permission: "change", handle: killTasksOfApp },
   { method: "DELETE", path: "/v2/apps/{id+}/tasks/{task}", permission: "change", handle: killTaskOfApp },
-  { method: "GET", path: "/v2/apps/{id+}/versions", permission: "see", handle: appVersions },
-  { method: "GET", path: "/v2/apps/{id+}/versions/{version}", permission: "see", handle: appVersion },
+  { method: "GET", path: "/v2/apps/{id+}/versions", permission: "see", handle: listAppVersions },
+  { method: "GET", path: "/v2/apps/{id+}/versions/{version}", permission: "see", handle: getAppVersion },
   { method: "POST", path: "/v2/apps/{id+}/restart", permission: "change", handle: restartApp },
-  { method: "GET", path: "/v2/apps/{id+}", permission: "see", handle: showAppOrApps },
+  { method: "GET", path: "/v2/apps/{id+}", permission: "see", handle: getAppOrApps },
   { method: "PUT", path: "/v2/apps/{id+}", permission: "change", handle: updateApp, body: "json" },
   { method: "PATCH", path: "/v2/apps/{id+}", permission: "change", handle: updateApp, body: "json" },
   { method: "DELETE", path: "/v2/apps/{id+}", permission: "change", handle: deleteApp },
 
-  { method: "HEAD", path: "/v2/pods", permission: "see", handle: hasPods },
+  { method: "HEAD", path: "/v2/pods", permission: "see", handle: headPods },
   { method: "GET", path: "/v2/pods", permission: "see", handle: listPods },
   { method: "POST", path: "/v2/pods", permission: "change", handle: postPod, body: "json" },
-  { method: "GET", path: "/v2/pods/::status", permission: "see", handle: podStatuses },
-  { method: "GET", path: "/v2/pods/{id+}::status", permission: "see", handle: podStatus },
-  { method: "GET", path: "/v2/pods/{id+}::versions", permission: "see", handle: podVersions },
-  { method: "GET", path: "/v2/pods/{id+}::versions/{version}", permission: "see", handle: podVersion },
+  { method: "GET", path: "/v2/pods/::status", permission: "see", handle: listPodStatuses },
+  { method: "GET", path: "/v2/pods/{id+}::status", permission: "see", handle: getPodStatus },
+  { method: "GET", path: "/v2/pods/{id+}::versions", permission: "see", handle: listPodVersions },
+  { method: "GET", path: "/v2/pods/{id+}::versions/{version}", permission: "see", handle: getPodVersion },
   {
     method: "DELETE",
     path: "/v2/pods/{id+}::instances",
@@ -109,21 +115,21 @@ export const ROUTES: readonly Route[] = [
     permission: "change",
     handle: killPodInstance,
   },
-  { method: "GET", path: "/v2/pods/{id+}", permission: "see", handle: showOnePod },
+  { method: "GET", path: "/v2/pods/{id+}", permission: "see", handle: getPod },
   { method: "PUT", path: "/v2/pods/{id+}", permission: "change", handle: putPod, body: "json" },
   { method: "DELETE", path: "/v2/pods/{id+}", permission: "change", handle: deletePod },
 
-  { method: "GET", path: "/v2/groups", permission: "see", handle: showGroup },
+  { method: "GET", path: "/v2/groups", permission: "see", handle: getGroup },
   { method: "POST", path: "/v2/groups", permission: "change", handle: postGroup, body: "any" },
   { method: "PUT", path: "/v2/groups", permission: "change", handle: putGroup, body: "any" },
   { method: "DELETE", path: "/v2/groups", permission: "change", handle: deleteGroup },
-  { method: "GET", path: "/v2/groups/apps", permission: "see", handle: appsOfGroup },
-  { method: "GET", path: "/v2/groups/versions", permission: "see", handle: groupVersions },
-  { method: "GET", path: "/v2/groups/versions/{version}", permission: "see", handle: groupVersion },
-  { method: "GET", path: "/v2/groups/{id+}/apps", permission: "see", handle: appsOfGroup },
-  { method: "GET", path: "/v2/groups/{id+}/versions", permission: "see", handle: groupVersions },
-  { method: "GET", path: "/v2/groups/{id+}/versions/{version}", permission: "see", handle: groupVersion },
-  { method: "GET", path: "/v2/groups/{id+}", permission: "see", handle: showGroup },
+  { method: "GET", path: "/v2/groups/apps", permission: "see", handle: listGroupApps },
+  { method: "GET", path: "/v2/groups/versions", permission: "see", handle: listGroupVersions },
+  { method: "GET", path: "/v2/groups/versions/{version}", permission: "see", handle: getGroupVersion },
+  { method: "GET", path: "/v2/groups/{id+}/apps", permission: "see", handle: listGroupApps },
+  { method: "GET", path: "/v2/groups/{id+}/versions", permission: "see", handle: listGroupVersions },
+  { method: "GET", path: "/v2/groups/{id+}/versions/{version}", permission: "see", handle: getGroupVersion },
+  { method: "GET", path: "/v2/groups/{id+}", permission: "see", handle: getGroup },
   { method: "POST", path: "/v2/groups/{id+}", permission: "change", handle: postGroup, body: "any" },
   { method: "PUT", path: "/v2/groups/{id+}", permission: "change", handle: putGroup, body: "any" },
   { method: "PATCH", path: "/v2/groups/{id+}", permission: "change", handle: patchOneGroup, body: "any" },
@@ -131,7 +137,7 @@ export const ROUTES: readonly Route[] = [
 
   { method: "GET", path: "/v2/deployments", permission: "see", handle: listDeployments },
   { method: "DELETE", path: "/v2/deployments/{id}", permission: "change", handle: cancelDeployment },
-  { method: "GET", path: "/v2/queue", permission: "see", handle: showQueue },
+  { method: "GET", path: "/v2/queue", permission: "see", handle: getQueue },
   { method: "DELETE", path: "/v2/queue/{id+}/delay", permission: "change", handle: resetDelay },
   { method: "GET", path: "/v2/tasks", permission: "see", handle: listTasks },
   { method: "POST", path: "/v2/tasks/delete", permission: "change", handle: killTasks, body: "json" },

@@ -1,11 +1,11 @@
 // Matches a request to a route.
 import { type Method, ROUTES, type Route } from "./routes.ts";
 
-export type Routed =
+export type RouteMatch =
   | {
       readonly kind: "found";
       readonly route: Route;
-      readonly named: Readonly<Record<string, string>>;
+      readonly params: Readonly<Record<string, string>>;
       /** All methods that the path supports. */
       readonly methods: readonly Method[];
     }
@@ -15,16 +15,16 @@ export type Routed =
 const patterns = ROUTES.map((route) => ({ route, pattern: patternOf(route.path) }));
 
 /** @param path percent-decoded, without the query */
-export function routed(method: string, path: string): Routed {
-  const fitting = patterns.flatMap(({ route, pattern }) => {
+export function matchRoute(method: string, path: string): RouteMatch {
+  const matches = patterns.flatMap(({ route, pattern }) => {
     const match = pattern.exec(path);
-    return match === null ? [] : { route, named: { ...match.groups } };
+    return match === null ? [] : { route, params: { ...match.groups } };
   });
-  if (fitting.length === 0) return { kind: "unknown" };
-  const methods = [...new Set(fitting.map(({ route }) => route.method))];
+  if (matches.length === 0) return { kind: "unknown" };
+  const methods = [...new Set(matches.map(({ route }) => route.method))];
   const found =
-    fitting.find(({ route }) => route.method === method) ??
-    fitting.find(({ route }) => method === "HEAD" && route.method === "GET");
+    matches.find(({ route }) => route.method === method) ??
+    matches.find(({ route }) => method === "HEAD" && route.method === "GET");
   return found === undefined ? { kind: "other-methods", methods } : { kind: "found", ...found, methods };
 }
 

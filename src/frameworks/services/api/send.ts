@@ -1,7 +1,7 @@
 // Writes responses. Long responses are rendered in time slices, so that they do not block the event loop.
 import type { ServerResponse } from "node:http";
-import { gzipped, isWorthGzip } from "../../../contract/gzip.ts";
-import { ANSWER_SLICE_MS, ANSWER_STALL_MS_MAX } from "./limits.ts";
+import { gzipChunks, shouldGzip } from "../../../contract/gzip.ts";
+import { RESPONSE_SLICE_MS, RESPONSE_STALL_MS_MAX } from "./limits.ts";
 import type { Content, Reply } from "./reply.ts";
 
 const UNCACHED = {
@@ -13,15 +13,16 @@ const UNCACHED = {
 export async function send(response: ServerResponse, { status, headers, content }: Reply): Promise<void> {
   const pieces = content === undefined ? [] : await piecesOf(content);
   const length = lengthOf(pieces);
-  const isShort = content === undefined || !isWorthGzip(length, response.req.headers["accept-encoding"]);
-  const body = isShort ? pieces : await gzipped(pieces);
+  const isUncompressed =
+    content === undefined || !shouldGzip(length, response.req.headers["accept-encoding"]);
+  const body = isUncompressed ? pieces : await gzipChunks(pieces);
   if (response.destroyed) return;
-  response.setTimeout(ANSWER_STALL_MS_MAX, () => response.destroy());
+  response.setTimeout(RESPONSE_STALL_MS_MAX, () => response.destroy());
   response.writeHead(status, {
     ...UNCACHED,
     ...headers,
     ...(content === undefined ? {} : { "Content-Type": typeOf(content), Vary: "Accept-Encoding" }),
-    ...(isShort ? {} : { "Content-Encoding": "gzip" }),
+    ...(isUncompressed ? {} : { "Content-Encoding": "gzip" }),
     ...(status === 204 ? {} : { "Content-Length": lengthOf(body) }),
   });
   if (response.req.method !== "HEAD") for (const piece of body) response.write(piece);
@@ -35,16 +36,16 @@ function typeOf(content: Content): string {
 async function piecesOf(content: Content): Promise<readonly Uint8Array[]> {
   if (content.kind === "text") return [Buffer.from(content.text)];
   if (content.kind === "json") return [Buffer.from(JSON.stringify(content.value))];
-  return await joined(content.pieces);
+  return await renderInSlices(content.pieces);
 }
 
-async function joined(parts: Iterable<string>): Promise<readonly Uint8Array[]> {
+async function renderInSlices(parts: Iterable<string>): Promise<readonly Uint8Array[]> {
   const pieces: Uint8Array[] = [];
   let text = "";
   let since = performance.now();
   for (const part of parts) {
     text += part;
-    if (performance.now() - since < ANSWER_SLICE_MS) continue;
+    if (performance.now() - since < RESPONSE_SLICE_MS) continue;
     pieces.push(Buffer.from(text));
     text = "";
     await new Promise((resolve) => setImmediate(resolve));

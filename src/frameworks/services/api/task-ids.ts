@@ -4,20 +4,20 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 const INSTANCE = /^(.+)\.(instance-|marathon-)([^.]+)$/;
 const TASK = /^(.+)\.(instance-|marathon-)([^_.]+)[._][^.]+(\.\d+)?$/;
 /** The task id format from before Marathon introduced instances. */
-const OLD_TASK = /^(.+)[._]([^_.]+)$/;
+const LEGACY_TASK = /^(.+)[._]([^_.]+)$/;
 const UUID = /^[0-9a-f]{1,8}(-[0-9a-f]{1,4}){3}-[0-9a-f]{1,12}$/i;
 
-export const INSTANCE_ID_FAULT =
+export const INSTANCE_ID_ERROR =
   "must fully match regular expression '^(.+)\\.(instance-|marathon-)([^\\.]+)$'";
 
-export type TaskIdFault =
+export type TaskIdError =
   | { readonly kind: "no-task-id"; readonly message: string }
   | { readonly kind: "no-uuid"; readonly message: string };
 
 /** Returns the id of the task's instance, or Marathon's error message. */
-export function instanceOfTask(taskId: string): Result<string, TaskIdFault> {
+export function instanceOfTask(taskId: string): Result<string, TaskIdError> {
   const task = TASK.exec(taskId);
-  const uuid = task?.[3] ?? OLD_TASK.exec(taskId)?.[2];
+  const uuid = task?.[3] ?? LEGACY_TASK.exec(taskId)?.[2];
   if (uuid === undefined) {
     const message = `taskId ${taskId} no valid identifier (of class java.lang.String)`;
     return err({ kind: "no-task-id", message });

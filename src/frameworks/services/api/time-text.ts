@@ -1,4 +1,4 @@
 // Formats timestamps as Marathon does.
-export function timeText(wallMs: number): string {
+export function toTimestamp(wallMs: number): string {
   return new Date(wallMs).toISOString();
 }

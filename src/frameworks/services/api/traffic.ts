@@ -1,11 +1,11 @@
 // Counts active requests and completed responses.
 
-export class Traffic {
+export class RequestCounter {
   readonly #byStatus: Map<number, number> = new Map();
-  #atOnce = 0;
+  #active = 0;
 
-  get atOnce(): number {
-    return this.#atOnce;
+  get active(): number {
+    return this.#active;
   }
 
   /** Response counts by status class (2 for 2xx, and so on). */
@@ -18,9 +18,9 @@ export class Traffic {
    * @returns a function to call with the response's status
    */
   enter(): (status: number) => void {
-    this.#atOnce += 1;
+    this.#active += 1;
     return (status) => {
-      this.#atOnce -= 1;
+      this.#active -= 1;
       const kind = Math.floor(status / 100);
       this.#byStatus.set(kind, (this.#byStatus.get(kind) ?? 0) + 1);
     };

@@ -1,10 +1,10 @@
 // Rejects a change that would lose or strand a persistent volume. Every route that changes definitions passes through here, and
 // `force` does not override it.
 import { err, type Result } from "../../../kernel/result.ts";
-import { keysOfChanges } from "../definitions/changed-map.ts";
-import { type Refusal, refusal } from "../definitions/refusal.ts";
+import { changedKeys } from "../definitions/changed-map.ts";
+import { createRejection, type Rejection } from "../definitions/refusal.ts";
 import { describeVolumes, hasSameVolumes } from "../definitions/volume-changes.ts";
-import type { RunSpec, ServicesState, Wanted } from "../model.ts";
+import type { DesiredState, RunSpec, ServicesState } from "../model.ts";
 import { instancesOf, specOf } from "./shown/specs.ts";
 
 /** Marathon's messages. */
@@ -17,15 +17,15 @@ const UNCHANGEABLE = {
  * @param next the result of a change to `desired`
  * @param state if given, the retained volumes of deleted services are checked too
  */
-export function withSameVolumes(
-  wanted: Wanted,
-  next: Result<Wanted, Refusal>,
+export function checkVolumesUnchanged(
+  desired: DesiredState,
+  next: Result<DesiredState, Rejection>,
   state?: ServicesState,
-): Result<Wanted, Refusal> {
+): Result<DesiredState, Rejection> {
   if (!next.ok) return next;
-  for (const id of keysOfChanges(wanted.specs, next.value.specs)) {
+  for (const id of changedKeys(desired.specs, next.value.specs)) {
     const spec = next.value.specs.get(id);
-    const current = wanted.specs.get(id);
+    const current = desired.specs.get(id);
     const old = current ?? (state && specOfRetainedVolumes(state, id));
     if (spec === undefined || old === undefined || hasSameVolumes(old, spec)) continue;
     const command = current === undefined ? `volumes --rm ${id}` : `rm --volumes ${id}`;
@@ -34,7 +34,7 @@ export function withSameVolumes(
       `${id} has ${describeVolumes(old)}, but the new definition has ${describeVolumes(spec)}. ` +
         `To keep the data, keep the volumes as they are, or use tepui service update. To delete the data: tepui service ${command}`,
     ];
-    return err(refusal(422, "Object is not valid", [{ path: "/", errors }]));
+    return err(createRejection(422, "Object is not valid", [{ path: "/", errors }]));
   }
   return next;
 }

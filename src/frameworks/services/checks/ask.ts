@@ -3,62 +3,62 @@
 import { lookup } from "node:dns/promises";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
-import { addressText, ipVersionOf } from "../../../kernel/address.ts";
-import { ADDRESS_MS_MAX, ANSWER_BYTES_MAX, STATUS_LINE_CHARACTERS_MAX } from "./limits.ts";
-import type { Question } from "./questions.ts";
+import { formatAddress, ipVersionOf } from "../../../kernel/address.ts";
+import { DNS_CACHE_MS, RESPONSE_BYTES_MAX, STATUS_LINE_CHARACTERS_MAX } from "./limits.ts";
+import type { Probe } from "./questions.ts";
 
-export type Answer =
+export type ProbeResult =
   | { readonly kind: "listens" }
   | { readonly kind: "status"; readonly status: number }
-  | { readonly kind: "none"; readonly why: string };
+  | { readonly kind: "none"; readonly error: string };
 
-export type Ask = (question: Question) => Promise<Answer>;
+export type Prober = (probe: Probe) => Promise<ProbeResult>;
 
 const STATUS_LINE = /^HTTP\/\d(?:\.\d)? (\d{3})/;
 
 /** Creates a prober that uses real sockets and caches DNS lookups of agent hostnames. */
-export function newAsk(): Ask {
+export function createProber(): Prober {
   const addresses = new Map<string, { readonly untilMs: number; readonly found: Promise<string> }>();
   const resolve = (host: string, family: 4 | 6): Promise<string> => {
     if (ipVersionOf(host) !== null) return Promise.resolve(host);
     const key = `${family} ${host}`;
-    const known = addresses.get(key);
-    if (known !== undefined && known.untilMs > performance.now()) return known.found;
+    const cached = addresses.get(key);
+    if (cached !== undefined && cached.untilMs > performance.now()) return cached.found;
     const found = lookup(host, { family }).then(({ address }) => address);
-    addresses.set(key, { untilMs: performance.now() + ADDRESS_MS_MAX, found });
+    addresses.set(key, { untilMs: performance.now() + DNS_CACHE_MS, found });
     return found;
   };
-  return async (question) => {
+  return async (probe) => {
     try {
-      return await ask(question, await resolve(question.host, question.ipVersion));
+      return await sendProbe(probe, await resolve(probe.host, probe.ipVersion));
     } catch (error) {
-      return { kind: "none", why: error instanceof Error ? error.message : String(error) };
+      return { kind: "none", error: error instanceof Error ? error.message : String(error) };
     }
   };
 }
 
-function ask(question: Question, address: string): Promise<Answer> {
-  const { port, protocol, timeoutMs } = question;
+function sendProbe(probe: Probe, address: string): Promise<ProbeResult> {
+  const { port, protocol, timeoutMs } = probe;
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
-    const timer = setTimeout(() => end(`no response within ${timeoutMs / 1_000} s`), timeoutMs);
-    const end = (why: string): void => {
+    const timer = setTimeout(() => close(`no response within ${timeoutMs / 1_000} s`), timeoutMs);
+    const close = (reason: string): void => {
       clearTimeout(timer);
       socket.destroy();
-      resolve({ kind: "none", why });
+      resolve({ kind: "none", error: reason });
     };
-    socket.on("error", (error) => end(error.message));
+    socket.on("error", (error) => close(error.message));
     if (protocol === "TCP") {
       socket.once("connect", () => {
         resolve({ kind: "listens" });
-        end("");
+        close("");
       });
       return;
     }
     // Like Marathon, accept self-signed certificates.
     const stream = protocol === "HTTP" ? socket : connectTls({ socket, rejectUnauthorized: false });
-    readStatus(stream, resolve, end);
-    stream.write(requestOf(question));
+    readStatus(stream, resolve, close);
+    stream.write(requestOf(probe));
   });
 }
 
@@ -66,33 +66,37 @@ function ask(question: Question, address: string): Promise<Answer> {
  * Reports the status as soon as it arrives, then drains the response, because servers log an early disconnect as an
  * error.
  */
-function readStatus(stream: Socket, tell: (answer: Answer) => void, end: (why: string) => void): void {
+function readStatus(
+  stream: Socket,
+  report: (result: ProbeResult) => void,
+  close: (reason: string) => void,
+): void {
   let text = "";
   let bytes = 0;
-  stream.on("data", (part: Buffer) => {
-    bytes += part.length;
-    if (text.length < STATUS_LINE_CHARACTERS_MAX) text += part.toString("latin1");
-    const answer = answerIn(text);
-    if (answer !== undefined) tell(answer);
-    if (bytes > ANSWER_BYTES_MAX) end("the response is too long");
+  stream.on("data", (chunk: Buffer) => {
+    bytes += chunk.length;
+    if (text.length < STATUS_LINE_CHARACTERS_MAX) text += chunk.toString("latin1");
+    const result = parseStatusLine(text);
+    if (result !== undefined) report(result);
+    if (bytes > RESPONSE_BYTES_MAX) close("the response is too long");
   });
-  stream.on("error", (error) => end(error.message));
-  stream.once("close", () => end("the connection was closed without a response"));
+  stream.on("error", (error) => close(error.message));
+  stream.once("close", () => close("the connection was closed without a response"));
 }
 
 /** Returns undefined until the status line is complete. */
-function answerIn(text: string): Answer | undefined {
+function parseStatusLine(text: string): ProbeResult | undefined {
   if (!text.includes("\n") && text.length < STATUS_LINE_CHARACTERS_MAX) return undefined;
   const status = STATUS_LINE.exec(text)?.[1];
   return status === undefined
-    ? { kind: "none", why: "the response is not HTTP" }
+    ? { kind: "none", error: "the response is not HTTP" }
     : { kind: "status", status: Number(status) };
 }
 
-function requestOf({ path, host, port }: Question): string {
+function requestOf({ path, host, port }: Probe): string {
   return [
-    `GET ${encoded(path)} HTTP/1.1`,
-    `Host: ${addressText({ host, port })}`,
+    `GET ${encodePath(path)} HTTP/1.1`,
+    `Host: ${formatAddress({ host, port })}`,
     "User-Agent: tepui-services",
     "Accept: */*",
     "Connection: close",
@@ -101,14 +105,14 @@ function requestOf({ path, host, port }: Question): string {
 }
 
 /** Percent-encodes bytes that are not allowed in a request line. Existing escapes are preserved. */
-function encoded(path: string): string {
+function encodePath(path: string): string {
   const bytes = [...Buffer.from(path, "utf8")];
   const text = bytes
-    .map((byte) => (byte > 0x20 && byte < 0x7f ? String.fromCharCode(byte) : escaped(byte)))
+    .map((byte) => (byte > 0x20 && byte < 0x7f ? String.fromCharCode(byte) : percentEncode(byte)))
     .join("");
   return text.startsWith("/") ? text : `/${text}`;
 }
 
-function escaped(byte: number): string {
+function percentEncode(byte: number): string {
   return `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
 }

@@ -1,57 +1,57 @@
 // Runs the health and readiness checks of running tasks and reports the results to the core. Probes are jittered, so
 // that ten thousand tasks cause a steady load instead of bursts.
-import { addressText } from "../../../kernel/address.ts";
+import { formatAddress } from "../../../kernel/address.ts";
 import { minOf } from "../../../kernel/lists.ts";
-import type { Clock, Random, Timer, Tracer } from "../../../kernel/ports.ts";
-import { Turns } from "../../sdk/turns.ts";
+import type { Clock, Logger, Random, Timer } from "../../../kernel/ports.ts";
+import { Semaphore } from "../../sdk/turns.ts";
 import type { Input } from "../core/inputs.ts";
 import type { Instance, InstanceTask, RunSpec, ServicesState } from "../model.ts";
 import type { Services } from "../parts.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
-import type { Ask } from "./ask.ts";
-import { CheckHealth, type Verdict } from "./check-health.ts";
-import { CHANGES_MS, CHECKS_AT_ONCE_MAX, FIRST_CHECKS_MS_MIN, RESULTS_MS } from "./limits.ts";
+import type { Prober } from "./ask.ts";
+import { HealthTracker, type Verdict } from "./check-health.ts";
+import { CHANGE_BATCH_MS, CONCURRENT_PROBES_MAX, FIRST_PROBE_DELAY_MS, RESULT_BATCH_MS } from "./limits.ts";
 import {
-  type HealthQuestion,
-  healthQuestions,
-  type Question,
-  type ReadinessQuestion,
-  readinessQuestions,
+  type HealthProbe,
+  healthProbes,
+  type Probe,
+  type ReadinessProbe,
+  readinessProbes,
 } from "./questions.ts";
 
 export interface CheckerOptions {
   readonly services: Pick<Services, "state" | "listen">;
   readonly clock: Clock;
   readonly random: Random;
-  readonly ask: Ask;
-  readonly logger: Pick<Tracer, "warn">;
-  readonly tell: (input: Input) => void;
+  readonly prober: Prober;
+  readonly logger: Pick<Logger, "warn">;
+  readonly report: (input: Input) => void;
 }
 
 /** A task that is being checked. */
-interface Checked {
+interface CheckedTask {
   readonly appId: string;
   readonly taskId: string;
   readonly agentAddress: string | undefined;
   readonly timers: Set<Timer>;
-  isOver: boolean;
+  isCancelled: boolean;
 }
 
 /** One health check of a task. */
-interface Asked {
-  readonly checked: Checked;
-  readonly known: CheckHealth;
-  readonly question: HealthQuestion;
+interface RunningCheck {
+  readonly checked: CheckedTask;
+  readonly tracker: HealthTracker;
+  readonly probe: HealthProbe;
 }
 
 export class Checker {
   readonly #options: CheckerOptions;
-  readonly #turns: Turns = new Turns(CHECKS_AT_ONCE_MAX);
+  readonly #semaphore: Semaphore = new Semaphore(CONCURRENT_PROBES_MAX);
   /** By instance id. An app instance has exactly one task. */
-  readonly #checked: Map<string, Checked> = new Map();
+  readonly #checked: Map<string, CheckedTask> = new Map();
   readonly #changed: Set<string> = new Set();
   readonly #results: Input[] = [];
-  readonly #unlisten: () => void;
+  readonly #unsubscribe: () => void;
   readonly #warn: Warn;
   #isStopped = false;
 
@@ -59,88 +59,90 @@ export class Checker {
     this.#options = options;
     const { services, logger, clock } = options;
     this.#warn = throttledWarnings(logger, () => clock.wallMs());
-    this.#unlisten = services.listen(({ eventType, instanceId }) => {
-      if (eventType === "instance_changed_event" && typeof instanceId === "string") this.#note(instanceId);
+    this.#unsubscribe = services.listen(({ eventType, instanceId }) => {
+      if (eventType === "instance_changed_event" && typeof instanceId === "string")
+        this.#queueChange(instanceId);
     });
     const state = services.state();
-    for (const id of state.instances.keys()) this.#look(id, state);
+    for (const id of state.instances.keys()) this.#syncInstance(id, state);
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#unlisten();
-    for (const id of [...this.#checked.keys()]) this.#forget(id);
+    this.#unsubscribe();
+    for (const id of [...this.#checked.keys()]) this.#stopChecks(id);
   }
 
-  #note(instanceId: string): void {
+  #queueChange(instanceId: string): void {
     this.#changed.add(instanceId);
     if (this.#changed.size > 1) return;
-    this.#options.clock.after(CHANGES_MS, () => {
+    this.#options.clock.after(CHANGE_BATCH_MS, () => {
       if (this.#isStopped) return;
       const state = this.#options.services.state();
-      for (const id of this.#changed) this.#look(id, state);
+      for (const id of this.#changed) this.#syncInstance(id, state);
       this.#changed.clear();
     });
   }
 
-  #look(id: string, state: ServicesState): void {
+  #syncInstance(id: string, state: ServicesState): void {
     const instance = state.instances.get(id);
     const task = instance?.condition === "Running" ? Object.values(instance.tasks)[0] : undefined;
     const checked = this.#checked.get(id);
     if (checked?.taskId === task?.id && checked?.agentAddress === instance?.place?.address) return;
-    this.#forget(id);
+    this.#stopChecks(id);
     const spec = state.versions.get(instance?.specId ?? "")?.get(instance?.specVersion ?? "");
-    if (instance !== undefined && task !== undefined && spec !== undefined) this.#begin(instance, task, spec);
+    if (instance !== undefined && task !== undefined && spec !== undefined)
+      this.#startChecks(instance, task, spec);
   }
 
-  #forget(id: string): void {
+  #stopChecks(id: string): void {
     const checked = this.#checked.get(id);
     if (checked === undefined) return;
-    checked.isOver = true;
+    checked.isCancelled = true;
     for (const timer of checked.timers) timer.cancel();
     this.#checked.delete(id);
   }
 
-  #begin({ id, specId, place }: Instance, task: InstanceTask, spec: RunSpec): void {
+  #startChecks({ id, specId, place }: Instance, task: InstanceTask, spec: RunSpec): void {
     if (place === undefined) return;
-    const health = healthQuestions(spec, task, place);
-    const readiness = task.isReady === true ? [] : readinessQuestions(spec, task, place);
+    const health = healthProbes(spec, task, place);
+    const readiness = task.isReady === true ? [] : readinessProbes(spec, task, place);
     if (health.length + readiness.length === 0) return;
-    const checked: Checked = {
+    const checked: CheckedTask = {
       appId: specId,
       taskId: task.id,
       agentAddress: place.address,
       timers: new Set(),
-      isOver: false,
+      isCancelled: false,
     };
     this.#checked.set(id, checked);
-    for (const question of health) {
-      const { intervalMs, graceMs } = question;
-      const known = new CheckHealth(task, question);
-      const asked = { checked, known, question };
-      const newMs = graceMs > 0 ? FIRST_CHECKS_MS_MIN : intervalMs;
-      const firstMs = known.isUp ? this.#share(intervalMs) : newMs;
-      this.#later(checked, firstMs, () => this.#askHealth(asked, 1));
+    for (const probe of health) {
+      const { intervalMs, graceMs } = probe;
+      const tracker = new HealthTracker(task, probe);
+      const check = { checked, tracker, probe };
+      const newMs = graceMs > 0 ? FIRST_PROBE_DELAY_MS : intervalMs;
+      const firstMs = tracker.hasPassed ? this.#jitter(intervalMs) : newMs;
+      this.#schedule(checked, firstMs, () => this.#probeHealth(check, 1));
     }
     if (readiness.length > 0)
-      this.#later(checked, FIRST_CHECKS_MS_MIN, () => this.#askReadiness(checked, readiness, 1));
+      this.#schedule(checked, FIRST_PROBE_DELAY_MS, () => this.#probeReadiness(checked, readiness, 1));
   }
 
-  async #askHealth(asked: Asked, attempt: number): Promise<void> {
-    const { checked, known, question } = asked;
-    const wasUp = known.isUp;
-    const answer = await this.#turns.take(() => this.#options.ask(question));
-    if (checked.isOver) return;
-    const verdict = known.take(answer, this.#options.clock.wallMs());
-    const result = { kind: "health", taskId: checked.taskId, check: question.check } as const;
-    if (verdict.kind === "healthy") this.#tell({ ...result, isHealthy: true });
+  async #probeHealth(check: RunningCheck, attempt: number): Promise<void> {
+    const { checked, tracker, probe } = check;
+    const hadPassed = tracker.hasPassed;
+    const answer = await this.#semaphore.run(() => this.#options.prober(probe));
+    if (checked.isCancelled) return;
+    const verdict = tracker.record(answer, this.#options.clock.wallMs());
+    const result = { kind: "health", taskId: checked.taskId, check: probe.check } as const;
+    if (verdict.kind === "healthy") this.#report({ ...result, isHealthy: true });
     else if (verdict.kind === "unhealthy") {
-      const { cause, isGivenUp } = verdict;
-      this.#tell({ ...result, isHealthy: false, cause, isGivenUp });
-      this.#logFailure("health-check.failed", checked, question, cause);
+      const { cause, shouldKill } = verdict;
+      this.#report({ ...result, isHealthy: false, cause, shouldKill });
+      this.#logFailure("health-check.failed", checked, probe, cause);
     }
-    this.#later(checked, this.#delay(asked, wasUp, verdict, attempt), () =>
-      this.#askHealth(asked, attempt + 1),
+    this.#schedule(checked, this.#delay(check, hadPassed, verdict, attempt), () =>
+      this.#probeHealth(check, attempt + 1),
     );
   }
 
@@ -148,43 +150,43 @@ export class Checker {
    * Delay until the next probe: short during startup, random once after the first success, and then the check's
    * interval.
    */
-  #delay({ known, question }: Asked, wasUp: boolean, { kind }: Verdict, attempt: number): number {
-    const { intervalMs } = question;
-    if (known.isUp) return wasUp ? intervalMs : this.#share(intervalMs);
-    return kind === "nothing" ? soon(attempt, intervalMs) : intervalMs;
+  #delay({ tracker, probe }: RunningCheck, hadPassed: boolean, { kind }: Verdict, attempt: number): number {
+    const { intervalMs } = probe;
+    if (tracker.hasPassed) return hadPassed ? intervalMs : this.#jitter(intervalMs);
+    return kind === "nothing" ? startupDelay(attempt, intervalMs) : intervalMs;
   }
 
-  async #askReadiness(
-    checked: Checked,
-    questions: readonly ReadinessQuestion[],
+  async #probeReadiness(
+    checked: CheckedTask,
+    probes: readonly ReadinessProbe[],
     attempt: number,
   ): Promise<void> {
-    const answers = await Promise.all(
-      questions.map((question) => this.#turns.take(() => this.#options.ask(question))),
+    const results = await Promise.all(
+      probes.map((probe) => this.#semaphore.run(() => this.#options.prober(probe))),
     );
-    if (checked.isOver) return;
-    const isReady = answers.every(
-      (answer, i) => answer.kind === "status" && questions[i]?.readyStatuses.includes(answer.status),
+    if (checked.isCancelled) return;
+    const isReady = results.every(
+      (result, i) => result.kind === "status" && probes[i]?.readyStatuses.includes(result.status),
     );
-    if (isReady || attempt === 1) this.#tell({ kind: "readiness", taskId: checked.taskId, isReady });
+    if (isReady || attempt === 1) this.#report({ kind: "readiness", taskId: checked.taskId, isReady });
     if (isReady) return;
-    for (const [at, question] of questions.entries()) {
-      const answer = answers[at];
+    for (const [at, probe] of probes.entries()) {
+      const result = results[at];
       // Refused connections are normal during startup, so only probes at the full interval are logged.
-      if (answer?.kind !== "none" || soon(attempt, question.intervalMs) < question.intervalMs) continue;
-      this.#logFailure("readiness-check.failed", checked, question, answer.why);
+      if (result?.kind !== "none" || startupDelay(attempt, probe.intervalMs) < probe.intervalMs) continue;
+      this.#logFailure("readiness-check.failed", checked, probe, result.error);
     }
-    const intervalMs = minOf(questions.map((question) => question.intervalMs));
-    this.#later(checked, soon(attempt, intervalMs), () =>
-      this.#askReadiness(checked, questions, attempt + 1),
+    const intervalMs = minOf(probes.map((probe) => probe.intervalMs));
+    this.#schedule(checked, startupDelay(attempt, intervalMs), () =>
+      this.#probeReadiness(checked, probes, attempt + 1),
     );
   }
 
-  #logFailure(event: string, { appId, taskId }: Checked, question: Question, error: string): void {
-    this.#warn(`${event} ${appId}`, event, { app: appId, taskId, address: addressText(question), error });
+  #logFailure(event: string, { appId, taskId }: CheckedTask, probe: Probe, error: string): void {
+    this.#warn(`${event} ${appId}`, event, { app: appId, taskId, address: formatAddress(probe), error });
   }
 
-  #later(checked: Checked, delayMs: number, action: () => Promise<void>): void {
+  #schedule(checked: CheckedTask, delayMs: number, action: () => Promise<void>): void {
     const timer = this.#options.clock.after(delayMs, () => {
       checked.timers.delete(timer);
       void action();
@@ -193,21 +195,21 @@ export class Checker {
   }
 
   /** Returns a random fraction of the interval. */
-  #share(intervalMs: number): number {
+  #jitter(intervalMs: number): number {
     return (intervalMs * this.#options.random.uint32()) / 2 ** 32;
   }
 
-  #tell(result: Input): void {
+  #report(result: Input): void {
     this.#results.push(result);
     if (this.#results.length > 1) return;
-    this.#options.clock.after(RESULTS_MS, () => {
+    this.#options.clock.after(RESULT_BATCH_MS, () => {
       const results = this.#results.splice(0);
-      if (!this.#isStopped) for (const each of results) this.#options.tell(each);
+      if (!this.#isStopped) for (const each of results) this.#options.report(each);
     });
   }
 }
 
 /** Exponential backoff between probes until the first success. */
-function soon(attempt: number, intervalMs: number): number {
-  return Math.min(FIRST_CHECKS_MS_MIN * 2 ** attempt, intervalMs);
+function startupDelay(attempt: number, intervalMs: number): number {
+  return Math.min(FIRST_PROBE_DELAY_MS * 2 ** attempt, intervalMs);
 }

@@ -3,10 +3,10 @@
 import { ipVersionOf } from "../../../kernel/address.ts";
 import type { AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
 import type { InstanceTask, Place, RunSpec } from "../model.ts";
-import { isOnHost, portsOfApp } from "../placement/spec-ports.ts";
+import { isHostNetwork, portsOfApp } from "../placement/spec-ports.ts";
 
 /** The target is always the instance itself. */
-export interface Question {
+export interface Probe {
   readonly protocol: "HTTP" | "HTTPS" | "TCP";
   readonly host: string;
   readonly port: number;
@@ -15,7 +15,7 @@ export interface Question {
   readonly timeoutMs: number;
 }
 
-export interface HealthQuestion extends Question {
+export interface HealthProbe extends Probe {
   /** Index in the app's health checks. */
   readonly check: number;
   readonly intervalMs: number;
@@ -25,20 +25,20 @@ export interface HealthQuestion extends Question {
   readonly ignores1xx: boolean;
 }
 
-export interface ReadinessQuestion extends Question {
+export interface ReadinessProbe extends Probe {
   readonly intervalMs: number;
   readonly readyStatuses: readonly number[];
 }
 
-export function healthQuestions(spec: RunSpec, task: InstanceTask, place: Place): readonly HealthQuestion[] {
+export function healthProbes(spec: RunSpec, task: InstanceTask, place: Place): readonly HealthProbe[] {
   if (spec.kind === "pod") return [];
   return (spec.definition.healthChecks ?? []).flatMap((check, index) => {
     const { protocol = "HTTP" } = check;
     if (protocol !== "HTTP" && protocol !== "HTTPS" && protocol !== "TCP") return [];
-    const at = addressOf(spec.definition, task, place, check);
-    if (at === undefined) return [];
+    const target = addressOf(spec.definition, task, place, check);
+    if (target === undefined) return [];
     return {
-      ...at,
+      ...target,
       check: index,
       protocol,
       ipVersion: check.ipProtocol === "IPv6" ? 6 : 4,
@@ -52,18 +52,14 @@ export function healthQuestions(spec: RunSpec, task: InstanceTask, place: Place)
   });
 }
 
-export function readinessQuestions(
-  spec: RunSpec,
-  task: InstanceTask,
-  place: Place,
-): readonly ReadinessQuestion[] {
+export function readinessProbes(spec: RunSpec, task: InstanceTask, place: Place): readonly ReadinessProbe[] {
   if (spec.kind === "pod") return [];
   return (spec.definition.readinessChecks ?? []).flatMap((check) => {
     const index = indexOfPort(spec.definition, check);
-    const at = addressOf(spec.definition, task, place, { portIndex: index });
-    if (at === undefined) return [];
+    const target = addressOf(spec.definition, task, place, { portIndex: index });
+    if (target === undefined) return [];
     return {
-      ...at,
+      ...target,
       protocol: check.protocol ?? "HTTP",
       ipVersion: 4,
       path: check.path ?? "/",
@@ -91,12 +87,12 @@ function addressOf(
   const { address = place.host } = place;
   // An agent advertises one address. If that is IPv4, only its hostname can resolve to an IPv6 address.
   const host = ipProtocol === "IPv6" && ipVersionOf(address) === 4 ? place.host : address;
-  const own = ipAddresses.find(({ protocol }) => protocol === ipProtocol)?.ipAddress ?? host;
+  const taskAddress = ipAddresses.find(({ protocol }) => protocol === ipProtocol)?.ipAddress ?? host;
   const isBridged = app.networks.some(({ mode }) => mode === "container/bridge");
-  if (port > 0) return { host: isBridged ? host : own, port };
+  if (port > 0) return { host: isBridged ? host : taskAddress, port };
   const hostPort = hostPorts[portIndex] ?? 0;
   // On the host network, the task reports the host's IP addresses, which need no DNS lookup.
-  if (hostPort > 0) return { host: isOnHost(app.networks) ? own : host, port: hostPort };
+  if (hostPort > 0) return { host: isHostNetwork(app.networks) ? taskAddress : host, port: hostPort };
   const { containerPort = 0 } = portsOfApp(app)[portIndex] ?? {};
-  return containerPort > 0 ? { host: own, port: containerPort } : undefined;
+  return containerPort > 0 ? { host: taskAddress, port: containerPort } : undefined;
 }

@@ -3,50 +3,53 @@
 
 import type { PathId } from "../definitions/types.ts";
 import type { Instance, RunSpec } from "../model.ts";
-import { type Core, keep, specOf } from "./core.ts";
-import { wantOffers } from "./demand.ts";
-import { type Aim, aimOf } from "./deployments.ts";
-import { noteRecovery } from "./failures.ts";
-import { backoffOf, configOf } from "./spec.ts";
+import { type Core, persist, specOf } from "./core.ts";
+import { requestOffers } from "./demand.ts";
+import { type Target, targetOf } from "./deployments.ts";
+import { recordRecovery } from "./failures.ts";
+import { backoffOf, configVersionOf } from "./spec.ts";
 
 /** Starts or increases the backoff after an instance terminated without being killed. */
 export function delayLaunches(core: Core, instance: Instance): void {
   const spec = specOf(core, instance);
-  if (spec === undefined || isReplaced(spec, aimOf(core, instance.specId))) return;
-  const { ms: first, factor, msMax } = backoffOf(spec);
-  const known = core.book.delays.get(instance.specId);
+  if (spec === undefined || isReplaced(spec, targetOf(core, instance.specId))) return;
+  const { ms: initialMs, factor, msMax } = backoffOf(spec);
+  const previous = core.state.delays.get(instance.specId);
   // Failures during the current delay count as one.
-  if (known !== undefined && core.nowMs < known.until) return;
-  const isRecent = known !== undefined && core.nowMs < known.until + msMax;
-  const ms = Math.min(isRecent ? Math.max(known.ms, 1) * factor : first, msMax);
+  if (previous !== undefined && core.nowMs < previous.until) return;
+  const isRecent = previous !== undefined && core.nowMs < previous.until + msMax;
+  const ms = Math.min(isRecent ? Math.max(previous.ms, 1) * factor : initialMs, msMax);
   const delay = { specVersion: instance.specVersion, ms, until: core.nowMs + ms };
-  core.book.delays.set(instance.specId, delay);
-  keep(core, { kind: "delay", id: instance.specId, value: delay });
+  core.state.delays.set(instance.specId, delay);
+  persist(core, { kind: "delay", id: instance.specId, value: delay });
 }
 
 /**
  * Resets the backoff of a configuration that is being replaced, and the failure streak of a run spec that is stable
  * again.
  */
-export function endOldDelay(core: Core, specId: PathId, aim: Aim): void {
-  noteRecovery(core, specId);
-  const delay = core.book.delays.get(specId);
+export function resetStaleDelay(core: Core, specId: PathId, target: Target): void {
+  recordRecovery(core, specId);
+  const delay = core.state.delays.get(specId);
   if (delay === undefined) return;
-  const spec = core.book.versions.get(specId)?.get(delay.specVersion);
-  if (spec === undefined || isReplaced(spec, aim)) forgetDelay(core, specId);
+  const spec = core.state.versions.get(specId)?.get(delay.specVersion);
+  if (spec === undefined || isReplaced(spec, target)) clearDelay(core, specId);
 }
 
 /** Failures of the outgoing configuration must not delay the new one. */
-function isReplaced(spec: RunSpec, aim: Aim): boolean {
-  return aim.spec === undefined || (aim.isReplacing && configOf(spec) !== configOf(aim.spec));
+function isReplaced(spec: RunSpec, target: Target): boolean {
+  return (
+    target.spec === undefined ||
+    (target.isReplacing && configVersionOf(spec) !== configVersionOf(target.spec))
+  );
 }
 
 /** @returns false if the run spec has no delay */
-export function forgetDelay(core: Core, specId: PathId): boolean {
-  if (!core.book.delays.has(specId)) return false;
-  core.book.delays.delete(specId);
-  keep(core, { kind: "delay", id: specId, value: undefined });
-  const spec = core.book.specs.get(specId);
-  if (spec !== undefined) wantOffers(core, spec);
+export function clearDelay(core: Core, specId: PathId): boolean {
+  if (!core.state.delays.has(specId)) return false;
+  core.state.delays.delete(specId);
+  persist(core, { kind: "delay", id: specId, value: undefined });
+  const spec = core.state.specs.get(specId);
+  if (spec !== undefined) requestOffers(core, spec);
   return true;
 }

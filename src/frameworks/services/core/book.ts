@@ -11,56 +11,58 @@ import type {
   ServicesState,
   TaskFailure,
 } from "../model.ts";
-import { SpreadMap } from "./spread-map.ts";
+import { ShardedMap } from "./spread-map.ts";
 
-export class Book {
+export class MutableState {
   frameworkId: string | undefined;
-  readonly groups = new SharedMap<PathId, Group>();
-  readonly specs = new SharedMap<PathId, RunSpec>();
-  readonly versions = new SharedMap<PathId, ReadonlyMap<string, RunSpec>>();
-  readonly instances = new SpreadMap<Instance>();
-  readonly instancesOf = new SharedMap<PathId, ReadonlySet<string>>();
-  readonly deployments = new SharedMap<string, Deployment>();
-  readonly delays = new SharedMap<PathId, Delay>();
-  readonly lastFailures = new SharedMap<PathId, TaskFailure>();
+  readonly groups = new CopyOnWriteMap<PathId, Group>();
+  readonly specs = new CopyOnWriteMap<PathId, RunSpec>();
+  readonly versions = new CopyOnWriteMap<PathId, ReadonlyMap<string, RunSpec>>();
+  readonly instances = new ShardedMap<Instance>();
+  readonly instancesOf = new CopyOnWriteMap<PathId, ReadonlySet<string>>();
+  readonly deployments = new CopyOnWriteMap<string, Deployment>();
+  readonly delays = new CopyOnWriteMap<PathId, Delay>();
+  readonly lastFailures = new CopyOnWriteMap<PathId, TaskFailure>();
   /** Nested maps and sets that are in no snapshot and can be modified in place. */
-  private own = new WeakSet<object>();
+  private unshared = new WeakSet<object>();
 
   snapshot(offers: ReadonlyMap<PathId, OfferStatistics>): ServicesState {
-    this.own = new WeakSet();
+    this.unshared = new WeakSet();
     return {
       ...(this.frameworkId === undefined ? {} : { frameworkId: this.frameworkId }),
-      wanted: { groups: this.groups.seen(), specs: this.specs.seen() },
-      versions: this.versions.seen(),
-      instances: this.instances.seen(),
-      instancesOf: this.instancesOf.seen(),
-      deployments: this.deployments.seen(),
-      delays: this.delays.seen(),
-      lastFailures: this.lastFailures.seen(),
+      desired: { groups: this.groups.snapshot(), specs: this.specs.snapshot() },
+      versions: this.versions.snapshot(),
+      instances: this.instances.snapshot(),
+      instancesOf: this.instancesOf.snapshot(),
+      deployments: this.deployments.snapshot(),
+      delays: this.delays.snapshot(),
+      lastFailures: this.lastFailures.snapshot(),
       offers,
     };
   }
 
   putInstance(instance: Instance): void {
-    if (!this.instances.has(instance.id)) this.members(instance.specId).add(instance.id);
+    if (!this.instances.has(instance.id)) this.writableInstanceIds(instance.specId).add(instance.id);
     this.instances.set(instance.id, instance);
   }
 
   deleteInstance({ id, specId }: Instance): void {
     this.instances.delete(id);
-    const members = this.members(specId);
-    members.delete(id);
-    if (members.size === 0) this.instancesOf.delete(specId);
+    const ids = this.writableInstanceIds(specId);
+    ids.delete(id);
+    if (ids.size === 0) this.instancesOf.delete(specId);
   }
 
   /** Adds the version as the newest, or moves it to the end. */
   putVersion(id: PathId, version: string, spec: RunSpec): void {
-    const known = this.versions.get(id);
+    const existing = this.versions.get(id);
     const versions =
-      known !== undefined && this.own.has(known) ? (known as Map<string, RunSpec>) : new Map(known);
+      existing !== undefined && this.unshared.has(existing)
+        ? (existing as Map<string, RunSpec>)
+        : new Map(existing);
     versions.delete(version);
     versions.set(version, spec);
-    this.own.add(versions);
+    this.unshared.add(versions);
     this.versions.set(id, versions);
   }
 
@@ -76,20 +78,20 @@ export class Book {
     else this.versions.set(id, versions);
   }
 
-  private members(specId: PathId): Set<string> {
-    const known = this.instancesOf.get(specId);
-    if (known !== undefined && this.own.has(known)) return known as Set<string>;
-    const members = new Set(known);
-    this.own.add(members);
-    this.instancesOf.set(specId, members);
-    return members;
+  private writableInstanceIds(specId: PathId): Set<string> {
+    const existing = this.instancesOf.get(specId);
+    if (existing !== undefined && this.unshared.has(existing)) return existing as Set<string>;
+    const ids = new Set(existing);
+    this.unshared.add(ids);
+    this.instancesOf.set(specId, ids);
+    return ids;
   }
 }
 
 /** A map that copies itself on the first write after a snapshot. */
-export class SharedMap<Key, Value> {
+export class CopyOnWriteMap<Key, Value> {
   private map = new Map<Key, Value>();
-  private isSeen = false;
+  private isShared = false;
 
   get size(): number {
     return this.map.size;
@@ -112,22 +114,22 @@ export class SharedMap<Key, Value> {
   }
 
   set(key: Key, value: Value): void {
-    this.mine().set(key, value);
+    this.writable().set(key, value);
   }
 
   delete(key: Key): void {
-    if (this.map.has(key)) this.mine().delete(key);
+    if (this.map.has(key)) this.writable().delete(key);
   }
 
   /** Returns a view that later writes do not affect. */
-  seen(): ReadonlyMap<Key, Value> {
-    this.isSeen = true;
+  snapshot(): ReadonlyMap<Key, Value> {
+    this.isShared = true;
     return this.map;
   }
 
-  private mine(): Map<Key, Value> {
-    if (this.isSeen) this.map = new Map(this.map);
-    this.isSeen = false;
+  private writable(): Map<Key, Value> {
+    if (this.isShared) this.map = new Map(this.map);
+    this.isShared = false;
     return this.map;
   }
 }

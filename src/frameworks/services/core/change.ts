@@ -1,38 +1,38 @@
 // Applies changes to the desired state. Each change gets a version and is compared with the previous state; the
 // difference becomes a deployment.
-import { uuidFrom } from "../../../kernel/random.ts";
+import { randomUuid } from "../../../kernel/random.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { keysOfChanges } from "../definitions/changed-map.ts";
+import { changedKeys } from "../definitions/changed-map.ts";
 import type { PathId } from "../definitions/types.ts";
-import type { Group, Instance, RunSpec, Wanted } from "../model.ts";
-import type { Changed, ChangeOptions, Killed, KillOptions, Locked } from "../parts.ts";
-import { type Core, instancesOf, keep, newVersion, tell } from "./core.ts";
-import { beginDeployment, dropDeployment, unfinishedOf } from "./deployments.ts";
+import type { DesiredState, Group, Instance, RunSpec } from "../model.ts";
+import type { ChangeOptions, ChangeResult, DeploymentConflict, KillOptions, KillResult } from "../parts.ts";
+import { type Core, emitEvent, instancesOf, newVersion, persist } from "./core.ts";
+import { abortDeployment, remainingWorkOf, startDeployment } from "./deployments.ts";
 import { rollbackTarget } from "./healthy-versions.ts";
-import { endInstance, hasVolumes, retireInstance } from "./instances.ts";
-import { ancestorsOf, isInside, planSteps, type Unfinished } from "./plan.ts";
-import { isSameValue } from "./same-value.ts";
+import { hasVolumes, killInstance, retireInstance } from "./instances.ts";
+import { ancestorsOf, isInside, planSteps, type UnfinishedActions } from "./plan.ts";
+import { isDeepEqual } from "./same-value.ts";
 import { ServicePorts } from "./service-ports.ts";
-import { configOf, countOf, isSameConfig, versionOf, withCount } from "./spec.ts";
-import { forgetDeleted, keepDeletion, keepVersion, versioned } from "./versions.ts";
+import { configVersionOf, instanceCountOf, isSameConfig, versionOf, withInstanceCount } from "./spec.ts";
+import { pruneDeletedSpecs, storeDeletion, storeVersion, withVersion } from "./versions.ts";
 
 type Specs = Map<PathId, RunSpec | undefined>;
 
 /** Marathon's failure reason for a superseded deployment. */
-const CANCELLED = "The upgrade has been cancelled";
+const CANCELLED_REASON = "The upgrade has been cancelled";
 
 /** @param next returns the new desired state, or undefined to reject the change */
-export function changeWanted(
+export function changeDesiredState(
   core: Core,
-  next: (wanted: Wanted, version: string) => Wanted | undefined,
+  next: (desired: DesiredState, version: string) => DesiredState | undefined,
   options: ChangeOptions = {},
-): Result<Changed | undefined, Locked> {
-  const wanted = wantedOf(core);
+): Result<ChangeResult | undefined, DeploymentConflict> {
+  const desired = desiredStateOf(core);
   const version = newVersion(core);
-  const asked = next(wanted, version);
-  if (asked === undefined) return ok(undefined);
+  const requested = next(desired, version);
+  if (requested === undefined) return ok(undefined);
   const restarted = new Set(options.restart);
-  const specs = differing(wanted.specs, asked.specs, restarted);
+  const specs = diffSpecs(desired.specs, requested.specs, restarted);
   // A deletion is never blocked by a running deployment.
   const locked = [...specs].filter(([id, spec]) => spec !== undefined && core.deploymentOf.has(id));
   if (locked.length > 0 && options.force !== true) {
@@ -45,22 +45,22 @@ export function changeWanted(
     });
   }
   for (const [id, spec] of specs) {
-    const old = wanted.specs.get(id);
+    const old = desired.specs.get(id);
     if (spec !== undefined) {
-      const withPorts = core.servicePorts.fill(spec, old);
-      specs.set(id, versioned(withPorts, old, version, restarted.has(id)));
+      const withPorts = core.servicePorts.assign(spec, old);
+      specs.set(id, withVersion(withPorts, old, version, restarted.has(id)));
     }
-    usePorts(core, old, specs.get(id));
+    updateServicePorts(core, old, specs.get(id));
   }
   const deleted = [...specs].flatMap(([id, spec]) => (spec === undefined ? id : []));
-  const changed = deploy(core, version, specs, asked.groups, CANCELLED);
+  const changed = deploy(core, version, specs, requested.groups, CANCELLED_REASON);
   if (options.deleteVolumes === true) for (const id of deleted) deleteVolumes(core, id);
   return ok(changed);
 }
 
 function deleteVolumes(core: Core, specId: PathId): void {
   for (const instance of instancesOf(core, specId)) {
-    if (hasVolumes(instance)) endInstance(core, instance, "Decommissioned");
+    if (hasVolumes(instance)) killInstance(core, instance, "Decommissioned");
   }
 }
 
@@ -69,17 +69,17 @@ export function killInstances(
   core: Core,
   ids: readonly string[],
   options: KillOptions,
-): Result<Killed, Locked> {
-  const instances = [...new Set(ids)].flatMap((id) => core.book.instances.get(id) ?? []);
+): Result<KillResult, DeploymentConflict> {
+  const instances = [...new Set(ids)].flatMap((id) => core.state.instances.get(id) ?? []);
   const isScaled = options.scale === true && instances.length > 0;
   const scaled = isScaled
-    ? changeWanted(core, (wanted) => withFewer(wanted, instances), options)
+    ? changeDesiredState(core, (desired) => scaledDown(desired, instances), options)
     : ok(undefined);
   if (!scaled.ok) return scaled;
   for (const instance of instances) {
-    if (options.wipe === true) endInstance(core, instance, "Decommissioned");
+    if (options.wipe === true) killInstance(core, instance, "Decommissioned");
     else if (isScaled) retireInstance(core, instance);
-    else endInstance(core, instance, instance.goal);
+    else killInstance(core, instance, instance.goal);
   }
   return ok({ instances, ...(scaled.value === undefined ? {} : { changed: scaled.value }) });
 }
@@ -92,20 +92,20 @@ export function cancelDeployment(
   core: Core,
   id: string,
   force: boolean,
-  reason: string = CANCELLED,
-): Changed | undefined {
-  const deployment = core.book.deployments.get(id);
+  reason: string = CANCELLED_REASON,
+): ChangeResult | undefined {
+  const deployment = core.state.deployments.get(id);
   if (deployment === undefined) return undefined;
   if (force) {
-    dropDeployment(core, deployment, reason);
-    return { version: deployment.version, wanted: wantedOf(core) };
+    abortDeployment(core, deployment, reason);
+    return { version: deployment.version, desired: desiredStateOf(core) };
   }
   const targets: Specs = new Map();
   for (const [specId, old] of deployment.before) {
-    targets.set(specId, old && rollbackTarget(core.book.versions, old));
-    usePorts(core, deployment.after.get(specId), targets.get(specId));
+    targets.set(specId, old && rollbackTarget(core.state.versions, old));
+    updateServicePorts(core, deployment.after.get(specId), targets.get(specId));
   }
-  return deploy(core, newVersion(core), targets, wantedOf(core).groups, reason);
+  return deploy(core, newVersion(core), targets, desiredStateOf(core).groups, reason);
 }
 
 /**
@@ -118,76 +118,76 @@ function deploy(
   specs: Specs,
   groups: ReadonlyMap<PathId, Group>,
   reason: string,
-): Changed {
-  const before: Specs = new Map([...specs.keys()].map((id) => [id, core.book.specs.get(id)]));
-  const unfinished: Unfinished = new Map();
+): ChangeResult {
+  const before: Specs = new Map([...specs.keys()].map((id) => [id, core.state.specs.get(id)]));
+  const unfinished: UnfinishedActions = new Map();
   for (const id of deploymentsOf(core, [...specs.keys()])) {
-    for (const [specId, rest] of unfinishedOf(core, id)) {
-      if (!specs.has(specId)) specs.set(specId, core.book.specs.get(specId));
-      before.set(specId, rest.from);
-      if (rest.action !== undefined) unfinished.set(specId, rest.action);
+    for (const [specId, remaining] of remainingWorkOf(core, id)) {
+      if (!specs.has(specId)) specs.set(specId, core.state.specs.get(specId));
+      before.set(specId, remaining.from);
+      if (remaining.action !== undefined) unfinished.set(specId, remaining.action);
     }
-    const old = core.book.deployments.get(id);
-    if (old !== undefined) dropDeployment(core, old, reason);
+    const old = core.state.deployments.get(id);
+    if (old !== undefined) abortDeployment(core, old, reason);
   }
   for (const [id, spec] of specs) {
-    if (spec === undefined) keepDeletion(core, id, version);
-    else keepVersion(core, id, spec);
+    if (spec === undefined) storeDeletion(core, id, version);
+    else storeVersion(core, id, spec);
   }
-  for (const [id, spec] of specs) want(core, id, spec);
-  const changedGroups = takeGroups(core, groups, version, specs);
-  const steps = planSteps(before, specs, wantedOf(core), unfinished);
+  for (const [id, spec] of specs) setDesiredSpec(core, id, spec);
+  const changedGroups = updateGroups(core, groups, version, specs);
+  const steps = planSteps(before, specs, desiredStateOf(core), unfinished);
   const isEmpty = steps.length === 0;
-  const id = uuidFrom(core.random);
+  const id = randomUuid(core.random);
   if (!isEmpty) {
-    beginDeployment(core, { id, version, steps, step: 0, startedAt: core.nowMs, before, after: specs });
+    startDeployment(core, { id, version, steps, step: 0, startedAt: core.nowMs, before, after: specs });
   }
   // After a crash between the deployment's entry and these, `load` restores the desired versions from the deployment.
-  for (const [groupId, value] of changedGroups) keep(core, { kind: "group", id: groupId, value });
+  for (const [groupId, value] of changedGroups) persist(core, { kind: "group", id: groupId, value });
   for (const [specId, spec] of specs) {
-    keep(core, { kind: "wanted", id: specId, value: spec === undefined ? undefined : versionOf(spec) });
+    persist(core, { kind: "wanted", id: specId, value: spec === undefined ? undefined : versionOf(spec) });
   }
-  forgetDeleted(core);
-  if (!isEmpty || changedGroups.size > 0) tell(core, "group_change_success", { groupId: "/", version });
-  return { ...(isEmpty ? {} : { deploymentId: id }), version, wanted: wantedOf(core) };
+  pruneDeletedSpecs(core);
+  if (!isEmpty || changedGroups.size > 0) emitEvent(core, "group_change_success", { groupId: "/", version });
+  return { ...(isEmpty ? {} : { deploymentId: id }), version, desired: desiredStateOf(core) };
 }
 
-export function wantedOf({ book }: Core): Wanted {
-  return { groups: book.groups.seen(), specs: book.specs.seen() };
+export function desiredStateOf({ state }: Core): DesiredState {
+  return { groups: state.groups.snapshot(), specs: state.specs.snapshot() };
 }
 
 /** Updates the desired state in memory only. */
-function want(core: Core, id: PathId, spec: RunSpec | undefined): void {
-  const old = core.book.specs.get(id);
-  if (spec !== undefined) core.book.specs.set(id, spec);
-  else core.book.specs.delete(id);
-  core.untended.add(id);
-  if (spec !== undefined && old !== undefined && configOf(old) === configOf(spec)) return;
-  core.tallies.delete(id);
-  if (spec !== undefined || !core.book.lastFailures.has(id)) return;
-  core.book.lastFailures.delete(id);
-  keep(core, { kind: "failure", id, value: undefined });
+function setDesiredSpec(core: Core, id: PathId, spec: RunSpec | undefined): void {
+  const old = core.state.specs.get(id);
+  if (spec !== undefined) core.state.specs.set(id, spec);
+  else core.state.specs.delete(id);
+  core.dirty.add(id);
+  if (spec !== undefined && old !== undefined && configVersionOf(old) === configVersionOf(spec)) return;
+  core.offerTallies.delete(id);
+  if (spec !== undefined || !core.state.lastFailures.has(id)) return;
+  core.state.lastFailures.delete(id);
+  persist(core, { kind: "failure", id, value: undefined });
 }
 
 /**
  * Returns the run specs that were added, deleted, changed or restarted. A service port of 0 counts as equal to the port
  * already assigned.
  */
-export function differing(
-  old: Wanted["specs"],
-  next: Wanted["specs"],
+export function diffSpecs(
+  old: DesiredState["specs"],
+  next: DesiredState["specs"],
   restarted: ReadonlySet<PathId>,
 ): Specs {
   const ports = new ServicePorts();
   const specs: Specs = new Map();
-  for (const id of new Set([...keysOfChanges(old, next), ...restarted])) {
-    const [known, spec] = [old.get(id), next.get(id)];
+  for (const id of new Set([...changedKeys(old, next), ...restarted])) {
+    const [existing, spec] = [old.get(id), next.get(id)];
     const isSame =
-      known === spec ||
-      (known !== undefined &&
+      existing === spec ||
+      (existing !== undefined &&
         spec !== undefined &&
-        countOf(known) === countOf(spec) &&
-        isSameConfig(known, ports.fill(spec, known)));
+        instanceCountOf(existing) === instanceCountOf(spec) &&
+        isSameConfig(existing, ports.assign(spec, existing)));
     if (!isSame || (spec !== undefined && restarted.has(id))) specs.set(id, spec);
   }
   return specs;
@@ -196,23 +196,23 @@ export function differing(
 /**
  * Applies group changes, gives the ancestors of every changed id the new version, and creates missing parent groups.
  */
-function takeGroups(
+function updateGroups(
   core: Core,
   groups: ReadonlyMap<PathId, Group>,
   version: string,
   specs: Specs,
 ): ReadonlyMap<PathId, Group | undefined> {
-  const known = wantedOf(core).groups;
+  const existing = desiredStateOf(core).groups;
   const changed = new Map<PathId, Group | undefined>();
   const changedIds = [...specs.keys()];
-  if (groups !== known) {
+  if (groups !== existing) {
     for (const [id, group] of groups) {
-      const old = known.get(id);
-      if (old !== undefined && isSameValue({ ...old, version }, { ...group, version })) continue;
+      const old = existing.get(id);
+      if (old !== undefined && isDeepEqual({ ...old, version }, { ...group, version })) continue;
       changed.set(id, { ...group, version });
       changedIds.push(id);
     }
-    for (const id of known.keys()) {
+    for (const id of existing.keys()) {
       if (groups.has(id) || id === "/") continue;
       changed.set(id, undefined);
       changedIds.push(id);
@@ -226,13 +226,13 @@ function takeGroups(
     }
   }
   for (const [id, group] of changed) {
-    if (group === undefined) core.book.groups.delete(id);
-    else core.book.groups.set(id, group);
+    if (group === undefined) core.state.groups.delete(id);
+    else core.state.groups.set(id, group);
   }
   return changed;
 }
 
-function usePorts(core: Core, old: RunSpec | undefined, next: RunSpec | undefined): void {
+function updateServicePorts(core: Core, old: RunSpec | undefined, next: RunSpec | undefined): void {
   if (old !== undefined) core.servicePorts.free(old);
   if (next !== undefined) core.servicePorts.use(next);
 }
@@ -241,12 +241,12 @@ function deploymentsOf(core: Core, ids: readonly PathId[]): readonly string[] {
   return [...new Set(ids.flatMap((id) => core.deploymentOf.get(id) ?? []))];
 }
 
-function withFewer(wanted: Wanted, instances: readonly Instance[]): Wanted {
-  const specs = new Map(wanted.specs);
+function scaledDown(desired: DesiredState, instances: readonly Instance[]): DesiredState {
+  const specs = new Map(desired.specs);
   for (const { specId, goal } of instances) {
     const spec = specs.get(specId);
     if (spec !== undefined && goal === "Running")
-      specs.set(specId, withCount(spec, Math.max(0, countOf(spec) - 1)));
+      specs.set(specId, withInstanceCount(spec, Math.max(0, instanceCountOf(spec) - 1)));
   }
-  return { ...wanted, specs };
+  return { ...desired, specs };
 }

@@ -2,47 +2,47 @@
 // instance was newly queued and filters may be in place. Roles with an empty launch queue are suppressed.
 import type { PathId } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
-import { act, type Core } from "./core.ts";
-import { OFFER_SILENCE_MS_MAX, REVIVE_INTERVAL_MS_MIN } from "./limits.ts";
+import { type Core, sendCall } from "./core.ts";
+import { OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } from "./limits.ts";
 import { roleOf } from "./spec.ts";
 
 /** Records that an instance of the run spec needs an offer. */
-export function wantOffers(core: Core, spec: RunSpec): void {
-  core.demand.isNew.add(roleOf(spec));
+export function requestOffers(core: Core, spec: RunSpec): void {
+  core.demand.newlyQueued.add(roleOf(spec));
 }
 
 /** Call after subscribing: the master's filters and suppressed roles are then unknown. */
-export function forgetDemand(core: Core): void {
+export function resetDemand(core: Core): void {
   const { demand } = core;
-  act(core, { kind: "roles", roles: [...demand.roles] });
+  sendCall(core, { kind: "roles", roles: [...demand.roles] });
   for (const role of demand.roles) {
-    demand.isRefused.add(role);
-    demand.isNew.add(role);
-    demand.isSuppressed.delete(role);
+    demand.filtered.add(role);
+    demand.newlyQueued.add(role);
+    demand.suppressed.delete(role);
   }
   demand.revivedAt = Number.NEGATIVE_INFINITY;
 }
 
 /** Sends the REVIVE and SUPPRESS calls that are due at the end of a core step. */
-export function settleDemand(core: Core): void {
+export function reviveOrSuppress(core: Core): void {
   if (!core.isSubscribed) return;
   const { demand } = core;
-  const open = openRoles(core);
-  joinRoles(core, open);
-  const quiet = [...demand.roles].filter((role) => !open.has(role) && !demand.isSuppressed.has(role));
-  if (quiet.length > 0) act(core, { kind: "suppress", roles: quiet });
-  for (const role of quiet) demand.isSuppressed.add(role);
-  const isForgotten = isUnheard(core, open);
+  const needed = rolesNeedingOffers(core);
+  addRoles(core, needed);
+  const idle = [...demand.roles].filter((role) => !needed.has(role) && !demand.suppressed.has(role));
+  if (idle.length > 0) sendCall(core, { kind: "suppress", roles: idle });
+  for (const role of idle) demand.suppressed.add(role);
+  const isOverdue = isReviveOverdue(core, needed);
   const isDue = (role: string): boolean =>
-    isForgotten || demand.isSuppressed.has(role) || (demand.isNew.has(role) && demand.isRefused.has(role));
-  revive(core, [...open].filter(isDue));
+    isOverdue || demand.suppressed.has(role) || (demand.newlyQueued.has(role) && demand.filtered.has(role));
+  revive(core, [...needed].filter(isDue));
 }
 
 /** True if all filters should have expired and still no offer arrived, so the last REVIVE may have been lost. */
-function isUnheard(core: Core, open: ReadonlySet<string>): boolean {
-  if (core.waiting.size === 0 || open.size === 0) return false;
-  const at = core.demand.heardAt + OFFER_SILENCE_MS_MAX;
-  core.wakes.add(Math.max(at, core.nowMs + 1));
+function isReviveOverdue(core: Core, needed: ReadonlySet<string>): boolean {
+  if (core.launchQueue.size === 0 || needed.size === 0) return false;
+  const at = core.demand.lastActivityAt + OFFER_TIMEOUT_MS;
+  core.timers.add(Math.max(at, core.nowMs + 1));
   return core.nowMs >= at;
 }
 
@@ -51,38 +51,38 @@ function revive(core: Core, roles: readonly string[]): void {
   if (roles.length === 0) return;
   const at = demand.revivedAt + REVIVE_INTERVAL_MS_MIN;
   if (core.nowMs < at) {
-    core.wakes.add(at);
+    core.timers.add(at);
     return;
   }
   demand.revivedAt = core.nowMs;
-  demand.heardAt = core.nowMs;
+  demand.lastActivityAt = core.nowMs;
   for (const role of roles) {
-    demand.isNew.delete(role);
-    demand.isRefused.delete(role);
-    demand.isSuppressed.delete(role);
+    demand.newlyQueued.delete(role);
+    demand.filtered.delete(role);
+    demand.suppressed.delete(role);
   }
-  core.tallies.newRound(core.waiting.keys());
-  act(core, { kind: "revive", roles });
+  core.offerTallies.newRound(core.launchQueue.keys());
+  sendCall(core, { kind: "revive", roles });
 }
 
 /** Roles with a launchable instance, a run spec for every agent, or volumes to destroy. */
-function openRoles(core: Core): ReadonlySet<string> {
-  const roles = new Set(core.waitingRoles.open((specId) => !isDelayed(core, specId)));
-  for (const spec of core.everywhere.values()) roles.add(roleOf(spec));
-  for (const [id, { role, untilMs }] of core.litter) {
+function rolesNeedingOffers(core: Core): ReadonlySet<string> {
+  const roles = new Set(core.queuedRoles.launchable((specId) => !isDelayed(core, specId)));
+  for (const spec of core.everyAgentSpecs.values()) roles.add(roleOf(spec));
+  for (const [id, { role, untilMs }] of core.orphanedVolumes) {
     if (core.nowMs < untilMs) roles.add(role);
-    else core.litter.delete(id);
+    else core.orphanedVolumes.delete(id);
   }
   return roles;
 }
 
 export function isDelayed(core: Core, specId: PathId): boolean {
-  return (core.book.delays.get(specId)?.until ?? 0) > core.nowMs;
+  return (core.state.delays.get(specId)?.until ?? 0) > core.nowMs;
 }
 
-function joinRoles(core: Core, open: ReadonlySet<string>): void {
+function addRoles(core: Core, needed: ReadonlySet<string>): void {
   const { roles } = core.demand;
   const before = roles.size;
-  for (const role of open) roles.add(role);
-  if (roles.size > before) act(core, { kind: "roles", roles: [...roles] });
+  for (const role of needed) roles.add(role);
+  if (roles.size > before) sendCall(core, { kind: "roles", roles: [...roles] });
 }

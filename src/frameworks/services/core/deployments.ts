@@ -1,34 +1,34 @@
 // Tracks running deployments: the current step of each, and the target of each run spec at that step.
 import type { PathId } from "../definitions/types.ts";
 import type { Deployment, DeploymentAction, RunSpec } from "../model.ts";
-import { type Core, keep, tell } from "./core.ts";
+import { type Core, emitEvent, persist } from "./core.ts";
 import { healthChecksOf, rollbackMsOf, versionOf } from "./spec.ts";
 
 /** The state that a run spec should converge to now. */
-export interface Aim {
+export interface Target {
   /** Undefined if the run spec should not exist. */
   readonly spec: RunSpec | undefined;
   /** True during a rolling update. Otherwise only the instance count matters. */
   readonly isReplacing: boolean;
 }
 
-export function aimOf(core: Core, specId: PathId): Aim {
+export function targetOf(core: Core, specId: PathId): Target {
   const id = core.deploymentOf.get(specId) ?? "";
-  const [deployment, run] = [core.book.deployments.get(id), core.runs.get(id)];
-  if (deployment === undefined || run === undefined) {
-    return { spec: core.book.specs.get(specId), isReplacing: false };
+  const [deployment, progress] = [core.state.deployments.get(id), core.progress.get(id)];
+  if (deployment === undefined || progress === undefined) {
+    return { spec: core.state.specs.get(specId), isReplacing: false };
   }
-  const step = run.stepOf.get(specId) ?? 0;
+  const step = progress.stepOf.get(specId) ?? 0;
   if (deployment.step < step) return { spec: deployment.before.get(specId), isReplacing: false };
-  return { spec: deployment.after.get(specId), isReplacing: run.restarted.has(specId) };
+  return { spec: deployment.after.get(specId), isReplacing: progress.restarted.has(specId) };
 }
 
-export function beginDeployment(core: Core, deployment: Deployment): void {
-  keep(core, { kind: "deployment", id: deployment.id, value: deployment });
+export function startDeployment(core: Core, deployment: Deployment): void {
+  persist(core, { kind: "deployment", id: deployment.id, value: deployment });
   resumeDeployment(core, deployment);
-  tellStep(core, deployment, "deployment_info");
-  tellHealthChecks(core, deployment);
-  skipStarts(core, deployment.id);
+  emitStepEvent(core, deployment, "deployment_info");
+  emitHealthCheckEvents(core, deployment);
+  completeStartActions(core, deployment.id);
 }
 
 /** Tracks a deployment that is already persisted. */
@@ -41,29 +41,29 @@ export function resumeDeployment(core: Core, deployment: Deployment): void {
       if (action === "RestartApplication" || action === "RestartPod") restarted.add(specId);
     }
   });
-  core.book.deployments.set(deployment.id, deployment);
-  core.runs.set(deployment.id, { stepOf, restarted, open: idsOf(deployment.steps[deployment.step]) });
+  core.state.deployments.set(deployment.id, deployment);
+  core.progress.set(deployment.id, { stepOf, restarted, pending: idsOf(deployment.steps[deployment.step]) });
   for (const specId of deployment.after.keys()) {
     core.deploymentOf.set(specId, deployment.id);
-    core.untended.add(specId);
+    core.dirty.add(specId);
   }
-  core.wakes.add(rollbackAt(deployment) ?? Number.POSITIVE_INFINITY, deployment.id);
+  core.timers.add(rollbackAt(deployment) ?? Number.POSITIVE_INFINITY, deployment.id);
 }
 
 /** Records that a run spec has completed the current step, and advances the deployment after the last one. */
-export function reached(core: Core, specId: PathId): void {
+export function completeAction(core: Core, specId: PathId): void {
   const id = core.deploymentOf.get(specId);
-  const run = core.runs.get(id ?? "");
-  if (id === undefined || run?.open.delete(specId) !== true) return;
-  if (run.open.size === 0) nextStep(core, id);
+  const progress = core.progress.get(id ?? "");
+  if (id === undefined || progress?.pending.delete(specId) !== true) return;
+  if (progress.pending.size === 0) nextStep(core, id);
 }
 
 /** Whether the current step of a deployment waits for the run spec. */
 export function isAwaited(core: Core, specId: PathId): boolean {
-  return core.runs.get(core.deploymentOf.get(specId) ?? "")?.open.has(specId) === true;
+  return core.progress.get(core.deploymentOf.get(specId) ?? "")?.pending.has(specId) === true;
 }
 
-interface Rest {
+interface RemainingWork {
   /** The version that its instances have, or are being moved to. */
   readonly from: RunSpec | undefined;
   /** Absent if its step has not started. */
@@ -71,28 +71,28 @@ interface Rest {
 }
 
 /** Returns the work that a deployment has not completed, by run spec. */
-export function unfinishedOf(core: Core, id: string): ReadonlyMap<PathId, Rest> {
-  const [deployment, run] = [core.book.deployments.get(id), core.runs.get(id)];
-  const rests = new Map<PathId, Rest>();
-  if (deployment === undefined || run === undefined) return rests;
+export function remainingWorkOf(core: Core, id: string): ReadonlyMap<PathId, RemainingWork> {
+  const [deployment, progress] = [core.state.deployments.get(id), core.progress.get(id)];
+  const remaining = new Map<PathId, RemainingWork>();
+  if (deployment === undefined || progress === undefined) return remaining;
   for (const [specId, spec] of deployment.after) {
-    const step = run.stepOf.get(specId) ?? -1;
-    if (deployment.step < step) rests.set(specId, { from: deployment.before.get(specId) });
-    else if (deployment.step === step && run.open.has(specId)) {
-      rests.set(specId, {
+    const step = progress.stepOf.get(specId) ?? -1;
+    if (deployment.step < step) remaining.set(specId, { from: deployment.before.get(specId) });
+    else if (deployment.step === step && progress.pending.has(specId)) {
+      remaining.set(specId, {
         from: spec ?? deployment.before.get(specId),
-        action: run.restarted.has(specId) ? "Restart" : "Scale",
+        action: progress.restarted.has(specId) ? "Restart" : "Scale",
       });
     }
   }
-  return rests;
+  return remaining;
 }
 
 /** Stops a deployment without rolling it back. */
-export function dropDeployment(core: Core, deployment: Deployment, reason: string): void {
-  forget(core, deployment);
-  const plan = planOf(deployment);
-  tell(core, "deployment_failed", { id: deployment.id, plan, reason });
+export function abortDeployment(core: Core, deployment: Deployment, reason: string): void {
+  removeDeployment(core, deployment);
+  const plan = renderPlan(deployment);
+  emitEvent(core, "deployment_failed", { id: deployment.id, plan, reason });
 }
 
 /**
@@ -111,41 +111,41 @@ export function rollbackAt({ after, before, startedAt }: Deployment): number | u
 }
 
 function nextStep(core: Core, id: string): void {
-  const deployment = core.book.deployments.get(id);
-  const run = core.runs.get(id);
-  if (deployment === undefined || run === undefined) return;
-  tellStep(core, deployment, "deployment_step_success");
+  const deployment = core.state.deployments.get(id);
+  const progress = core.progress.get(id);
+  if (deployment === undefined || progress === undefined) return;
+  emitStepEvent(core, deployment, "deployment_step_success");
   const step = deployment.step + 1;
   if (step >= deployment.steps.length) {
-    forget(core, deployment);
-    tell(core, "deployment_success", { id, plan: planOf(deployment) });
+    removeDeployment(core, deployment);
+    emitEvent(core, "deployment_success", { id, plan: renderPlan(deployment) });
     return;
   }
   const next = { ...deployment, step };
-  core.book.deployments.set(id, next);
-  keep(core, { kind: "deployment", id, value: next });
-  run.open = idsOf(next.steps[step]);
-  for (const specId of run.open) core.untended.add(specId);
-  tellStep(core, next, "deployment_info");
-  tellHealthChecks(core, next);
-  skipStarts(core, id);
+  core.state.deployments.set(id, next);
+  persist(core, { kind: "deployment", id, value: next });
+  progress.pending = idsOf(next.steps[step]);
+  for (const specId of progress.pending) core.dirty.add(specId);
+  emitStepEvent(core, next, "deployment_info");
+  emitHealthCheckEvents(core, next);
+  completeStartActions(core, id);
 }
 
 /** Start actions launch no instances, so they complete immediately. */
-function skipStarts(core: Core, id: string): void {
-  const { steps = [], step = 0 } = core.book.deployments.get(id) ?? {};
-  for (const { action, specId } of steps[step] ?? []) if (isStart(action)) reached(core, specId);
+function completeStartActions(core: Core, id: string): void {
+  const { steps = [], step = 0 } = core.state.deployments.get(id) ?? {};
+  for (const { action, specId } of steps[step] ?? []) if (isStart(action)) completeAction(core, specId);
 }
 
-function forget(core: Core, deployment: Deployment): void {
-  core.book.deployments.delete(deployment.id);
-  core.runs.delete(deployment.id);
+function removeDeployment(core: Core, deployment: Deployment): void {
+  core.state.deployments.delete(deployment.id);
+  core.progress.delete(deployment.id);
   for (const specId of deployment.after.keys()) {
     if (core.deploymentOf.get(specId) !== deployment.id) continue;
     core.deploymentOf.delete(specId);
-    core.untended.add(specId);
+    core.dirty.add(specId);
   }
-  keep(core, { kind: "deployment", id: deployment.id, value: undefined });
+  persist(core, { kind: "deployment", id: deployment.id, value: undefined });
 }
 
 function isStart(action: DeploymentAction["action"]): boolean {
@@ -157,11 +157,11 @@ function idsOf(step: readonly DeploymentAction[] = []): Set<PathId> {
 }
 
 /** Older clients expect the `original` and `target` groups, but read only their ids. */
-function planOf({ id, steps, version }: Deployment): object {
-  return { id, steps: steps.map(shownStep), version, original: { id: "/" }, target: { id: "/", version } };
+function renderPlan({ id, steps, version }: Deployment): object {
+  return { id, steps: steps.map(renderStep), version, original: { id: "/" }, target: { id: "/", version } };
 }
 
-function shownStep(step: readonly DeploymentAction[]): object {
+function renderStep(step: readonly DeploymentAction[]): object {
   return {
     actions: step.map(({ action, specId }) =>
       action.endsWith("Pod") ? { action, pod: specId } : { action, app: specId },
@@ -169,21 +169,25 @@ function shownStep(step: readonly DeploymentAction[]): object {
   };
 }
 
-function tellStep(core: Core, deployment: Deployment, eventType: string): void {
-  const currentStep = shownStep(deployment.steps[deployment.step] ?? []);
-  tell(core, eventType, { plan: planOf(deployment), currentStep });
+function emitStepEvent(core: Core, deployment: Deployment, eventType: string): void {
+  const currentStep = renderStep(deployment.steps[deployment.step] ?? []);
+  emitEvent(core, eventType, { plan: renderPlan(deployment), currentStep });
 }
 
 /** Emits Marathon's events for health checks that the current step adds or removes. */
-function tellHealthChecks(core: Core, deployment: Deployment): void {
+function emitHealthCheckEvents(core: Core, deployment: Deployment): void {
   for (const { action, specId } of deployment.steps[deployment.step] ?? []) {
     if (action === "StopApplication") {
       for (const _ of healthChecksOf(deployment.before.get(specId))) {
-        tell(core, "remove_health_check_event", { appId: specId });
+        emitEvent(core, "remove_health_check_event", { appId: specId });
       }
     } else if (action !== "ScaleApplication" || deployment.before.get(specId) !== undefined) {
       for (const healthCheck of healthChecksOf(deployment.after.get(specId))) {
-        tell(core, "add_health_check_event", { appId: specId, healthCheck, version: deployment.version });
+        emitEvent(core, "add_health_check_event", {
+          appId: specId,
+          healthCheck,
+          version: deployment.version,
+        });
       }
     }
   }

@@ -1,20 +1,20 @@
 // Plans a deployment without running it.
-import type { Deployment, Wanted } from "../model.ts";
-import { differing } from "./change.ts";
+import type { Deployment, DesiredState } from "../model.ts";
+import { diffSpecs } from "./change.ts";
 import { planSteps } from "./plan.ts";
-import { versioned } from "./versions.ts";
+import { withVersion } from "./versions.ts";
 
 /**
  * Returns the steps that lead from `old` to `next`.
  * @param version must be newer than all existing versions
  */
-export function stepsBetween(old: Wanted, next: Wanted, version: string): Deployment["steps"] {
-  const changed = differing(old.specs, next.specs, new Set());
+export function stepsBetween(old: DesiredState, next: DesiredState, version: string): Deployment["steps"] {
+  const changed = diffSpecs(old.specs, next.specs, new Set());
   const before = new Map([...changed.keys()].map((id) => [id, old.specs.get(id)]));
   const after = new Map(
     [...changed].map(([id, spec]) => [
       id,
-      spec === undefined ? undefined : versioned(spec, old.specs.get(id), version, false),
+      spec === undefined ? undefined : withVersion(spec, old.specs.get(id), version, false),
     ]),
   );
   return planSteps(before, after, next, new Map());

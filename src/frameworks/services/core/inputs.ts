@@ -15,7 +15,7 @@ export type Input =
       /** Reported as `lastFailureCause`. */
       readonly cause?: string;
       /** The check reached `maxConsecutiveFailures`, so the instance must be killed. */
-      readonly isGivenUp?: boolean;
+      readonly shouldKill?: boolean;
     }
   /** The combined result of a task's readiness checks. */
   | { readonly kind: "readiness"; readonly taskId: string; readonly isReady: boolean }

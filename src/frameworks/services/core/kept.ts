@@ -4,7 +4,7 @@ import type { PathId } from "../definitions/types.ts";
 import type { Delay, Deployment, Group, Instance, RunSpec, TaskFailure } from "../model.ts";
 
 /** An undefined `value` deletes the key. */
-export type Kept =
+export type StateEntry =
   | { readonly kind: "framework"; readonly value: string | undefined }
   | { readonly kind: "group"; readonly id: PathId; readonly value: Group | undefined }
   /** One version of an app or a pod. */
@@ -23,7 +23,7 @@ export type Kept =
   | { readonly kind: "failure"; readonly id: PathId; readonly value: TaskFailure | undefined };
 
 /** Returns the store key of an entry. */
-export function keyOf(entry: Kept): string {
+export function keyOf(entry: StateEntry): string {
   if (entry.kind === "framework") return entry.kind;
   return entry.kind === "spec" ? `spec/${entry.id}@${entry.version}` : `${entry.kind}/${entry.id}`;
 }

@@ -1,9 +1,9 @@
 // The order in which instances are killed when a run spec is scaled down or updated.
 import type { Instance, RunSpec } from "../model.ts";
 import { fieldsWith } from "../placement/constraints.ts";
-import { valueAt } from "../placement/whereabouts.ts";
+import { fieldValueOf } from "../placement/whereabouts.ts";
 import type { Core } from "./core.ts";
-import { bornAt, isAtRest, isReady } from "./instances.ts";
+import { isIdle, isReady, launchedAt } from "./instances.ts";
 import { isOldestFirst } from "./spec.ts";
 
 /**
@@ -17,16 +17,16 @@ export function inKillOrder(
   staying: readonly Instance[] = [],
 ): readonly Instance[] {
   const sign = isOldestFirst(spec) ? 1 : -1;
-  const use = (each: Instance): number => (isAtRest(each) ? 0 : isReady(core, each) ? 2 : 1);
-  const keys = instances.map((each) => ({ each, use: use(each), age: sign * bornAt(each), peers: 0 }));
-  keys.sort((a, b) => a.use - b.use || a.age - b.age);
+  const rank = (each: Instance): number => (isIdle(each) ? 0 : isReady(core, each) ? 2 : 1);
+  const keys = instances.map((each) => ({ each, rank: rank(each), age: sign * launchedAt(each), peers: 0 }));
+  keys.sort((a, b) => a.rank - b.rank || a.age - b.age);
   const fields = fieldsWith(spec, ["GROUP_BY"]);
   if (fields.length > 0) {
     const sizes = new Map<string, number>();
     for (const each of staying) joinGroups(sizes, fields, each);
     // Counting from the last survivor makes `peers` the size of an instance's groups after it is killed.
     for (const key of keys.toReversed()) key.peers = joinGroups(sizes, fields, key.each);
-    keys.sort((a, b) => a.use - b.use || b.peers - a.peers);
+    keys.sort((a, b) => a.rank - b.rank || b.peers - a.peers);
   }
   return keys.map(({ each }) => each);
 }
@@ -35,7 +35,7 @@ export function inKillOrder(
 function joinGroups(sizes: Map<string, number>, fields: readonly string[], { place }: Instance): number {
   let peers = 0;
   for (const field of fields) {
-    const group = `${field} ${place && valueAt(place, field)}`;
+    const group = `${field} ${place && fieldValueOf(place, field)}`;
     const size = sizes.get(group) ?? 0;
     sizes.set(group, size + 1);
     peers += size;

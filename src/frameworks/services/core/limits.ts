@@ -29,10 +29,10 @@ export const REFUSE_IDLE_SECONDS = 3_600;
 export const REVIVE_INTERVAL_MS_MIN = 500;
 
 /** Revive again if instances are queued and no offer arrived for this long. Must exceed REFUSE_WAITING_SECONDS. */
-export const OFFER_SILENCE_MS_MAX = 150_000;
+export const OFFER_TIMEOUT_MS = 150_000;
 
 /** Interval at which a launched task is reconciled until its first status update arrives. */
-export const LAUNCH_SILENCE_MS_MAX = 30_000;
+export const LAUNCH_CONFIRM_TIMEOUT_MS = 30_000;
 
 /** A kill is retried after the task's grace period plus this time. */
 export const KILL_RETRY_MS = 10_000;
@@ -41,7 +41,7 @@ export const KILL_RETRY_MS = 10_000;
 export const KILL_GRACE_SECONDS_DEFAULT = 3;
 
 /** How long an instance of a new version without checks must run before old instances are killed. */
-export const PROOF_MS = 2_000;
+export const MIN_HEALTHY_MS = 2_000;
 
 /** Interval of periodic reconciliation. */
 export const RECONCILE_INTERVAL_MS = 600_000;
@@ -50,13 +50,13 @@ export const RECONCILE_INTERVAL_MS = 600_000;
 export const RECONCILE_TASKS_MAX = 1_000;
 
 /** Maximum number of entries per write. Equals the store's limit of keys per transaction. */
-export const ENTRIES_AT_ONCE_MAX = 1_000;
+export const ENTRIES_PER_WRITE_MAX = 1_000;
 
 /**
  * How long to request offers in order to destroy a removed instance's volumes. Afterwards they are destroyed whenever
  * they happen to be offered.
  */
-export const LITTER_MS_MAX = 300_000;
+export const ORPHANED_VOLUMES_MS_MAX = 300_000;
 
 /** Maximum timer delay. Node's timers fire immediately beyond 2^31 ms, and waking early is harmless. */
 export const TIMER_MS_MAX = 86_400_000;

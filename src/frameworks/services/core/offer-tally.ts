@@ -4,7 +4,7 @@ import type { OfferStatistics, Rejections, RejectReason, UnusedOffer } from "../
 import { UNUSED_OFFERS_MAX } from "./limits.ts";
 
 /** In Marathon's order. An offer that is rejected for one reason is not checked for the later ones. */
-export const REASONS: readonly RejectReason[] = [
+export const REJECT_REASONS: readonly RejectReason[] = [
   "UnfulfilledRole",
   "UnfulfilledConstraint",
   "NoCorrespondingReservationFound",
@@ -20,94 +20,95 @@ export const REASONS: readonly RejectReason[] = [
 /** Offer statistics of all run specs. */
 export class OfferTallies {
   private readonly tallies = new Map<PathId, OfferTally>();
-  private shown: ReadonlyMap<PathId, OfferStatistics> | undefined;
+  private cached: ReadonlyMap<PathId, OfferStatistics> | undefined;
 
   /** Returns the run spec's tally for updating, and invalidates the cached statistics. */
   of(id: PathId): OfferTally {
-    this.shown = undefined;
-    const known = this.tallies.get(id);
-    if (known !== undefined) return known;
+    this.cached = undefined;
+    const existing = this.tallies.get(id);
+    if (existing !== undefined) return existing;
     const tally = new OfferTally();
     this.tallies.set(id, tally);
     return tally;
   }
 
   delete(id: PathId): void {
-    if (this.tallies.delete(id)) this.shown = undefined;
+    if (this.tallies.delete(id)) this.cached = undefined;
   }
 
   /** Call on REVIVE: resets the `lastOffers` statistics of these run specs. */
   newRound(ids: Iterable<PathId>): void {
     for (const id of ids) this.tallies.get(id)?.newRound();
-    this.shown = undefined;
+    this.cached = undefined;
   }
 
   statistics(): ReadonlyMap<PathId, OfferStatistics> {
-    this.shown ??= new Map([...this.tallies].map(([id, tally]) => [id, tally.statistics()]));
-    return this.shown;
+    this.cached ??= new Map([...this.tallies].map(([id, tally]) => [id, tally.statistics()]));
+    return this.cached;
   }
 }
 
 /** Number of offers by outcome: a reject reason, or `used`. */
-type Ends = Map<RejectReason | "used", number>;
+type Outcomes = Map<RejectReason | "used", number>;
 
 class OfferTally {
   private processed = 0;
   private unused = 0;
   private lastUsedAt: number | undefined;
   private lastUnusedAt: number | undefined;
-  private round: Ends = new Map();
-  private sinceLaunch: Ends = new Map();
+  private round: Outcomes = new Map();
+  private sinceLaunch: Outcomes = new Map();
   /** By agent, oldest first. */
   private readonly unusedOffers = new Map<string, UnusedOffer>();
-  private shown: OfferStatistics | undefined;
+  private cached: OfferStatistics | undefined;
 
-  used(nowMs: number): void {
+  recordUsed(nowMs: number): void {
     this.processed++;
     this.lastUsedAt = nowMs;
     this.sinceLaunch = new Map([["used", 1]]);
     this.round = new Map();
     this.unusedOffers.clear();
-    this.shown = undefined;
+    this.cached = undefined;
   }
 
-  refused(refusal: UnusedOffer): void {
-    const { offer, reason, at } = refusal;
+  recordRejected(rejection: UnusedOffer): void {
+    const { offer, reason, at } = rejection;
     this.processed++;
     this.unused++;
     this.lastUnusedAt = at;
     this.unusedOffers.delete(offer.agent_id.value);
-    this.unusedOffers.set(offer.agent_id.value, refusal);
+    this.unusedOffers.set(offer.agent_id.value, rejection);
     const [oldest] = this.unusedOffers.keys();
     if (oldest !== undefined && this.unusedOffers.size > UNUSED_OFFERS_MAX) this.unusedOffers.delete(oldest);
-    for (const ends of [this.round, this.sinceLaunch]) ends.set(reason, (ends.get(reason) ?? 0) + 1);
-    this.shown = undefined;
+    for (const outcomes of [this.round, this.sinceLaunch])
+      outcomes.set(reason, (outcomes.get(reason) ?? 0) + 1);
+    this.cached = undefined;
   }
 
   newRound(): void {
     this.round = new Map();
-    this.shown = undefined;
+    this.cached = undefined;
   }
 
   statistics(): OfferStatistics {
-    this.shown ??= {
+    this.cached ??= {
       processed: this.processed,
       unused: this.unused,
       ...(this.lastUsedAt === undefined ? {} : { lastUsedAt: this.lastUsedAt }),
       ...(this.lastUnusedAt === undefined ? {} : { lastUnusedAt: this.lastUnusedAt }),
-      lastOffers: funnel(this.round),
-      sinceLaunch: funnel(this.sinceLaunch),
+      lastOffers: toRejectionSummary(this.round),
+      sinceLaunch: toRejectionSummary(this.sinceLaunch),
       unusedOffers: [...this.unusedOffers.values()],
     };
-    return this.shown;
+    return this.cached;
   }
 }
 
-function funnel(ends: Ends): ReadonlyMap<RejectReason, Rejections> {
-  let processed = [...ends.values()].reduce((sum, each) => sum + each, 0);
+function toRejectionSummary(outcomes: Outcomes): ReadonlyMap<RejectReason, Rejections> {
+  let processed = [...outcomes.values()].reduce((sum, each) => sum + each, 0);
   const rows = new Map<RejectReason, Rejections>();
-  for (const reason of REASONS) {
-    const declined = ends.get(reason) ?? 0;
+  for (const reason of REJECT_REASONS) {
+    const declined = outcomes.get(reason) ?? 0;
     rows.set(reason, { processed, declined });
     processed -= declined;
   }

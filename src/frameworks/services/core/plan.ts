@@ -1,14 +1,14 @@
 // Plans the steps of a deployment as Marathon does: stop deleted run specs, create new ones with no instances, then
 // scale and restart in dependency order.
 import type { PathId } from "../definitions/types.ts";
-import type { DeploymentAction, DeploymentActionName, Group, RunSpec, Wanted } from "../model.ts";
-import { configOf, countOf, dependenciesOf } from "./spec.ts";
+import type { DeploymentAction, DeploymentActionName, DesiredState, Group, RunSpec } from "../model.ts";
+import { configVersionOf, dependenciesOf, instanceCountOf } from "./spec.ts";
 
 type Specs = ReadonlyMap<PathId, RunSpec | undefined>;
 type Verb = "Start" | "Stop" | "Scale" | "Restart";
 
 /** Actions that a superseded deployment had started but not completed. */
-export type Unfinished = Map<PathId, "Scale" | "Restart">;
+export type UnfinishedActions = Map<PathId, "Scale" | "Restart">;
 
 /**
  * `before` and `after` have the same keys: the changed run specs.
@@ -17,8 +17,8 @@ export type Unfinished = Map<PathId, "Scale" | "Restart">;
 export function planSteps(
   before: Specs,
   after: Specs,
-  wanted: Wanted,
-  unfinished: Unfinished,
+  desired: DesiredState,
+  unfinished: UnfinishedActions,
 ): readonly (readonly DeploymentAction[])[] {
   const stops = [...before].flatMap(([id, old]) =>
     old !== undefined && after.get(id) === undefined ? [actionOf("Stop", old, id)] : [],
@@ -26,25 +26,26 @@ export function planSteps(
   const starts = [...after].flatMap(([id, spec]) =>
     spec !== undefined && before.get(id) === undefined ? [actionOf("Start", spec, id)] : [],
   );
-  const levels = byDependency([...after.keys()], wanted).map((ids) =>
+  const levels = dependencyLevels([...after.keys()], desired).map((ids) =>
     ids.flatMap((id) => {
       const spec = after.get(id);
-      return spec === undefined ? [] : changeOf(id, before.get(id), spec, unfinished.get(id));
+      return spec === undefined ? [] : actionsFor(id, before.get(id), spec, unfinished.get(id));
     }),
   );
   return [stops, starts, ...levels].filter((step) => step.length > 0);
 }
 
-function changeOf(
+function actionsFor(
   id: PathId,
   old: RunSpec | undefined,
   spec: RunSpec,
   unfinished: "Scale" | "Restart" | undefined,
 ): readonly DeploymentAction[] {
   if (old === undefined) return [actionOf("Scale", spec, id)];
-  if (unfinished === "Restart" || configOf(old) !== configOf(spec)) return [actionOf("Restart", spec, id)];
-  const isThere = unfinished === undefined && countOf(old) === countOf(spec);
-  return isThere ? [] : [actionOf("Scale", spec, id)];
+  if (unfinished === "Restart" || configVersionOf(old) !== configVersionOf(spec))
+    return [actionOf("Restart", spec, id)];
+  const isUnchanged = unfinished === undefined && instanceCountOf(old) === instanceCountOf(spec);
+  return isUnchanged ? [] : [actionOf("Scale", spec, id)];
 }
 
 function actionOf(verb: Verb, spec: RunSpec, specId: PathId): DeploymentAction {
@@ -56,17 +57,17 @@ function actionOf(verb: Verb, spec: RunSpec, specId: PathId): DeploymentAction {
  * Groups ids into levels by their longest dependency chain, as Marathon does. Unchanged dependencies count too. A cycle
  * is cut where it is found.
  */
-function byDependency(ids: readonly PathId[], wanted: Wanted): readonly (readonly PathId[])[] {
+function dependencyLevels(ids: readonly PathId[], desired: DesiredState): readonly (readonly PathId[])[] {
   const levelOf = new Map<PathId, number>();
-  const needs = new Needs(wanted);
+  const graph = new DependencyGraph(desired);
 
   /** Length of the id's longest dependency chain. */
   function level(id: PathId): number {
-    const known = levelOf.get(id);
-    if (known !== undefined) return known;
+    const cached = levelOf.get(id);
+    if (cached !== undefined) return cached;
     levelOf.set(id, 0);
     let highest = 0;
-    for (const other of needs.of(id)) highest = Math.max(highest, level(other) + 1);
+    for (const other of graph.of(id)) highest = Math.max(highest, level(other) + 1);
     levelOf.set(id, highest);
     return highest;
   }
@@ -81,28 +82,28 @@ function byDependency(ids: readonly PathId[], wanted: Wanted): readonly (readonl
 }
 
 /** Resolves the dependencies of a run spec, including those of its ancestor groups. */
-class Needs {
-  private readonly wanted: Wanted;
+class DependencyGraph {
+  private readonly desired: DesiredState;
   private readonly expanded = new Map<PathId, readonly PathId[]>();
 
-  constructor(wanted: Wanted) {
-    this.wanted = wanted;
+  constructor(desired: DesiredState) {
+    this.desired = desired;
   }
 
   of(id: PathId): readonly PathId[] {
-    const spec = this.wanted.specs.get(id);
+    const spec = this.desired.specs.get(id);
     if (spec === undefined) return [];
-    const groups = ancestorsOf(id).flatMap((each) => this.wanted.groups.get(each) ?? []);
-    const named = [...dependenciesOf(spec), ...groups.flatMap(({ dependencies }: Group) => dependencies)];
-    return named.flatMap((each) => this.inside(each)).filter((each) => each !== id);
+    const groups = ancestorsOf(id).flatMap((each) => this.desired.groups.get(each) ?? []);
+    const declared = [...dependenciesOf(spec), ...groups.flatMap(({ dependencies }: Group) => dependencies)];
+    return declared.flatMap((each) => this.expand(each)).filter((each) => each !== id);
   }
 
   /** Expands an id to the run spec itself, or to all run specs in the group. */
-  private inside(id: PathId): readonly PathId[] {
-    if (this.wanted.specs.has(id)) return [id];
-    const known = this.expanded.get(id);
-    if (known !== undefined) return known;
-    const found = [...this.wanted.specs.keys()].filter((each) => isInside(each, id));
+  private expand(id: PathId): readonly PathId[] {
+    if (this.desired.specs.has(id)) return [id];
+    const cached = this.expanded.get(id);
+    if (cached !== undefined) return cached;
+    const found = [...this.desired.specs.keys()].filter((each) => isInside(each, id));
     this.expanded.set(id, found);
     return found;
   }

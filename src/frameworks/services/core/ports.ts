@@ -4,9 +4,9 @@ import type { RuntimePorts } from "../../runtime/core.ts";
 import type { PlaceInstance, Services } from "../parts.ts";
 import type { FindSecret } from "../placement/secrets.ts";
 import type { Input } from "./inputs.ts";
-import type { Kept } from "./kept.ts";
+import type { StateEntry } from "./kept.ts";
 
-export interface CorePorts extends RuntimePorts<Kept> {
+export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly place: PlaceInstance;
   readonly secret: FindSecret;
   readonly principal?: string;
@@ -15,10 +15,10 @@ export interface CorePorts extends RuntimePorts<Kept> {
 /** The services on the leader. */
 export interface RunningServices extends Services {
   /** Resolves when the resulting state changes are persisted. */
-  take(input: Input): Promise<void>;
+  handle(input: Input): Promise<void>;
   /** Cancels the timer, stops running actions and rejects pending requests. */
   stop(cause?: Error): void;
 }
 
 /** @param entries the entire store, in any order */
-export type StartServices = (ports: CorePorts, entries: Iterable<Kept>) => RunningServices;
+export type StartServices = (ports: CorePorts, entries: Iterable<StateEntry>) => RunningServices;

@@ -5,17 +5,21 @@ import { minOf } from "../../../kernel/lists.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import type { Core } from "./core.ts";
 import { isReady } from "./instances.ts";
-import { PROOF_MS } from "./limits.ts";
+import { MIN_HEALTHY_MS } from "./limits.ts";
 import { hasHealthChecks, hasReadinessChecks } from "./spec.ts";
 
 /**
  * Returns the ready instances. If the version has no checks, returns none until one of them has run for MIN_HEALTHY_MS.
  */
-export function provenOf(core: Core, spec: RunSpec, current: readonly Instance[]): readonly Instance[] {
+export function stableInstances(
+  core: Core,
+  spec: RunSpec,
+  current: readonly Instance[],
+): readonly Instance[] {
   const ready = current.filter((each) => isReady(core, each));
   if (ready.length === 0 || hasHealthChecks(spec) || hasReadinessChecks(spec)) return ready;
-  const provenAt = minOf(ready.map(({ since }) => since)) + PROOF_MS;
-  if (core.nowMs >= provenAt) return ready;
-  core.wakes.add(provenAt, spec.definition.id);
+  const stableAt = minOf(ready.map(({ since }) => since)) + MIN_HEALTHY_MS;
+  if (core.nowMs >= stableAt) return ready;
+  core.timers.add(stableAt, spec.definition.id);
   return [];
 }

@@ -6,20 +6,20 @@ import { SERVICE_PORT_MAX, SERVICE_PORT_MIN } from "./limits.ts";
 
 export class ServicePorts {
   /** Reference counts, because two apps can request the same port explicitly. */
-  private readonly users = new Map<number, number>();
+  private readonly refCounts = new Map<number, number>();
   /** Lower bound of the free ports. */
   private lowest = SERVICE_PORT_MIN;
 
   use(spec: RunSpec): void {
-    for (const port of servicePortsOf(spec)) this.users.set(port, (this.users.get(port) ?? 0) + 1);
+    for (const port of servicePortsOf(spec)) this.refCounts.set(port, (this.refCounts.get(port) ?? 0) + 1);
   }
 
   free(spec: RunSpec): void {
     for (const port of servicePortsOf(spec)) {
-      const users = (this.users.get(port) ?? 0) - 1;
-      if (users > 0) this.users.set(port, users);
+      const count = (this.refCounts.get(port) ?? 0) - 1;
+      if (count > 0) this.refCounts.set(port, count);
       else {
-        this.users.delete(port);
+        this.refCounts.delete(port);
         if (port >= SERVICE_PORT_MIN) this.lowest = Math.min(this.lowest, port);
       }
     }
@@ -29,36 +29,36 @@ export class ServicePorts {
    * Returns the run spec with every service port of 0 replaced.
    * @param old the previous version, whose ports are reused
    */
-  fill(spec: RunSpec, old: RunSpec | undefined): RunSpec {
+  assign(spec: RunSpec, old: RunSpec | undefined): RunSpec {
     if (spec.kind === "pod") return spec;
     const before = old === undefined ? [] : servicePortsOf(old);
-    const named = new Set(servicePortsOf(spec));
-    const given = (index: number): number => {
-      const known = before[index] ?? 0;
-      const port = known >= SERVICE_PORT_MIN && !named.has(known) ? known : this.next(named);
-      named.add(port);
+    const taken = new Set(servicePortsOf(spec));
+    const portAt = (index: number): number => {
+      const previous = before[index] ?? 0;
+      const port = previous >= SERVICE_PORT_MIN && !taken.has(previous) ? previous : this.nextFree(taken);
+      taken.add(port);
       return port;
     };
-    return { ...spec, definition: withPorts(spec.definition, given) };
+    return { ...spec, definition: withPorts(spec.definition, portAt) };
   }
 
   /** Returns 0 if the range is exhausted. */
-  private next(taken: ReadonlySet<number>): number {
-    while (this.users.has(this.lowest)) this.lowest++;
+  private nextFree(taken: ReadonlySet<number>): number {
+    while (this.refCounts.has(this.lowest)) this.lowest++;
     let port = this.lowest;
-    while (port <= SERVICE_PORT_MAX && (this.users.has(port) || taken.has(port))) port++;
+    while (port <= SERVICE_PORT_MAX && (this.refCounts.has(port) || taken.has(port))) port++;
     return port <= SERVICE_PORT_MAX ? port : 0;
   }
 }
 
-function withPorts(definition: AppDefinition, given: (index: number) => number): AppDefinition {
+function withPorts(definition: AppDefinition, portAt: (index: number) => number): AppDefinition {
   const { portDefinitions, container } = definition;
   const ports = portDefinitions?.map((each, index) =>
-    (each.port ?? 0) === 0 ? { ...each, port: given(index) } : each,
+    (each.port ?? 0) === 0 ? { ...each, port: portAt(index) } : each,
   );
   const first = portDefinitions?.length ?? 0;
   const mappings = container?.portMappings?.map((each, index) =>
-    (each.servicePort ?? 0) === 0 ? { ...each, servicePort: given(first + index) } : each,
+    (each.servicePort ?? 0) === 0 ? { ...each, servicePort: portAt(first + index) } : each,
   );
   return {
     ...definition,

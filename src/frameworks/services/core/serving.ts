@@ -1,6 +1,6 @@
 // Decides whether an instance may receive traffic. Shared by deployments and the ingress.
 import type { Instance, RunSpec } from "../model.ts";
-import { hasReadinessChecks, isChecked } from "./spec.ts";
+import { containerHasHealthCheck, hasReadinessChecks } from "./spec.ts";
 
 /**
  * True if the instance is running and passes all health and readiness checks of `spec`, the version that it was
@@ -11,6 +11,7 @@ export function isServing(spec: RunSpec, { condition, tasks }: Instance): boolea
   const needsReadiness = hasReadinessChecks(spec);
   return Object.entries(tasks).every(
     ([container, { health, isReady }]) =>
-      (!needsReadiness || isReady === true) && (!isChecked(spec, container) || health?.isHealthy === true),
+      (!needsReadiness || isReady === true) &&
+      (!containerHasHealthCheck(spec, container) || health?.isHealthy === true),
   );
 }

@@ -4,7 +4,7 @@ import { maxOf } from "../../../kernel/lists.ts";
 import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
-import { isSameValue } from "./same-value.ts";
+import { isDeepEqual } from "./same-value.ts";
 
 /** Label that runs one instance on every agent that has the resources and satisfies the constraints. */
 export const EVERY_AGENT_LABEL = "TEPUI_EVERY_AGENT";
@@ -27,7 +27,7 @@ export interface Backoff {
 }
 
 /** An unreachable strategy, in milliseconds since the instance became unreachable. */
-export interface GivingUp {
+export interface UnreachableTimeouts {
   readonly inactiveAfterMs: number;
   readonly expungeAfterMs: number;
 }
@@ -39,16 +39,16 @@ export function versionOf({ definition }: RunSpec): string {
 /**
  * The newest version that changed more than the instance count. Instances with the same config version need no restart.
  */
-export function configOf(spec: RunSpec): string {
+export function configVersionOf(spec: RunSpec): string {
   if (spec.kind === "app") return spec.definition.versionInfo.lastConfigChangeAt;
   return spec.lastConfigChangeAt ?? spec.definition.version;
 }
 
-export function countOf(spec: RunSpec): number {
+export function instanceCountOf(spec: RunSpec): number {
   return spec.kind === "app" ? spec.definition.instances : (spec.definition.scaling?.instances ?? 1);
 }
 
-export function withCount(spec: RunSpec, instances: number): RunSpec {
+export function withInstanceCount(spec: RunSpec, instances: number): RunSpec {
   return spec.kind === "app"
     ? { ...spec, definition: { ...spec.definition, instances } }
     : { ...spec, definition: { ...spec.definition, scaling: { kind: "fixed", instances } } };
@@ -56,10 +56,10 @@ export function withCount(spec: RunSpec, instances: number): RunSpec {
 
 /** Compares everything except versions and the instance count. */
 export function isSameConfig(a: RunSpec, b: RunSpec): boolean {
-  return isSameValue(configured(a), configured(b));
+  return isDeepEqual(configFields(a), configFields(b));
 }
 
-function configured({ kind, definition }: RunSpec): object {
+function configFields({ kind, definition }: RunSpec): object {
   return {
     kind,
     ...definition,
@@ -80,10 +80,10 @@ export function healthChecksOf(spec: RunSpec | undefined): readonly AppHealthChe
 }
 
 export function isOnEveryAgent(spec: RunSpec): boolean {
-  return saysEveryAgent(labelsOf(spec));
+  return hasEveryAgentLabel(labelsOf(spec));
 }
 
-export function saysEveryAgent(labels: Readonly<Record<string, string>>): boolean {
+export function hasEveryAgentLabel(labels: Readonly<Record<string, string>>): boolean {
   return labels[EVERY_AGENT_LABEL]?.trim().toLowerCase() === "true";
 }
 
@@ -97,7 +97,7 @@ export function roleOf({ definition }: RunSpec): string {
   return definition.role;
 }
 
-export function upgradeOf(spec: RunSpec): Upgrade {
+export function upgradeStrategyOf(spec: RunSpec): Upgrade {
   const strategy =
     spec.kind === "app" ? spec.definition.upgradeStrategy : spec.definition.scheduling?.upgrade;
   return {
@@ -120,7 +120,7 @@ export function backoffOf(spec: RunSpec): Backoff {
 }
 
 /** Undefined if the strategy is disabled, so that unreachable instances are never replaced. */
-export function givingUpOf(spec: RunSpec): GivingUp | undefined {
+export function unreachableTimeoutsOf(spec: RunSpec): UnreachableTimeouts | undefined {
   const strategy: UnreachableStrategy | undefined =
     spec.kind === "app"
       ? spec.definition.unreachableStrategy
@@ -156,7 +156,7 @@ export function hasHealthChecks(spec: RunSpec): boolean {
 }
 
 /** In a pod, only some containers may have a health check. */
-export function isChecked(spec: RunSpec, container: string): boolean {
+export function containerHasHealthCheck(spec: RunSpec, container: string): boolean {
   if (spec.kind === "app") return healthChecksOf(spec).length > 0;
   return spec.definition.containers.some(
     ({ name, healthCheck }) => name === container && healthCheck !== undefined,

@@ -3,17 +3,24 @@
 
 import type { NetworkInfo, TaskStatus } from "../../../contract/types.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
-import type { Condition, Instance, InstanceTask, IpOf } from "../model.ts";
+import type { Condition, Instance, InstanceTask, IpAddress } from "../model.ts";
 import { delayLaunches } from "./backoff.ts";
-import { act, type Core, tell } from "./core.ts";
+import { type Core, emitEvent, sendCall } from "./core.ts";
 import { recordFailure } from "./failures.ts";
-import { tellHealth, withHealth } from "./health.ts";
-import { endInstance, hasVolumes, isAtRest, putInstance, removeInstance, rest } from "./instances.ts";
-import { noteDrain } from "./leaving.ts";
+import { emitHealthEvents, withHealth } from "./health.ts";
+import {
+  hasVolumes,
+  isIdle,
+  killInstance,
+  putInstance,
+  removeInstance,
+  requeueOrRemove,
+} from "./instances.ts";
+import { recordDrain } from "./leaving.ts";
 import { findTask, instanceIdOf } from "./tasks.ts";
 
 /** Terminal states that trigger the launch backoff. */
-const COUNTED: ReadonlySet<string> = new Set([
+const BACKOFF_STATES: ReadonlySet<string> = new Set([
   "TASK_FAILED",
   "TASK_FINISHED",
   "TASK_ERROR",
@@ -39,7 +46,7 @@ const CONDITIONS: Readonly<Record<string, Condition>> = {
 };
 
 /** In order of precedence: an instance has the first condition that any of its tasks has. */
-const WHILE_ALIVE: readonly Condition[] = [
+const ACTIVE_CONDITIONS: readonly Condition[] = [
   "Killing",
   "Unreachable",
   "Provisioned",
@@ -47,7 +54,7 @@ const WHILE_ALIVE: readonly Condition[] = [
   "Starting",
   "Running",
 ];
-const AT_THE_END: readonly Condition[] = [
+const TERMINAL_CONDITIONS: readonly Condition[] = [
   "Error",
   "Failed",
   "Dropped",
@@ -56,52 +63,58 @@ const AT_THE_END: readonly Condition[] = [
   "Killed",
   "Finished",
 ];
-const EARLY: ReadonlySet<string | undefined> = new Set([undefined, "TASK_STAGING", "TASK_STARTING"]);
+const PRE_RUNNING_STATES: ReadonlySet<string | undefined> = new Set([
+  undefined,
+  "TASK_STAGING",
+  "TASK_STARTING",
+]);
 
-export function takeStatus(core: Core, status: TaskStatus): void {
+export function handleStatusUpdate(core: Core, status: TaskStatus): void {
   const taskId = status.task_id.value;
   const found = findTask(core, taskId);
-  if (found === undefined || isAtRest(found.instance)) endStray(core, status);
+  if (found === undefined || isIdle(found.instance)) killUnknownTask(core, status);
   else if (!isTerminal(found.task.state ?? "") && !isOutdated(found.task, status)) {
-    const isAnnounced = status.state === "TASK_RUNNING" && status.reason === "REASON_AGENT_DRAINING";
-    const instance = isAnnounced ? noteDrain(core, found.instance) : found.instance;
-    update(core, instance, found.container, found.task, status);
+    const announcesDrain = status.state === "TASK_RUNNING" && status.reason === "REASON_AGENT_DRAINING";
+    const instance = announcesDrain ? recordDrain(core, found.instance) : found.instance;
+    applyUpdate(core, instance, found.container, found.task, status);
   }
 }
 
 /** Kills a task whose instance was expunged or requeued. Tasks whose ids are not instance task ids are ignored. */
-function endStray(core: Core, { task_id, state, agent_id }: TaskStatus): void {
+function killUnknownTask(core: Core, { task_id, state, agent_id }: TaskStatus): void {
   const isGone =
     isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN" || state === "TASK_KILLING";
   if (isGone || instanceIdOf(task_id.value) === undefined) return;
   const agent = agent_id === undefined ? {} : { agentId: agent_id.value };
-  act(core, { kind: "kill", taskId: task_id.value, ...agent });
+  sendCall(core, { kind: "kill", taskId: task_id.value, ...agent });
 }
 
 /** A reconciliation response can be older than the latest update. */
 function isOutdated({ state }: InstanceTask, status: TaskStatus): boolean {
-  return EARLY.has(status.state) && !EARLY.has(state) && state !== "TASK_UNREACHABLE";
+  return (
+    PRE_RUNNING_STATES.has(status.state) && !PRE_RUNNING_STATES.has(state) && state !== "TASK_UNREACHABLE"
+  );
 }
 
-function update(
+function applyUpdate(
   core: Core,
   instance: Instance,
   container: string,
   task: InstanceTask,
   status: TaskStatus,
 ): void {
-  const known = withHealth(core, instance, task, status);
-  if (known === task && status.state === task.state) return;
-  const next = updated(core, known, status);
-  tellStatus(core, instance, next, status);
-  if (next.health?.isHealthy !== task.health?.isHealthy) tellHealth(core, instance, next.health);
+  const checked = withHealth(core, instance, task, status);
+  if (checked === task && status.state === task.state) return;
+  const next = withStatus(core, checked, status);
+  emitStatusUpdate(core, instance, next, status);
+  if (next.health?.isHealthy !== task.health?.isHealthy) emitHealthEvents(core, instance, next.health);
   // A kill sent while the task was unreachable was not delivered.
-  if (task.state === "TASK_UNREACHABLE") core.askedAt.delete(instance.id);
+  if (task.state === "TASK_UNREACHABLE") core.lastCallAt.delete(instance.id);
   const tasks = { ...instance.tasks, [container]: next };
-  settle(core, { ...instance, tasks }, status);
+  updateCondition(core, { ...instance, tasks }, status);
 }
 
-function updated(core: Core, task: InstanceTask, status: TaskStatus): InstanceTask {
+function withStatus(core: Core, task: InstanceTask, status: TaskStatus): InstanceTask {
   const ms = status.timestamp === undefined ? core.nowMs : Math.round(status.timestamp * 1_000);
   const startedAt = task.startedAt ?? (status.state === "TASK_RUNNING" ? ms : undefined);
   const addresses = addressesOf(status);
@@ -114,24 +127,29 @@ function updated(core: Core, task: InstanceTask, status: TaskStatus): InstanceTa
   };
 }
 
-function settle(core: Core, instance: Instance, status: TaskStatus): void {
+function updateCondition(core: Core, instance: Instance, status: TaskStatus): void {
   const states = Object.values(instance.tasks).map(({ state }) => CONDITIONS[state ?? ""] ?? "Provisioned");
-  const alive = WHILE_ALIVE.find((each) => states.includes(each));
-  if (alive === undefined) {
-    ended(core, instance, AT_THE_END.find((each) => states.includes(each)) ?? "Killed", status);
+  const active = ACTIVE_CONDITIONS.find((each) => states.includes(each));
+  if (active === undefined) {
+    handleTermination(
+      core,
+      instance,
+      TERMINAL_CONDITIONS.find((each) => states.includes(each)) ?? "Killed",
+      status,
+    );
     return;
   }
-  const isEnding = instance.condition === "Killing" && alive !== "Unreachable";
-  const condition = isEnding ? "Killing" : alive;
+  const isKilling = instance.condition === "Killing" && active !== "Unreachable";
+  const condition = isKilling ? "Killing" : active;
   const since = condition === instance.condition ? instance.since : sinceOf(core, status);
   if (condition === "Unreachable" && instance.condition === "UnreachableInactive") return;
   const next = { ...instance, condition, since };
   // The task is already being killed, so no kill is due yet.
-  if (alive === "Killing" && !core.askedAt.has(instance.id)) core.askedAt.set(instance.id, core.nowMs);
+  if (active === "Killing" && !core.lastCallAt.has(instance.id)) core.lastCallAt.set(instance.id, core.nowMs);
   // The instance should be killed, but the kill was or is undeliverable.
-  const isMissed =
+  const needsKill =
     condition !== "Killing" && (instance.goal !== "Running" || instance.condition === "Killing");
-  if (isMissed) endInstance(core, next, instance.goal);
+  if (needsKill) killInstance(core, next, instance.goal);
   else if (isDrained(instance, status)) putInstance(core, { ...next, goal: "Decommissioned" });
   else putInstance(core, next);
 }
@@ -144,15 +162,15 @@ function sinceOf(core: Core, { unreachable_time }: TaskStatus): number {
 
 /** True if a draining agent is killing the task. The replacement then starts during the grace period. */
 function isDrained(instance: Instance, { state, reason }: TaskStatus): boolean {
-  const isAsked = state === "TASK_KILLING" && reason === "REASON_AGENT_DRAINING";
-  return isAsked && instance.goal === "Running" && !hasVolumes(instance);
+  const isDrainKill = state === "TASK_KILLING" && reason === "REASON_AGENT_DRAINING";
+  return isDrainKill && instance.goal === "Running" && !hasVolumes(instance);
 }
 
-function ended(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
-  const wasAsked = instance.condition === "Killing";
-  if (!wasAsked && COUNTED.has(status.state) && status.reason !== "REASON_INVALID_OFFERS")
+function handleTermination(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
+  const wasKilled = instance.condition === "Killing";
+  if (!wasKilled && BACKOFF_STATES.has(status.state) && status.reason !== "REASON_INVALID_OFFERS")
     delayLaunches(core, instance);
-  noteFailure(core, instance, condition, status);
+  recordIfFailed(core, instance, condition, status);
   const tasks = Object.fromEntries(
     Object.entries(instance.tasks).map(([name, { id, state, message, ipAddresses }]) => [
       name,
@@ -162,24 +180,24 @@ function ended(core: Core, instance: Instance, condition: Condition, status: Tas
   // The first launch may have been lost, in which case the volumes were never created.
   const isWithoutVolumes = instance.condition === "Provisioned" && instance.incarnation === 1;
   if (isWithoutVolumes && hasVolumes(instance)) removeInstance(core, instance, condition);
-  else rest(core, { ...instance, tasks }, condition);
+  else requeueOrRemove(core, { ...instance, tasks }, condition);
 }
 
-function noteFailure(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
+function recordIfFailed(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
   const { task_id, state, message = "", healthy } = status;
-  const wasAsked = instance.condition === "Killing";
+  const wasKilled = instance.condition === "Killing";
   const isUnhealthy = state === "TASK_KILLED" && healthy === false;
-  const isOrderly = condition === "Finished" || condition === "Killed";
+  const isCleanExit = condition === "Finished" || condition === "Killed";
   // An agent that kills an unhealthy task sends TASK_KILLING first, just as for a requested kill.
-  if (isOrderly && !isUnhealthy && (wasAsked || state !== "TASK_FINISHED")) return;
+  if (isCleanExit && !isUnhealthy && (wasKilled || state !== "TASK_FINISHED")) return;
   const taskId = task_id.value;
   // The agent reported the result of the health check in the previous status.
   const previous = findTask(core, taskId)?.task.message;
   recordFailure(core, instance, { taskId, state, message: isUnhealthy ? (previous ?? message) : message });
 }
 
-function tellStatus(core: Core, instance: Instance, task: InstanceTask, status: TaskStatus): void {
-  tell(core, "status_update_event", {
+function emitStatusUpdate(core: Core, instance: Instance, task: InstanceTask, status: TaskStatus): void {
+  emitEvent(core, "status_update_event", {
     slaveId: status.agent_id?.value ?? instance.place?.agentId ?? "",
     taskId: task.id,
     taskStatus: status.state,
@@ -192,7 +210,7 @@ function tellStatus(core: Core, instance: Instance, task: InstanceTask, status: 
   });
 }
 
-function addressesOf({ container_status }: TaskStatus): readonly IpOf[] {
+function addressesOf({ container_status }: TaskStatus): readonly IpAddress[] {
   return (container_status?.network_infos ?? []).flatMap(({ ip_addresses = [] }: NetworkInfo) =>
     ip_addresses.flatMap(({ ip_address, protocol }) =>
       ip_address === undefined

@@ -1,48 +1,53 @@
 // One core step: applies inputs to the state, converges, and leaves its output in `entries` and `actions`.
 import { assertNever } from "../../../kernel/assert.ts";
 import { cancelDeployment } from "./change.ts";
-import { type Core, keep, snapshotOf } from "./core.ts";
-import { forgetDemand, settleDemand, wantOffers } from "./demand.ts";
+import { type Core, persist, snapshotOf } from "./core.ts";
+import { requestOffers, resetDemand, reviveOrSuppress } from "./demand.ts";
 import { rollbackAt } from "./deployments.ts";
-import { takeHealth, takeReadiness } from "./health.ts";
+import { handleHealthResult, handleReadinessResult } from "./health.ts";
 import type { Input } from "./inputs.ts";
-import { letAgentsGo, noteStaying, recallLeaving, takeInverseOffers } from "./leaving.ts";
-import { takeOffers } from "./offers.ts";
-import { ask, reconcileAll } from "./reconcile.ts";
-import { takeStatus } from "./statuses.ts";
+import {
+  detectReturnedAgents,
+  handleInverseOffers,
+  releaseVacatedAgents,
+  restoreLeavingAgents,
+} from "./leaving.ts";
+import { handleOffers } from "./offers.ts";
+import { flushReconciliation, reconcileAll } from "./reconcile.ts";
+import { handleStatusUpdate } from "./statuses.ts";
 import { instanceIdOf } from "./tasks.ts";
-import { tendAll } from "./tend.ts";
-import { whyUnfinished } from "./why.ts";
+import { convergeAll } from "./tend.ts";
+import { diagnoseDeployment } from "./why.ts";
 
 /**
  * Handles a batch of inputs. Converges between two updates of the same instance, so that a short-lived state still
  * takes effect.
  */
-export function take(core: Core, inputs: readonly Input[]): void {
-  const heard = new Set<string | undefined>();
+export function handleInputs(core: Core, inputs: readonly Input[]): void {
+  const updatedInstances = new Set<string | undefined>();
   for (const input of inputs) {
     if (input.kind === "status") {
       const id = instanceIdOf(input.status.task_id.value);
-      if (heard.has(id)) {
-        tendAll(core);
-        heard.clear();
+      if (updatedInstances.has(id)) {
+        convergeAll(core);
+        updatedInstances.clear();
       }
-      heard.add(id);
+      updatedInstances.add(id);
     }
-    takeOne(core, input);
+    handleInput(core, input);
   }
-  settle(core);
+  finishStep(core);
 }
 
 /** Runs after every input batch and user request. */
-export function settle(core: Core): void {
-  tendAll(core);
-  ask(core);
-  letAgentsGo(core);
-  settleDemand(core);
+export function finishStep(core: Core): void {
+  convergeAll(core);
+  flushReconciliation(core);
+  releaseVacatedAgents(core);
+  reviveOrSuppress(core);
 }
 
-function takeOne(core: Core, input: Input): void {
+function handleInput(core: Core, input: Input): void {
   switch (input.kind) {
     case "subscribed":
       core.homeRegion = input.homeRegion;
@@ -52,25 +57,25 @@ function takeOne(core: Core, input: Input): void {
       core.isSubscribed = false;
       break;
     case "offers":
-      noteStaying(core, input.offers);
+      detectReturnedAgents(core, input.offers);
       // Converge first, because earlier inputs may have changed the launch queue.
-      tendAll(core);
-      takeOffers(core, input.offers);
+      convergeAll(core);
+      handleOffers(core, input.offers);
       break;
     case "rescinded":
-      for (const ids of core.leaving.values()) ids.delete(input.offerId);
+      for (const ids of core.maintenance.values()) ids.delete(input.offerId);
       break;
     case "inverse-offers":
-      takeInverseOffers(core, input.offers);
+      handleInverseOffers(core, input.offers);
       break;
     case "status":
-      takeStatus(core, input.status);
+      handleStatusUpdate(core, input.status);
       break;
     case "health":
-      takeHealth(core, input);
+      handleHealthResult(core, input);
       break;
     case "readiness":
-      takeReadiness(core, input);
+      handleReadinessResult(core, input);
       break;
     case "time":
       onTime(core);
@@ -82,32 +87,32 @@ function takeOne(core: Core, input: Input): void {
 
 function onSubscribed(core: Core, frameworkId: string): void {
   core.isSubscribed = true;
-  if (core.book.frameworkId !== frameworkId) {
-    core.book.frameworkId = frameworkId;
-    keep(core, { kind: "framework", value: frameworkId });
+  if (core.state.frameworkId !== frameworkId) {
+    core.state.frameworkId = frameworkId;
+    persist(core, { kind: "framework", value: frameworkId });
   }
-  recallLeaving(core);
+  restoreLeavingAgents(core);
   // Makes pending kills be sent again.
-  core.askedAt.clear();
-  for (const specId of core.book.instancesOf.keys()) core.untended.add(specId);
-  forgetDemand(core);
+  core.lastCallAt.clear();
+  for (const specId of core.state.instancesOf.keys()) core.dirty.add(specId);
+  resetDemand(core);
   reconcileAll(core);
 }
 
 function onTime(core: Core): void {
-  for (const due of core.wakes.take(core.nowMs)) {
+  for (const due of core.timers.popDue(core.nowMs)) {
     if (due === undefined) continue;
-    const deployment = core.book.deployments.get(due);
+    const deployment = core.state.deployments.get(due);
     if (deployment === undefined) {
-      core.untended.add(due);
-      const spec = core.book.specs.get(due);
-      if (spec !== undefined) wantOffers(core, spec);
+      core.dirty.add(due);
+      const spec = core.state.specs.get(due);
+      if (spec !== undefined) requestOffers(core, spec);
     } else if ((rollbackAt(deployment) ?? Number.POSITIVE_INFINITY) <= core.nowMs) {
-      const reasons = whyUnfinished(snapshotOf(core), deployment);
+      const reasons = diagnoseDeployment(snapshotOf(core), deployment);
       const reason = `The deployment timed out and is being rolled back. ${reasons.join(". ")}`;
       cancelDeployment(core, due, false, reason);
     }
   }
   if (core.isSubscribed && core.nowMs >= core.reconcileAt) reconcileAll(core);
-  else if (core.isSubscribed) core.wakes.add(core.reconcileAt);
+  else if (core.isSubscribed) core.timers.add(core.reconcileAt);
 }

@@ -13,7 +13,7 @@ export function findTask(
   core: Core,
   taskId: string,
 ): { instance: Instance; container: string; task: InstanceTask } | undefined {
-  const instance = core.book.instances.get(instanceIdOf(taskId) ?? "");
+  const instance = core.state.instances.get(instanceIdOf(taskId) ?? "");
   const found = Object.entries(instance?.tasks ?? {}).find(([, { id }]) => id === taskId);
   if (instance === undefined || found === undefined) return undefined;
   return { instance, container: found[0], task: found[1] };

@@ -2,13 +2,13 @@
 // are maintained incrementally because every core step reads them.
 import type { PathId } from "../definitions/types.ts";
 
-export class WaitingRoles {
+export class QueuedRoles {
   readonly #counts = new Map<string, Map<PathId, number>>();
 
-  count(role: string, specId: PathId, by: 1 | -1): void {
+  count(role: string, specId: PathId, delta: 1 | -1): void {
     const ofRole = this.#counts.get(role) ?? new Map<PathId, number>();
-    const left = (ofRole.get(specId) ?? 0) + by;
-    if (left > 0) this.#counts.set(role, ofRole.set(specId, left));
+    const total = (ofRole.get(specId) ?? 0) + delta;
+    if (total > 0) this.#counts.set(role, ofRole.set(specId, total));
     else if (ofRole.delete(specId) && ofRole.size === 0) this.#counts.delete(role);
   }
 
@@ -16,7 +16,7 @@ export class WaitingRoles {
    * Yields the roles that have a launchable instance.
    * @param mayStart false for a run spec that is in backoff
    */
-  *open(mayStart: (specId: PathId) => boolean): Iterable<string> {
+  *launchable(mayStart: (specId: PathId) => boolean): Iterable<string> {
     for (const [role, specIds] of this.#counts) {
       for (const specId of specIds.keys()) {
         if (!mayStart(specId)) continue;

@@ -2,24 +2,24 @@
 // obsolete entries are not removed.
 import { heapPop, heapPush } from "../../../kernel/heap.ts";
 
-export interface Wake {
+export interface WakeUp {
   /** Wall time in milliseconds. */
   readonly atMs: number;
   /** Id of a run spec or deployment. Absent for the core itself. */
-  readonly of?: string;
+  readonly id?: string;
 }
 
-const isBefore = (a: Wake, b: Wake): boolean => a.atMs < b.atMs;
+const isBefore = (a: WakeUp, b: WakeUp): boolean => a.atMs < b.atMs;
 
-export class Wakes {
-  private readonly heap: Wake[] = [];
+export class TimerQueue {
+  private readonly heap: WakeUp[] = [];
   /** The earliest queued time per id. Later times for that id are not added. */
   private readonly earliest = new Map<string | undefined, number>();
 
-  add(atMs: number, of?: string): void {
-    if (!Number.isFinite(atMs) || (this.earliest.get(of) ?? Number.POSITIVE_INFINITY) <= atMs) return;
-    this.earliest.set(of, atMs);
-    heapPush(this.heap, of === undefined ? { atMs } : { atMs, of }, isBefore);
+  add(atMs: number, id?: string): void {
+    if (!Number.isFinite(atMs) || (this.earliest.get(id) ?? Number.POSITIVE_INFINITY) <= atMs) return;
+    this.earliest.set(id, atMs);
+    heapPush(this.heap, id === undefined ? { atMs } : { atMs, id }, isBefore);
   }
 
   /** Undefined if the queue is empty. */
@@ -28,13 +28,13 @@ export class Wakes {
   }
 
   /** Removes and returns the ids that are due. */
-  take(nowMs: number): ReadonlySet<string | undefined> {
+  popDue(nowMs: number): ReadonlySet<string | undefined> {
     const due = new Set<string | undefined>();
     while ((this.heap[0]?.atMs ?? Number.POSITIVE_INFINITY) <= nowMs) {
       const wake = heapPop(this.heap, isBefore);
       if (wake === undefined) break;
-      if (this.earliest.get(wake.of) === wake.atMs) this.earliest.delete(wake.of);
-      due.add(wake.of);
+      if (this.earliest.get(wake.id) === wake.atMs) this.earliest.delete(wake.id);
+      due.add(wake.id);
     }
     return due;
   }

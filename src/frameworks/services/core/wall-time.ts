@@ -9,19 +9,19 @@ const ERA_DAYS = 146_097;
 const EPOCH_DAYS = 719_468;
 
 /** @param ms milliseconds since the Unix epoch */
-export function writeTime(ms: number): string {
+export function formatTimestamp(ms: number): string {
   const whole = Math.floor(ms);
   const days = Math.floor(whole / DAY_MS);
-  const left = whole - days * DAY_MS;
+  const msOfDay = whole - days * DAY_MS;
   const [year, month, day] = dateOf(days);
-  const [hours, minutes] = [Math.floor(left / 3_600_000), Math.floor(left / 60_000) % 60];
-  const [seconds, millis] = [Math.floor(left / 1_000) % 60, left % 1_000];
-  const date = `${digits(year, 4)}-${digits(month, 2)}-${digits(day, 2)}`;
-  return `${date}T${digits(hours, 2)}:${digits(minutes, 2)}:${digits(seconds, 2)}.${digits(millis, 3)}Z`;
+  const [hours, minutes] = [Math.floor(msOfDay / 3_600_000), Math.floor(msOfDay / 60_000) % 60];
+  const [seconds, millis] = [Math.floor(msOfDay / 1_000) % 60, msOfDay % 1_000];
+  const date = `${zeroPad(year, 4)}-${zeroPad(month, 2)}-${zeroPad(day, 2)}`;
+  return `${date}T${zeroPad(hours, 2)}:${zeroPad(minutes, 2)}:${zeroPad(seconds, 2)}.${zeroPad(millis, 3)}Z`;
 }
 
 /** The inverse of `formatTimestamp`. Returns 0 for any other format. */
-export function readTime(text: string): number {
+export function parseTimestamp(text: string): number {
   const match = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)\.(\d{3})Z$/.exec(text);
   if (match === null) return 0;
   const [year = 0, month = 0, day = 0, hours = 0, minutes = 0, seconds = 0, millis = 0] = match
@@ -56,6 +56,6 @@ function daysBefore(yearOfEra: number): number {
   return 365 * yearOfEra + Math.floor(yearOfEra / 4) - Math.floor(yearOfEra / 100);
 }
 
-function digits(value: number, count: number): string {
+function zeroPad(value: number, count: number): string {
   return String(value).padStart(count, "0");
 }

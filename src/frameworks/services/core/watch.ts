@@ -7,57 +7,58 @@ import type { TaskRef } from "../../runtime/core.ts";
 import type { Instance } from "../model.ts";
 import { type Core, specOf } from "./core.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
-import { KILL_RETRY_MS, LAUNCH_SILENCE_MS_MAX } from "./limits.ts";
-import { givingUpOf } from "./spec.ts";
+import { KILL_RETRY_MS, LAUNCH_CONFIRM_TIMEOUT_MS } from "./limits.ts";
+import { unreachableTimeoutsOf } from "./spec.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
 /** @returns the time of the instance's next timeout */
-export function watch(core: Core, instance: Instance): number {
+export function checkTimeouts(core: Core, instance: Instance): number {
   switch (instance.condition) {
     case "Provisioned":
-      return askAgain(core, instance);
+      return reconcileLaunch(core, instance);
     case "Killing":
-      return killAgain(core, instance);
+      return retryKill(core, instance);
     case "Unreachable":
     case "UnreachableInactive":
-      return giveUp(core, instance);
+      return applyUnreachableStrategy(core, instance);
     case "Scheduled":
-      return leaveVolumes(core, instance);
+      return escalateRelaunch(core, instance);
     default:
       return NEVER;
   }
 }
 
 /** The launch was persisted, but the call may have been lost. The master then reports the task as unknown. */
-function askAgain(core: Core, instance: Instance): number {
-  const askedAt = core.askedAt.get(instance.id) ?? instance.since;
-  const at = askedAt + LAUNCH_SILENCE_MS_MAX;
+function reconcileLaunch(core: Core, instance: Instance): number {
+  const lastCallAt = core.lastCallAt.get(instance.id) ?? instance.since;
+  const at = lastCallAt + LAUNCH_CONFIRM_TIMEOUT_MS;
   if (core.nowMs < at) return at;
-  core.askedAt.set(instance.id, core.nowMs);
-  pushAll(core.questions, openTasks(instance));
-  return core.nowMs + LAUNCH_SILENCE_MS_MAX;
+  core.lastCallAt.set(instance.id, core.nowMs);
+  pushAll(core.tasksToReconcile, activeTasks(instance));
+  return core.nowMs + LAUNCH_CONFIRM_TIMEOUT_MS;
 }
 
 /** Returns the instance's non-terminal tasks. */
-export function openTasks(instance: Instance): readonly TaskRef[] {
+export function activeTasks(instance: Instance): readonly TaskRef[] {
   const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
   return Object.values(instance.tasks).flatMap(({ id, state = "" }) =>
     isTerminal(state) ? [] : [{ taskId: id, ...agent }],
   );
 }
 
-function killAgain(core: Core, instance: Instance): number {
-  const patience = graceMsOf(core, instance) + KILL_RETRY_MS;
-  const askedAt = core.askedAt.get(instance.id);
-  if (askedAt !== undefined && core.nowMs < askedAt + patience) return askedAt + patience;
+function retryKill(core: Core, instance: Instance): number {
+  const timeout = graceMsOf(core, instance) + KILL_RETRY_MS;
+  const lastCallAt = core.lastCallAt.get(instance.id);
+  if (lastCallAt !== undefined && core.nowMs < lastCallAt + timeout) return lastCallAt + timeout;
   killTasks(core, instance);
-  return core.nowMs + patience;
+  return core.nowMs + timeout;
 }
 
-function giveUp(core: Core, instance: Instance): number {
+function applyUnreachableStrategy(core: Core, instance: Instance): number {
   const spec = specOf(core, instance);
-  const strategy = spec === undefined ? { inactiveAfterMs: 0, expungeAfterMs: 0 } : givingUpOf(spec);
+  const strategy =
+    spec === undefined ? { inactiveAfterMs: 0, expungeAfterMs: 0 } : unreachableTimeoutsOf(spec);
   if (strategy === undefined || hasVolumes(instance)) return NEVER;
   const { inactiveAfterMs, expungeAfterMs } = strategy;
   const isInactive = instance.condition === "UnreachableInactive";
@@ -73,7 +74,7 @@ function giveUp(core: Core, instance: Instance): number {
 }
 
 /** With RELAUNCH_AFTER_TIMEOUT, replaces an instance that could not be relaunched on its volumes in time. */
-function leaveVolumes(core: Core, instance: Instance): number {
+function escalateRelaunch(core: Core, instance: Instance): number {
   const { place, goal, since } = instance;
   const spec = specOf(core, instance);
   if (goal !== "Running" || place === undefined || place.volumes.length === 0 || spec?.kind !== "app")

@@ -2,12 +2,12 @@
 // causes are its own reasons for declining offers.
 import type { Cause } from "../../diagnosis/model.ts";
 import { diagnoseService } from "../../diagnosis/service.ts";
-import { causeLine, describe } from "../../diagnosis/text.ts";
+import { causeLine, describeDiagnosis } from "../../diagnosis/text.ts";
 import type { Deployment, OfferStatistics, ServicesState } from "../model.ts";
 
-export function whyUnfinished(state: ServicesState, deployment: Deployment): readonly string[] {
+export function diagnoseDeployment(state: ServicesState, deployment: Deployment): readonly string[] {
   return (deployment.steps[deployment.step] ?? []).flatMap(({ specId: id }) => {
-    const spec = state.wanted.specs.get(id);
+    const spec = state.desired.specs.get(id);
     if (spec === undefined) return [`${id}: instances are still terminating`];
     const service = {
       spec,
@@ -18,7 +18,7 @@ export function whyUnfinished(state: ServicesState, deployment: Deployment): rea
       delay: state.delays.get(id),
     };
     const environment = { absence: () => null, placement: () => [declined(state.offers.get(id))] };
-    return describe(diagnoseService(service, environment)).causes.map(
+    return describeDiagnosis(diagnoseService(service, environment)).causes.map(
       (cause) => `${id}: ${causeLine(cause)}`,
     );
   });

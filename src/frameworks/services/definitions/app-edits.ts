@@ -1,20 +1,20 @@
 // Turns create and update requests for apps into edits of the desired state.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { isSameValue } from "../core/same-value.ts";
-import type { Wanted } from "../model.ts";
-import { completeApp } from "./app.ts";
-import { partOfApp, wholeApp } from "./app-shape.ts";
-import { refusalOf, when } from "./common-rules.ts";
-import { discardedFields } from "./discarded.ts";
-import type { Edit, Past } from "./edit.ts";
-import { conflictOf, modernPart } from "./modern.ts";
+import { isDeepEqual } from "../core/same-value.ts";
+import type { DesiredState } from "../model.ts";
+import { normalizeApp } from "./app.ts";
+import { appSchema, partialAppSchema } from "./app-shape.ts";
+import { toRejection, when } from "./common-rules.ts";
+import { ineffectiveFields } from "./discarded.ts";
+import type { Edit, VersionHistory } from "./edit.ts";
+import { findLegacyConflict, migratePartialApp } from "./modern.ts";
 import { absolutePath, ROOT } from "./paths.ts";
-import { readWhole } from "./read-whole.ts";
-import { isObject, list, type Unknown } from "./reader.ts";
-import { type Refusal, refusal } from "./refusal.ts";
+import { parseWithSchema } from "./read-whole.ts";
+import { type IgnoredField, isObject, list } from "./reader.ts";
+import { createRejection, type Rejection } from "./refusal.ts";
 import { rolesFor } from "./roles.ts";
 import type { DefinitionSettings } from "./settings.ts";
-import { type Draft, draftOf, finished, putSpec, sharedIdRefusal } from "./tree.ts";
+import { type Draft, draftOf, finishDraft, putSpec, validateUniqueId } from "./tree.ts";
 import type { App, AppDefinition, PathId } from "./types.ts";
 
 export interface ChangeAppOptions {
@@ -26,39 +26,39 @@ export interface ChangeAppOptions {
 }
 
 /** POST /v2/apps */
-export function createApp(body: unknown, settings: DefinitionSettings): Result<Edit, Refusal> {
-  const unknown: Unknown[] = [];
-  const read = readWhole(wholeApp, body, unknown);
-  if (!read.ok) return read;
-  const id = absolutePath(read.value.id);
+export function createApp(body: unknown, settings: DefinitionSettings): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parsed = parseWithSchema(appSchema, body, ignoredFields);
+  if (!parsed.ok) return parsed;
+  const id = absolutePath(parsed.value.id);
   return ok({
     ids: [id],
-    unknown: [...unknown, ...discardedFields(read.value, settings)],
-    change(wanted, version) {
-      const roles = rolesFor(id, wanted, settings);
-      const app = completeApp(read.value, { base: ROOT, roles, settings, version });
+    ignoredFields: [...ignoredFields, ...ineffectiveFields(parsed.value, settings)],
+    change(desired, version) {
+      const roles = rolesFor(id, desired, settings);
+      const app = normalizeApp(parsed.value, { base: ROOT, roles, settings, version });
       if (!app.ok) return app;
-      if (wanted.specs.get(id)?.kind === "app") {
-        return err(refusal(409, `An app with id [${id}] already exists.`));
+      if (desired.specs.get(id)?.kind === "app") {
+        return err(createRejection(409, `An app with id [${id}] already exists.`));
       }
-      return withApps(wanted, [app.value], version, settings);
+      return withApps(desired, [app.value], version, settings);
     },
   });
 }
 
 function withApps(
-  wanted: Wanted,
+  desired: DesiredState,
   apps: readonly AppDefinition[],
   version: string,
   settings: DefinitionSettings,
-): Result<Wanted, Refusal> {
-  const draft: Draft = draftOf(wanted, version, settings);
+): Result<DesiredState, Rejection> {
+  const draft: Draft = draftOf(desired, version, settings);
   for (const definition of apps) {
-    const isWrong = sharedIdRefusal(draft, definition.id, "app");
-    if (isWrong !== undefined) return err(isWrong);
+    const rejection = validateUniqueId(draft, definition.id, "app");
+    if (rejection !== undefined) return err(rejection);
     putSpec(draft, { kind: "app", definition });
   }
-  return finished(
+  return finishDraft(
     draft,
     apps.map(({ id }) => id),
   );
@@ -67,7 +67,7 @@ function withApps(
 interface Update {
   readonly id: PathId;
   /** True if the request contains a list of apps. */
-  readonly isListed: boolean;
+  readonly isBatch: boolean;
   readonly json: Readonly<Record<string, unknown>>;
   readonly part: Partial<App>;
 }
@@ -77,105 +77,115 @@ export function changeApp(
   path: PathId,
   body: unknown,
   options: ChangeAppOptions,
-  past: Past,
+  history: VersionHistory,
   settings: DefinitionSettings,
-): Result<Edit, Refusal> {
-  const unknown: Unknown[] = [];
+): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
   // Marathon treats an empty array as an empty update.
-  const part = readWhole(partOfApp, Array.isArray(body) && body.length === 0 ? {} : body, unknown);
+  const part = parseWithSchema(
+    partialAppSchema,
+    Array.isArray(body) && body.length === 0 ? {} : body,
+    ignoredFields,
+  );
   if (!part.ok) return part;
   const id = absolutePath(path);
   const json = isObject(body) ? { ...body, id } : { id };
-  const update: Update = { id, isListed: false, json, part: part.value };
-  return ok(editOf([update], unknown, options, past, settings));
+  const update: Update = { id, isBatch: false, json, part: part.value };
+  return ok(editOf([update], ignoredFields, options, history, settings));
 }
 
 /** PUT and PATCH /v2/apps */
 export function changeApps(
   body: unknown,
   options: ChangeAppOptions,
-  past: Past,
+  history: VersionHistory,
   settings: DefinitionSettings,
-): Result<Edit, Refusal> {
-  const unknown: Unknown[] = [];
-  const parts = readWhole(list(partOfApp), body, unknown);
+): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parts = parseWithSchema(list(partialAppSchema), body, ignoredFields);
   if (!parts.ok) return parts;
   const bodies: readonly unknown[] = Array.isArray(body) ? body : [];
   const updates: Update[] = [];
   for (const [index, part] of parts.value.entries()) {
     if (part.id === undefined) {
-      return err(refusal(422, "requirement failed: App Update must have app id set"));
+      return err(createRejection(422, "requirement failed: App Update must have app id set"));
     }
     const id = absolutePath(part.id);
     const json = bodies[index];
-    updates.push({ id, isListed: true, json: isObject(json) ? { ...json, id } : { id }, part });
+    updates.push({ id, isBatch: true, json: isObject(json) ? { ...json, id } : { id }, part });
   }
-  return ok(editOf(updates, unknown, options, past, settings));
+  return ok(editOf(updates, ignoredFields, options, history, settings));
 }
 
 function editOf(
   updates: readonly Update[],
-  unknown: readonly Unknown[],
+  ignoredFields: readonly IgnoredField[],
   options: ChangeAppOptions,
-  past: Past,
+  history: VersionHistory,
   settings: DefinitionSettings,
 ): Edit {
   return {
     ids: updates.map(({ id }) => id),
-    unknown: [
-      ...unknown,
-      ...(options.partial ? [] : updates.flatMap(({ part }) => discardedFields(part, settings))),
+    ignoredFields: [
+      ...ignoredFields,
+      ...(options.partial ? [] : updates.flatMap(({ part }) => ineffectiveFields(part, settings))),
     ],
-    change(wanted, version) {
+    change(desired, version) {
       const apps: AppDefinition[] = [];
       for (const update of updates) {
-        const app = updatedApp(update, wanted, version, options, past, settings);
+        const app = updatedApp(update, desired, version, options, history, settings);
         if (!app.ok) return app;
         apps.push(app.value);
       }
-      return withApps(wanted, apps, version, settings);
+      return withApps(desired, apps, version, settings);
     },
   };
 }
 
 function updatedApp(
-  { id, isListed, json, part }: Update,
-  wanted: Wanted,
+  { id, isBatch, json, part }: Update,
+  desired: DesiredState,
   version: string,
   options: ChangeAppOptions,
-  past: Past,
+  history: VersionHistory,
   settings: DefinitionSettings,
-): Result<AppDefinition, Refusal> {
-  const roles = rolesFor(id, wanted, settings, { force: options.force });
-  const spec = wanted.specs.get(id);
+): Result<AppDefinition, Rejection> {
+  const roles = rolesFor(id, desired, settings, { force: options.force });
+  const spec = desired.specs.get(id);
   const current = spec?.kind === "app" ? spec.definition : undefined;
   const context = { base: ROOT, roles, settings, version, storedChecks: current?.healthChecks };
   const isMissing = current === undefined && !options.create;
-  const unknownApp = err(refusal(404, `App '${id}' does not exist`));
-  if (isMissing && isListed) return unknownApp;
+  const unknownApp = err(createRejection(404, `App '${id}' does not exist`));
+  if (isMissing && isBatch) return unknownApp;
   if (current === undefined || !options.partial) {
-    const whole = readWhole(wholeApp, json);
-    const app = whole.ok ? completeApp(whole.value, context) : whole;
+    const parsed = parseWithSchema(appSchema, json);
+    const app = parsed.ok ? normalizeApp(parsed.value, context) : parsed;
     return app.ok && isMissing ? unknownApp : app;
   }
   // An app copied from a GET response also has a version, but is not a rollback request.
-  if (part.version !== undefined && part.versionInfo === undefined) return olderApp(id, part, past);
-  const conflict = conflictOf(part);
-  if (conflict !== undefined) return err(refusal(500, conflict));
+  if (part.version !== undefined && part.versionInfo === undefined) return rolledBackApp(id, part, history);
+  const conflict = findLegacyConflict(part);
+  if (conflict !== undefined) return err(createRejection(500, conflict));
   const { healthChecks, ...others } = part;
-  const changes = isSameValue(healthChecks, current.healthChecks) ? others : part;
-  const merged: App = { ...current, ...modernPart(changes, settings), id };
-  return completeApp(merged, { ...context, isUpdate: true });
+  const changes = isDeepEqual(healthChecks, current.healthChecks) ? others : part;
+  const merged: App = { ...current, ...migratePartialApp(changes, settings), id };
+  return normalizeApp(merged, { ...context, isUpdate: true });
 }
 
 /** A `version` in a partial update rolls the app back to that version. */
-function olderApp(id: PathId, part: Partial<App>, past: Past): Result<AppDefinition, Refusal> {
+function rolledBackApp(
+  id: PathId,
+  part: Partial<App>,
+  history: VersionHistory,
+): Result<AppDefinition, Rejection> {
   const { id: _, version = "", ...others } = part;
   const isMixed = Object.keys(others).length > 0;
-  const isWrong = refusalOf(
+  const rejection = toRejection(
     when(isMixed, "", "The 'version' field may only be combined with the 'id' field."),
   );
-  if (isWrong !== undefined) return err(isWrong);
-  const older = past.spec(id, version);
-  return older?.kind === "app" ? ok(older.definition) : err(refusal(404, `App '${id}' does not exist`));
+  if (rejection !== undefined) return err(rejection);
+  const older = history.spec(id, version);
+  return older?.kind === "app"
+    ? ok(older.definition)
+    : err(createRejection(404, `App '${id}' does not exist`));
 }

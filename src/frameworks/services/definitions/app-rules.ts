@@ -1,25 +1,25 @@
 // Cross-field validation of apps, in Marathon's stages: a later stage runs only if the earlier ones pass.
 import {
-  acceptedRoleFaults,
-  constraintFault,
-  decimal,
+  constraintError,
   each,
-  environmentFaults,
-  type Faults,
-  hasTwins,
-  idFaults,
+  formatDouble,
+  hasDuplicates,
   isUri,
-  limitFaults,
-  linuxFaults,
-  needsFeature,
-  networkFaults,
-  residentRoleFaults,
-  roleFaults,
-  unreachableFaults,
+  requireFeature,
+  type Violations,
+  validateAcceptedRoles,
+  validateEnvironment,
+  validateId,
+  validateLinuxInfo,
+  validateNetworks,
+  validateResidentRole,
+  validateResourceLimits,
+  validateRole,
+  validateUnreachableStrategy,
   when,
   within,
 } from "./common-rules.ts";
-import { isFilled } from "./modern.ts";
+import { isNonEmpty } from "./modern.ts";
 import { ROOT } from "./paths.ts";
 import type { Roles } from "./roles.ts";
 import type { DefinitionSettings } from "./settings.ts";
@@ -33,17 +33,17 @@ import type {
   Network,
   PortDefinition,
 } from "./types.ts";
-import { volumeFaults } from "./volume-rules.ts";
+import { validateVolumes } from "./volume-rules.ts";
 
 /** Validates deprecated fields, before they are migrated. */
-export function* legacyFaults(app: App): Faults {
+export function* validateLegacyFields(app: App): Violations {
   const { container, ipAddress, networks, uris } = app;
   const docker = container?.docker;
   const isMesos = container?.type === "MESOS";
   yield* when(docker?.credential !== undefined, "/container/docker/credential", "must be empty");
   yield* when(isMesos && docker?.network !== undefined, "/container/docker/network", "must be empty");
-  yield* when(isMesos && isFilled(docker?.parameters), "/container/docker/parameters", "must be empty");
-  yield* when(isMesos && isFilled(docker?.portMappings), "/container/docker/portMappings", "must be empty");
+  yield* when(isMesos && isNonEmpty(docker?.parameters), "/container/docker/parameters", "must be empty");
+  yield* when(isMesos && isNonEmpty(docker?.portMappings), "/container/docker/portMappings", "must be empty");
   yield* when(
     container?.type === "DOCKER" && ipAddress?.discovery !== undefined,
     "/ipAddress",
@@ -53,25 +53,25 @@ export function* legacyFaults(app: App): Faults {
     "/uris",
     each(uris, (uri) => when(!isUri(uri), "", "URI has invalid syntax.")),
   );
-  yield* when(isFilled(uris) && isFilled(app.fetch), "/uris", "may not be set in conjunction with fetch");
+  yield* when(isNonEmpty(uris) && isNonEmpty(app.fetch), "/uris", "may not be set in conjunction with fetch");
   yield* when(
-    docker?.network !== undefined && isFilled(networks),
+    docker?.network !== undefined && isNonEmpty(networks),
     "",
     "must not specify both container.docker.network and networks",
   );
   yield* when(
-    ipAddress !== undefined && isFilled(networks),
+    ipAddress !== undefined && isNonEmpty(networks),
     "",
     "must not specify both networks and ipAddress",
   );
-  yield* legacyPortFaults(app);
+  yield* validateLegacyPorts(app);
 }
 
-function* legacyPortFaults({ ipAddress, portDefinitions, ports }: App): Faults {
+function* validateLegacyPorts({ ipAddress, portDefinitions, ports }: App): Violations {
   const isSame = ports?.join() === portDefinitions?.map(({ port }) => port).join();
-  yield* when(hasTwins((ports ?? []).filter((port) => port !== 0)), "", "ports must be unique");
+  yield* when(hasDuplicates((ports ?? []).filter((port) => port !== 0)), "", "ports must be unique");
   yield* when(
-    ipAddress !== undefined && (isFilled(ports) || isFilled(portDefinitions)),
+    ipAddress !== undefined && (isNonEmpty(ports) || isNonEmpty(portDefinitions)),
     "",
     "cannot specify both an IP address and port",
   );
@@ -83,56 +83,56 @@ function* legacyPortFaults({ ipAddress, portDefinitions, ports }: App): Faults {
 }
 
 /** Validates an app after its deprecated fields are migrated and before the remaining defaults are applied. */
-export function* appFaults(app: App, roles: Roles, settings: DefinitionSettings): Faults {
+export function* validateApp(app: App, roles: Roles, settings: DefinitionSettings): Violations {
   const { cpus = 1, fetch, mem = 128, networks, role = roles.default, secrets = {} } = app;
   const hasSecrets = Object.keys(secrets).length > 0;
-  yield* within("/id", idFaults(app.id));
+  yield* within("/id", validateId(app.id));
   yield* when(app.id === ROOT, "/id", "Path must contain at least one path element");
   yield* when(app.id === ROOT, "", "must not be root");
-  yield* within("/dependencies", each(app.dependencies, idFaults));
-  yield* commandFaults(app);
-  yield* within("/container", containerFaults(app, settings));
+  yield* within("/dependencies", each(app.dependencies, validateId));
+  yield* validateCommand(app);
+  yield* within("/container", validateContainer(app, settings));
   yield* when(
     (app.instances ?? 1) > 1 && app.container?.volumes?.some(isDvdi) === true,
     "",
     `Number of instances is limited to 1 when declaring DVDI volumes in app [${app.id}]`,
   );
-  yield* within("/portDefinitions", portFaults(app.portDefinitions ?? []));
-  yield* healthFaults(app);
+  yield* within("/portDefinitions", validatePorts(app.portDefinitions ?? []));
+  yield* validateHealthChecks(app);
   yield* within(
     "/fetch",
     each(fetch, ({ uri }) => when(!isUri(uri), "/uri", "URI has invalid syntax.")),
   );
-  yield* within("/resourceLimits", limitFaults(app.resourceLimits, cpus, mem));
-  if (hasSecrets) yield* needsFeature("secrets", "/secrets", settings);
-  yield* within("/env", environmentFaults(app.env, secrets, settings));
-  yield* gpuFaults(app, settings);
-  yield* readinessFaults(app);
-  yield* strategyFaults(app);
+  yield* within("/resourceLimits", validateResourceLimits(app.resourceLimits, cpus, mem));
+  if (hasSecrets) yield* requireFeature("secrets", "/secrets", settings);
+  yield* within("/env", validateEnvironment(app.env, secrets, settings));
+  yield* validateGpus(app, settings);
+  yield* validateReadinessChecks(app);
+  yield* validateStrategies(app);
   yield* when(
-    app.container?.type === "DOCKER" && networksOf(app, "container") > 1,
+    app.container?.type === "DOCKER" && countNetworks(app, "container") > 1,
     "",
     "may only specify a single container network when using the Docker container engine",
   );
-  for (const constraint of app.constraints ?? []) yield* appConstraintFaults(constraint);
-  yield* within("/networks", networkFaults(networks, settings));
-  yield* portsBesideNetworks(app);
-  yield* roleFaults(role, roles);
-  yield* within("/acceptedResourceRoles", acceptedFaults(app, role));
+  for (const constraint of app.constraints ?? []) yield* validateAppConstraint(constraint);
+  yield* within("/networks", validateNetworks(networks, settings));
+  yield* validatePortsForNetworks(app);
+  yield* validateRole(role, roles);
+  yield* within("/acceptedResourceRoles", validateAppAcceptedRoles(app, role));
 }
 
 function isDvdi(volume: AppVolume): boolean {
   return "external" in volume && volume.external.provider === "dvdi";
 }
 
-function* acceptedFaults({ acceptedResourceRoles, residency }: App, role: string): Faults {
+function* validateAppAcceptedRoles({ acceptedResourceRoles, residency }: App, role: string): Violations {
   if (acceptedResourceRoles?.length === 0) yield { path: "", error: "must not be empty" };
-  else yield* acceptedRoleFaults("app", acceptedResourceRoles, residency !== undefined, role);
+  else yield* validateAcceptedRoles("app", acceptedResourceRoles, residency !== undefined, role);
 }
 
-function* commandFaults({ args, cmd, container }: App): Faults {
+function* validateCommand({ args, cmd, container }: App): Violations {
   const hasCommand = cmd !== undefined;
-  const hasArgs = isFilled(args);
+  const hasArgs = isNonEmpty(args);
   const runsImage = container !== undefined && (container.type === "MESOS" || container.docker !== undefined);
   yield* when(
     hasCommand === hasArgs && (hasCommand || !runsImage),
@@ -142,18 +142,18 @@ function* commandFaults({ args, cmd, container }: App): Faults {
   yield* when(cmd?.length === 1, "", "must not be an empty string");
 }
 
-function networksOf({ networks }: App, mode: Network["mode"]): number {
+function countNetworks({ networks }: App, mode: Network["mode"]): number {
   return (networks ?? []).filter((network) => network.mode === mode).length;
 }
 
-function* containerFaults(app: App, settings: DefinitionSettings): Faults {
+function* validateContainer(app: App, settings: DefinitionSettings): Violations {
   const { container, secrets = {} } = app;
   if (container === undefined) return;
   const { docker, portMappings, type, volumes } = container;
   const pull = docker?.pullConfig;
-  yield* within("/portMappings", portFaults(portMappings ?? []));
-  yield* within("/portMappings", each(portMappings, mappingRules(app)));
-  yield* within("/volumes", volumeFaults(volumes ?? [], secrets, settings));
+  yield* within("/portMappings", validatePorts(portMappings ?? []));
+  yield* within("/portMappings", each(portMappings, portMappingValidator(app)));
+  yield* within("/volumes", validateVolumes(volumes ?? [], secrets, settings));
   if (type === "DOCKER") {
     yield* when(docker === undefined, "/docker", "not defined");
     yield* when(
@@ -162,7 +162,7 @@ function* containerFaults(app: App, settings: DefinitionSettings): Faults {
       "pullConfig is not supported with Docker containerizer",
     );
   } else if (pull !== undefined) {
-    yield* needsFeature("secrets", "/docker/pullConfig", settings);
+    yield* requireFeature("secrets", "/docker/pullConfig", settings);
     yield* when(
       !Object.hasOwn(secrets, pull.secret),
       "/docker/pullConfig",
@@ -171,9 +171,9 @@ function* containerFaults(app: App, settings: DefinitionSettings): Faults {
   }
 }
 
-function mappingRules(app: App): (mapping: ContainerPortMapping) => Faults {
+function portMappingValidator(app: App): (mapping: ContainerPortMapping) => Violations {
   const names = (app.networks ?? []).flatMap(({ name }) => name ?? []);
-  const hasSeveral = networksOf(app, "container") > 1;
+  const hasSeveral = countNetworks(app, "container") > 1;
   return function* ({ hostPort, networkNames }) {
     yield* when(
       hasSeveral && hostPort !== undefined && networkNames?.length !== 1,
@@ -187,47 +187,47 @@ function mappingRules(app: App): (mapping: ContainerPortMapping) => Faults {
   };
 }
 
-function* portFaults(ports: readonly (PortDefinition | ContainerPortMapping)[]): Faults {
+function* validatePorts(ports: readonly (PortDefinition | ContainerPortMapping)[]): Violations {
   const numbers = ports.flatMap((each) => ("port" in each && each.port !== 0 ? [each.port] : []));
-  yield* when(hasTwins(ports.flatMap(({ name }) => name ?? [])), "", "Port names must be unique.");
-  yield* when(hasTwins(numbers), "", "Ports must be unique.");
+  yield* when(hasDuplicates(ports.flatMap(({ name }) => name ?? [])), "", "Port names must be unique.");
+  yield* when(hasDuplicates(numbers), "", "Ports must be unique.");
 }
 
-function* portsBesideNetworks(app: App): Faults {
-  const isOnHost = networksOf(app, "host") > 0;
-  const isElsewhere = networksOf(app, "container") + networksOf(app, "container/bridge") > 0;
+function* validatePortsForNetworks(app: App): Violations {
+  const isOnHost = countNetworks(app, "host") > 0;
+  const isOnContainerNetwork = countNetworks(app, "container") + countNetworks(app, "container/bridge") > 0;
   yield* when(
-    isOnHost && isFilled(app.container?.portMappings),
+    isOnHost && isNonEmpty(app.container?.portMappings),
     "",
     "portMappings are not allowed with host-networking",
   );
   yield* when(
-    isElsewhere && isFilled(app.portDefinitions),
+    isOnContainerNetwork && isNonEmpty(app.portDefinitions),
     "",
     "portDefinitions are only allowed with host-networking",
   );
 }
 
 /** Number of ports that a check's `portIndex` can refer to. */
-function portsOf({ container, portDefinitions }: App): number {
+function countPorts({ container, portDefinitions }: App): number {
   return (container?.portMappings ?? portDefinitions ?? []).length;
 }
 
-interface PortOfCheck {
+interface CheckPort {
   readonly port?: number;
   readonly portIndex?: number;
 }
 
-function hasPort({ port, portIndex }: PortOfCheck, ports: number): boolean {
+function hasPort({ port, portIndex }: CheckPort, ports: number): boolean {
   return portIndex === undefined ? port !== undefined || ports === 1 : portIndex < ports;
 }
 
 const WRONG_PORT_INDEX =
   "Health check port indices must address an element of the ports array or container port mappings.";
 
-function* healthFaults(app: App): Faults {
+function* validateHealthChecks(app: App): Violations {
   const { container, healthChecks = [] } = app;
-  const byMesos = healthChecks.filter(({ command, protocol = "HTTP" }) => {
+  const mesosChecks = healthChecks.filter(({ command, protocol = "HTTP" }) => {
     return command === undefined && (protocol.startsWith("MESOS_") || protocol === "COMMAND");
   });
   yield* within(
@@ -235,7 +235,7 @@ function* healthFaults(app: App): Faults {
     each(healthChecks, function* (check) {
       const isDocker = container?.type === "DOCKER" && check.protocol?.startsWith("MESOS_") === true;
       const isCommand = check.command !== undefined || check.protocol === "COMMAND";
-      yield* when(!isCommand && !hasPort(check, portsOf(app)), "", WRONG_PORT_INDEX);
+      yield* when(!isCommand && !hasPort(check, countPorts(app)), "", WRONG_PORT_INDEX);
       yield* when(
         check.ipProtocol === "IPv6" && !isDocker,
         "",
@@ -243,16 +243,16 @@ function* healthFaults(app: App): Faults {
       );
     }),
   );
-  yield* when(byMesos.length > 1, "", "AppDefinition can contain at most one Mesos health check");
+  yield* when(mesosChecks.length > 1, "", "AppDefinition can contain at most one Mesos health check");
 }
 
-function* gpuFaults({ container, gpus = 0 }: App, settings: DefinitionSettings): Faults {
+function* validateGpus({ container, gpus = 0 }: App, settings: DefinitionSettings): Violations {
   if (gpus === 0) return;
   yield* when(container?.type === "DOCKER", "", "GPU resources only work with the Mesos containerizer");
-  yield* needsFeature("gpu_resources", "", settings);
+  yield* requireFeature("gpu_resources", "", settings);
 }
 
-function* readinessFaults({ container, portDefinitions, readinessChecks = [] }: App): Faults {
+function* validateReadinessChecks({ container, portDefinitions, readinessChecks = [] }: App): Violations {
   const names = (container?.portMappings ?? portDefinitions ?? []).flatMap(({ name }) => name ?? []);
   const count = readinessChecks.length;
   yield* when(count > 1, "/readinessChecks/size", `got ${count}, expected 1 or less`);
@@ -273,25 +273,25 @@ function* readinessFaults({ container, portDefinitions, readinessChecks = [] }: 
   );
 }
 
-function* strategyFaults({
+function* validateStrategies({
   instances = 1,
   labels,
   residency,
   unreachableStrategy,
   upgradeStrategy,
-}: App): Faults {
+}: App): Violations {
   const isSingle = labels?.MARATHON_SINGLE_INSTANCE_APP === "true";
   const { maximumOverCapacity: over = 0, minimumHealthCapacity: healthy = 0 } = upgradeStrategy ?? {};
   yield* when(isSingle && instances > 1, "", "Single instance app may only have one instance");
   yield* when(
     isSingle && healthy !== 0,
     "/upgradeStrategy/minimumHealthCapacity",
-    `got ${decimal(healthy)}, expected 0.0`,
+    `got ${formatDouble(healthy)}, expected 0.0`,
   );
   yield* when(
     (isSingle || residency !== undefined) && over !== 0,
     "/upgradeStrategy/maximumOverCapacity",
-    `got ${decimal(over)}, expected 0.0`,
+    `got ${formatDouble(over)}, expected 0.0`,
   );
   yield* when(
     residency !== undefined && unreachableStrategy !== undefined && unreachableStrategy !== "disabled",
@@ -302,71 +302,71 @@ function* strategyFaults({
 
 const operators = ["UNIQUE", "CLUSTER", "GROUP_BY", "LIKE", "UNLIKE", "MAX_PER", "IS"] as const;
 
-function* appConstraintFaults(constraint: AppConstraint): Faults {
-  const [fieldName = "", given = "", value] = constraint;
-  const operator = operators.find((name) => name === given.toUpperCase());
+function* validateAppConstraint(constraint: AppConstraint): Violations {
+  const [fieldName = "", operatorName = "", value] = constraint;
+  const operator = operators.find((name) => name === operatorName.toUpperCase());
   const path = "/constraints";
   if (constraint.length < 2 || constraint.length > 3) {
     yield { path, error: "Each constraint must have either 2 or 3 fields" };
   } else if (fieldName === "") {
     yield { path, error: "illegal constraint specification" };
   } else if (operator === undefined) {
-    const known = "UNIQUE, CLUSTER, GROUP_BY, LIKE, MAX_PER, UNLIKE or IS";
-    yield { path, error: `operator must be one of the following ${known}` };
+    const operatorList = "UNIQUE, CLUSTER, GROUP_BY, LIKE, MAX_PER, UNLIKE or IS";
+    yield { path, error: `operator must be one of the following ${operatorList}` };
   } else {
-    const whole: Constraint = { fieldName, operator, ...(value === undefined ? {} : { value }) };
-    const error = constraintFault(whole);
+    const parsed: Constraint = { fieldName, operator, ...(value === undefined ? {} : { value }) };
+    const error = constraintError(parsed);
     if (error !== undefined) yield { path, error };
   }
 }
 
 /** Validates an app after all defaults are applied. */
-export function* finishedFaults(app: App, isResident: boolean, roles: Roles): Faults {
+export function* validateNormalizedApp(app: App, isResident: boolean, roles: Roles): Violations {
   const { check, container, role = roles.default, unreachableStrategy } = app;
   const port = check?.http ?? check?.tcp;
-  if (isResident) yield* residentRoleFaults("app", role, roles);
+  if (isResident) yield* validateResidentRole("app", role, roles);
   yield* when(
     container?.type === "DOCKER" && container.linuxInfo !== undefined,
     "/container/linuxInfo",
     "must be empty",
   );
-  yield* within("/container/linuxInfo", linuxFaults(container?.linuxInfo));
+  yield* within("/container/linuxInfo", validateLinuxInfo(container?.linuxInfo));
   yield* when(
     check !== undefined && container?.type === "DOCKER",
     "",
     "AppDefinition must not use 'checks' if using docker",
   );
   yield* when(
-    port !== undefined && !hasPort(port, portsOf(app)),
+    port !== undefined && !hasPort(port, countPorts(app)),
     "/check",
     "check port index must address an element of the ports array or container port mappings.",
   );
-  yield* unreachableFaults("/unreachableStrategy", unreachableStrategy);
+  yield* validateUnreachableStrategy("/unreachableStrategy", unreachableStrategy);
 }
 
 /** Returns the error message for a malformed check or health check. Marathon responds to these with HTTP 500. */
-export function impossibleCheck({ check, healthChecks = [] }: App): string | undefined {
+export function findMalformedCheck({ check, healthChecks = [] }: App): string | undefined {
   const kinds = [check?.http, check?.tcp, check?.exec].filter((kind) => kind !== undefined).length;
-  const problem = healthChecks.map(impossibleHealthCheck).find((each) => each !== undefined);
+  const problem = healthChecks.map(malformedHealthCheckError).find((each) => each !== undefined);
   if (problem !== undefined) return problem;
   return check === undefined || kinds === 1
     ? undefined
     : "illegal RAML Check: expected one of http, tcp or exec checks";
 }
 
-function impossibleHealthCheck(check: AppHealthCheck): string | undefined {
+function malformedHealthCheckError(check: AppHealthCheck): string | undefined {
   const { command, path, port, protocol = "HTTP" } = check;
   if (command === undefined) {
     return protocol === "COMMAND" ? "illegal protocol COMMAND for non-command health check" : undefined;
   }
   if (path !== undefined || port !== undefined) {
-    return `Invalid combination of HealthCheck parameters in ${inWordsOfScala(check)}`;
+    return `Invalid combination of HealthCheck parameters in ${toScalaString(check)}`;
   }
   return protocol === "COMMAND" ? undefined : `illegal protocol ${protocol} specified with command`;
 }
 
 /** Formats the check like Scala's `toString`, as Marathon's error message does. */
-function inWordsOfScala(check: AppHealthCheck): string {
+function toScalaString(check: AppHealthCheck): string {
   const some = (value: unknown) => (value === undefined ? "None" : `Some(${value})`);
   const parts = [
     some(check.command && `AppCommandCheck(${check.command.value})`),

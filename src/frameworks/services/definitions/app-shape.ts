@@ -1,20 +1,20 @@
 // The schema of apps.
 import {
+  bool,
   dictionary,
+  double,
   type Fields,
-  flag,
+  integer,
   list,
-  moment,
   object,
+  omitIfEmpty,
   oneOf,
   optional,
-  type Reader,
-  real,
   required,
+  type Schema,
   text,
+  timestamp,
   union,
-  unlessEmpty,
-  whole,
   withDefault,
 } from "./reader.ts";
 import {
@@ -31,6 +31,7 @@ import {
   linuxInfo,
   network,
   networkProtocol,
+  nonEmptyText,
   path,
   pathId,
   persistentVolume,
@@ -38,7 +39,6 @@ import {
   readMode,
   resourceLimits,
   secrets,
-  someText,
   unreachableStrategy,
 } from "./shapes.ts";
 import type {
@@ -86,7 +86,7 @@ const capability = object<CSICapability>({
   ),
   accessType: required(oneOf("block", "mount")),
   fsType: optional(text()),
-  mountFlags: unlessEmpty(list(text())),
+  mountFlags: omitIfEmpty(list(text())),
 });
 
 const csiVolume = object<CSIExternalVolumeInfo>({
@@ -94,40 +94,40 @@ const csiVolume = object<CSIExternalVolumeInfo>({
   provider: required(oneOf("csi")),
   options: required(
     object<CSIExternalVolumeInfoOptions>({
-      pluginName: required(someText),
+      pluginName: required(nonEmptyText),
       capability: required(capability),
-      nodeStageSecret: unlessEmpty(labels),
-      nodePublishSecret: unlessEmpty(labels),
-      volumeContext: unlessEmpty(labels),
+      nodeStageSecret: omitIfEmpty(labels),
+      nodePublishSecret: omitIfEmpty(labels),
+      volumeContext: omitIfEmpty(labels),
     }),
   ),
 });
 
 const dvdiVolume = object<DVDIExternalVolumeInfo>({
-  size: optional(whole({ min: 0, long: true })),
+  size: optional(integer({ min: 0, long: true })),
   name: optional(text()),
   provider: optional(text()),
-  options: unlessEmpty(labels),
-  shared: withDefault(flag, false),
+  options: omitIfEmpty(labels),
+  shared: withDefault(bool, false),
 });
 
-const externalVolume: Reader<ExternalVolumeInfo> = union(csiVolume, dvdiVolume);
+const externalVolume: Schema<ExternalVolumeInfo> = union(csiVolume, dvdiVolume);
 
-const volume: Reader<AppVolume> = union(
+const volume: Schema<AppVolume> = union(
   object<AppPersistentVolume>({
-    containerPath: required(someText),
+    containerPath: required(nonEmptyText),
     persistent: required(persistentVolume),
     mode: required(readMode),
   }),
   object<AppExternalVolume>({
-    containerPath: required(someText),
+    containerPath: required(nonEmptyText),
     external: required(externalVolume),
     mode: required(readMode),
   }),
-  object<AppSecretVolume>({ containerPath: required(someText), secret: required(someText) }),
+  object<AppSecretVolume>({ containerPath: required(nonEmptyText), secret: required(nonEmptyText) }),
   object<AppHostVolume>({
-    containerPath: required(someText),
-    hostPath: required(someText),
+    containerPath: required(nonEmptyText),
+    hostPath: required(nonEmptyText),
     mode: required(readMode),
   }),
 );
@@ -139,7 +139,7 @@ const portMapping = object<ContainerPortMapping>({
   name: optional(legacyName),
   protocol: withDefault(networkProtocol, "tcp"),
   servicePort: withDefault(anyPort, 0),
-  networkNames: unlessEmpty(list(text())),
+  networkNames: omitIfEmpty(list(text())),
 });
 
 const docker = object<DockerContainer>({
@@ -147,15 +147,15 @@ const docker = object<DockerContainer>({
     object<DockerCredentials>({ principal: required(text()), secret: optional(text()) }, { plain: true }),
   ),
   pullConfig: optional(pullConfig),
-  forcePullImage: withDefault(flag, false),
-  image: required(someText),
+  forcePullImage: withDefault(bool, false),
+  image: required(nonEmptyText),
   network: optional(oneOf("BRIDGE", "HOST", "NONE", "USER")),
   parameters: withDefault(
-    list(object<DockerParameter>({ key: required(someText), value: required(text()) })),
+    list(object<DockerParameter>({ key: required(nonEmptyText), value: required(text()) })),
     [],
   ),
   portMappings: optional(list(portMapping)),
-  privileged: withDefault(flag, false),
+  privileged: withDefault(bool, false),
 });
 
 const container = object<Container>({
@@ -169,7 +169,7 @@ const container = object<Container>({
 const healthCheck = object<AppHealthCheck>({
   command: optional(object<AppCommandCheck>({ value: required(text()) }, { plain: true })),
   gracePeriodSeconds: withDefault(count, 300),
-  ignoreHttp1xx: optional(flag),
+  ignoreHttp1xx: optional(bool),
   intervalSeconds: withDefault(count, 60),
   maxConsecutiveFailures: withDefault(count, 3),
   path: optional(text()),
@@ -201,14 +201,14 @@ const check = object<AppCheck>({
 });
 
 const readinessCheck = object<ReadinessCheck>({
-  name: withDefault(someText, "readinessCheck"),
+  name: withDefault(nonEmptyText, "readinessCheck"),
   protocol: withDefault(httpScheme, "HTTP"),
   path: withDefault(path, "/"),
   portName: withDefault(legacyName, "http-api"),
   intervalSeconds: withDefault(count, 30),
-  timeoutSeconds: withDefault(whole({ min: 1 }), 10),
-  httpStatusCodesForReady: optional(list(whole({ min: 100, max: 999 }), { min: 1, unique: true })),
-  preserveLastResponse: withDefault(flag, false),
+  timeoutSeconds: withDefault(integer({ min: 1 }), 10),
+  httpStatusCodesForReady: optional(list(integer({ min: 100, max: 999 }), { min: 1, unique: true })),
+  preserveLastResponse: withDefault(bool, false),
 });
 
 const ipAddress = object<IpAddress>({
@@ -220,84 +220,87 @@ const ipAddress = object<IpAddress>({
             number: withDefault(anyPort, 0),
             name: required(legacyName),
             protocol: withDefault(networkProtocol, "tcp"),
-            labels: unlessEmpty(labels),
+            labels: omitIfEmpty(labels),
           }),
         ),
       ),
     }),
   ),
   groups: optional(list(text(), { unique: true })),
-  labels: unlessEmpty(labels),
-  networkName: optional(someText),
+  labels: omitIfEmpty(labels),
+  networkName: optional(nonEmptyText),
 });
 
 const portDefinition = object<PortDefinition>({
   port: withDefault(anyPort, 0),
-  labels: unlessEmpty(labels),
+  labels: omitIfEmpty(labels),
   name: optional(legacyName),
   protocol: withDefault(networkProtocol, "tcp"),
 });
 
-const share = real({ min: 0, max: 1 });
+const fraction = double({ min: 0, max: 1 });
 
 const fields: Fields<App> = {
   id: required(pathId),
   acceptedResourceRoles: optional(list(text(), { unique: true })),
-  args: unlessEmpty(list(text())),
-  backoffFactor: withDefault(real({ min: 1 }), 1.15),
+  args: omitIfEmpty(list(text())),
+  backoffFactor: withDefault(double({ min: 1 }), 1.15),
   backoffSeconds: withDefault(count, 1),
-  cmd: optional(someText),
-  constraints: unlessEmpty(list(list(text()), { unique: true })),
+  cmd: optional(nonEmptyText),
+  constraints: omitIfEmpty(list(list(text()), { unique: true })),
   container: optional(container),
-  cpus: withDefault(real({ min: 0.001 }), 1),
-  dependencies: unlessEmpty(list(text(), { unique: true })),
-  disk: withDefault(real({ min: 0 }), 0),
-  env: unlessEmpty(dictionary(environmentValue)),
+  cpus: withDefault(double({ min: 0.001 }), 1),
+  dependencies: omitIfEmpty(list(text(), { unique: true })),
+  disk: withDefault(double({ min: 0 }), 0),
+  env: omitIfEmpty(dictionary(environmentValue)),
   executor: withDefault(text(), ""),
   executorResources: optional(executorResources),
-  fetch: unlessEmpty(list(artifact)),
-  healthChecks: unlessEmpty(list(healthCheck, { unique: true })),
+  fetch: omitIfEmpty(list(artifact)),
+  healthChecks: omitIfEmpty(list(healthCheck, { unique: true })),
   check: optional(check),
   instances: withDefault(count, 1),
   labels: withDefault(labels, {}),
   maxLaunchDelaySeconds: withDefault(count, 300),
-  mem: withDefault(real({ min: 0 }), 128),
+  mem: withDefault(double({ min: 0 }), 128),
   gpus: withDefault(count, 0),
   ipAddress: optional(ipAddress),
   networks: withDefault(list(network), []),
   ports: optional(list(anyPort)),
   portDefinitions: optional(list(portDefinition)),
-  readinessChecks: unlessEmpty(list(readinessCheck)),
+  readinessChecks: omitIfEmpty(list(readinessCheck)),
   residency: optional(
     object<AppResidency>({
-      relaunchEscalationTimeoutSeconds: withDefault(whole({ min: 0, long: true }), 3600),
+      relaunchEscalationTimeoutSeconds: withDefault(integer({ min: 0, long: true }), 3600),
       taskLostBehavior: withDefault(oneOf("WAIT_FOREVER", "RELAUNCH_AFTER_TIMEOUT"), "WAIT_FOREVER"),
     }),
   ),
   resourceLimits: optional(resourceLimits),
-  requirePorts: withDefault(flag, false),
-  secrets: unlessEmpty(secrets),
+  requirePorts: withDefault(bool, false),
+  secrets: omitIfEmpty(secrets),
   taskKillGracePeriodSeconds: optional(count),
   upgradeStrategy: optional(
-    object<UpgradeStrategy>({ maximumOverCapacity: required(share), minimumHealthCapacity: required(share) }),
+    object<UpgradeStrategy>({
+      maximumOverCapacity: required(fraction),
+      minimumHealthCapacity: required(fraction),
+    }),
   ),
   uris: optional(list(text())),
   user: optional(text()),
-  version: optional(moment),
+  version: optional(timestamp),
   versionInfo: optional(
     object<VersionInfo>(
-      { lastScalingAt: required(moment), lastConfigChangeAt: required(moment) },
+      { lastScalingAt: required(timestamp), lastConfigChangeAt: required(timestamp) },
       { plain: true },
     ),
   ),
   killSelection: withDefault(killSelection, "YOUNGEST_FIRST"),
   unreachableStrategy: optional(unreachableStrategy),
-  tty: optional(flag),
-  role: optional(someText),
+  tty: optional(bool),
+  role: optional(nonEmptyText),
 };
 
-export const wholeApp = object<App>(fields);
+export const appSchema = object<App>(fields);
 /** A stored app, in which all defaults are filled in. */
-export const keptApp: Reader<AppDefinition> = object<AppDefinition>(fields);
+export const storedAppSchema: Schema<AppDefinition> = object<AppDefinition>(fields);
 /** A partial update: no field is required and no defaults are applied. */
-export const partOfApp: Reader<Partial<App>> = object<Partial<App>>(fields, { partial: true });
+export const partialAppSchema: Schema<Partial<App>> = object<Partial<App>>(fields, { partial: true });

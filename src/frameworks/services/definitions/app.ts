@@ -1,14 +1,25 @@
 // Normalizes an app from a request into its stored form: validates it by Marathon's rules and fills in all defaults.
 import { err, type Result } from "../../../kernel/result.ts";
-import { isSameValue } from "../core/same-value.ts";
-import { appFaults, finishedFaults, impossibleCheck, legacyFaults } from "./app-rules.ts";
-import { keptApp } from "./app-shape.ts";
-import { refusalOf } from "./common-rules.ts";
-import { carefulUpgrade, named, replacedAtOnce, swiftUpgrade } from "./defaults.ts";
-import { conflictOf, defaultMapping, hasPersistentVolumes, modernApp, usesHostNetwork } from "./modern.ts";
+import { isDeepEqual } from "../core/same-value.ts";
+import { findMalformedCheck, validateApp, validateLegacyFields, validateNormalizedApp } from "./app-rules.ts";
+import { storedAppSchema } from "./app-shape.ts";
+import { toRejection } from "./common-rules.ts";
+import {
+  defaultUnreachableStrategy,
+  defaultUpgradeStrategy,
+  residentUpgradeStrategy,
+  withDefaultNetworkName,
+} from "./defaults.ts";
+import {
+  defaultMapping,
+  findLegacyConflict,
+  hasPersistentVolumes,
+  migrateApp,
+  usesHostNetwork,
+} from "./modern.ts";
 import { absolutePath } from "./paths.ts";
-import { readWhole } from "./read-whole.ts";
-import { type Refusal, refusal } from "./refusal.ts";
+import { parseWithSchema } from "./read-whole.ts";
+import { createRejection, type Rejection } from "./refusal.ts";
 import type { Roles } from "./roles.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import type {
@@ -26,7 +37,7 @@ import type {
 } from "./types.ts";
 import { diskType } from "./volume-rules.ts";
 
-export interface Context {
+export interface AppContext {
   readonly roles: Roles;
   readonly settings: DefinitionSettings;
   /** The group against which relative paths are resolved. */
@@ -38,49 +49,54 @@ export interface Context {
   readonly storedChecks?: App["healthChecks"];
 }
 
-export function completeApp(brought: App, context: Context): Result<AppDefinition, Refusal> {
+export function normalizeApp(submitted: App, context: AppContext): Result<AppDefinition, Rejection> {
   const { base, roles, settings } = context;
   const app = {
-    ...brought,
-    id: absolutePath(brought.id, base),
-    dependencies: (brought.dependencies ?? []).map((id) => absolutePath(id, base)),
+    ...submitted,
+    id: absolutePath(submitted.id, base),
+    dependencies: (submitted.dependencies ?? []).map((id) => absolutePath(id, base)),
   };
-  const isLegacyWrong = refusalOf(legacyFaults(app));
-  if (isLegacyWrong !== undefined) return err(isLegacyWrong);
-  const conflict = conflictOf(app);
-  if (conflict !== undefined) return err(refusal(500, conflict));
+  const legacyRejection = toRejection(validateLegacyFields(app));
+  if (legacyRejection !== undefined) return err(legacyRejection);
+  const conflict = findLegacyConflict(app);
+  if (conflict !== undefined) return err(createRejection(500, conflict));
   // Health checks copied from a GET response stay unchanged: adding the default portIndex would restart the app.
   const { storedChecks } = context;
-  const isReadBack = storedChecks !== undefined && isSameValue(storedChecks, app.healthChecks);
-  const today = {
-    ...modernApp(app, settings, context.isUpdate),
+  const isReadBack = storedChecks !== undefined && isDeepEqual(storedChecks, app.healthChecks);
+  const migrated = {
+    ...migrateApp(app, settings, context.isUpdate),
     ...(isReadBack ? { healthChecks: storedChecks } : {}),
   };
-  const isWrong = refusalOf(appFaults(today, roles, settings));
-  if (isWrong !== undefined) return err(isWrong);
-  const impossible = impossibleCheck(today);
-  if (impossible !== undefined) return err(refusal(500, impossible));
-  const finished = finishedApp(today, context);
-  const isUnfit = refusalOf(finishedFaults(finished, hasPersistentVolumes(finished), roles));
-  return isUnfit === undefined ? readWhole(keptApp, finished) : err(isUnfit);
+  const rejection = toRejection(validateApp(migrated, roles, settings));
+  if (rejection !== undefined) return err(rejection);
+  const malformed = findMalformedCheck(migrated);
+  if (malformed !== undefined) return err(createRejection(500, malformed));
+  const normalized = withAppDefaults(migrated, context);
+  const finalRejection = toRejection(
+    validateNormalizedApp(normalized, hasPersistentVolumes(normalized), roles),
+  );
+  return finalRejection === undefined ? parseWithSchema(storedAppSchema, normalized) : err(finalRejection);
 }
 
-function finishedApp(app: App, { roles, settings, version }: Context): App {
+function withAppDefaults(app: App, { roles, settings, version }: AppContext): App {
   const { residency: _, ...rest } = app;
   const isOnHost = usesHostNetwork(app.networks);
   const isResident = hasPersistentVolumes(app);
   const hasVolumes = isResident || app.container?.volumes?.some((volume) => "external" in volume) === true;
-  const container = finishedContainer(app, isOnHost);
-  const unreachableStrategy = app.unreachableStrategy ?? (isResident ? "disabled" : replacedAtOnce);
+  const container = normalizeContainer(app, isOnHost);
+  const unreachableStrategy =
+    app.unreachableStrategy ?? (isResident ? "disabled" : defaultUnreachableStrategy);
   return {
     ...rest,
-    ...(app.healthChecks === undefined ? {} : { healthChecks: app.healthChecks.map(finishedCheck) }),
+    ...(app.healthChecks === undefined ? {} : { healthChecks: app.healthChecks.map(normalizeHealthCheck) }),
     ...(container === undefined ? {} : { container }),
     ...(isResident ? { residency: residencyOf(unreachableStrategy) } : {}),
-    constraints: (app.constraints ?? []).map(upperCased),
-    networks: isOnHost ? [{ mode: "host" }] : (app.networks ?? []).map((each) => named(each, settings)),
+    constraints: (app.constraints ?? []).map(normalizeConstraint),
+    networks: isOnHost
+      ? [{ mode: "host" }]
+      : (app.networks ?? []).map((each) => withDefaultNetworkName(each, settings)),
     requirePorts: isOnHost && app.requirePorts === true,
-    upgradeStrategy: app.upgradeStrategy ?? (hasVolumes ? carefulUpgrade : swiftUpgrade),
+    upgradeStrategy: app.upgradeStrategy ?? (hasVolumes ? residentUpgradeStrategy : defaultUpgradeStrategy),
     unreachableStrategy,
     role: app.role ?? roles.default,
     version,
@@ -93,30 +109,30 @@ function residencyOf(strategy: UnreachableStrategy): AppResidency {
   return { relaunchEscalationTimeoutSeconds: after, taskLostBehavior: "WAIT_FOREVER" };
 }
 
-function upperCased([field = "", operator = "", ...value]: AppConstraint): AppConstraint {
+function normalizeConstraint([field = "", operator = "", ...value]: AppConstraint): AppConstraint {
   return [field, operator.toUpperCase(), ...value];
 }
 
 /** An app on a non-host network gets a container if it has none. */
-function finishedContainer(app: App, isOnHost: boolean): Container | undefined {
-  const given = app.container;
-  if (given === undefined) {
+function normalizeContainer(app: App, isOnHost: boolean): Container | undefined {
+  const container = app.container;
+  if (container === undefined) {
     return isOnHost
       ? undefined
-      : { type: "MESOS", volumes: [], portMappings: bridged(app, [defaultMapping]) };
+      : { type: "MESOS", volumes: [], portMappings: withBridgeHostPorts(app, [defaultMapping]) };
   }
-  const { docker, linuxInfo, portMappings = [], type, volumes = [] } = given;
+  const { docker, linuxInfo, portMappings = [], type, volumes = [] } = container;
   return {
     type,
-    ...(docker === undefined ? {} : { docker: finishedImage(type, docker) }),
+    ...(docker === undefined ? {} : { docker: normalizeDocker(type, docker) }),
     ...(linuxInfo === undefined || type === "DOCKER" ? {} : { linuxInfo }),
     volumes: volumes.map(withDiskType),
-    ...(isOnHost ? {} : { portMappings: bridged(app, portMappings) }),
+    ...(isOnHost ? {} : { portMappings: withBridgeHostPorts(app, portMappings) }),
   };
 }
 
 /** Resets Docker engine options unless the container type is DOCKER. */
-function finishedImage(type: Container["type"], docker: DockerContainer): DockerContainer {
+function normalizeDocker(type: Container["type"], docker: DockerContainer): DockerContainer {
   const { forcePullImage = false, image, parameters = [], privileged = false, pullConfig } = docker;
   if (type === "DOCKER") return { forcePullImage, image, parameters, privileged };
   const pull = pullConfig === undefined ? {} : { pullConfig };
@@ -129,7 +145,7 @@ function withDiskType(volume: AppVolume): AppVolume {
 }
 
 /** On a bridge network, every port mapping needs a host port. */
-function bridged(
+function withBridgeHostPorts(
   { networks }: App,
   mappings: readonly ContainerPortMapping[],
 ): readonly ContainerPortMapping[] {
@@ -138,7 +154,7 @@ function bridged(
 }
 
 /** Drops the fields that do not apply to the check's protocol. */
-function finishedCheck(check: AppHealthCheck): AppHealthCheck {
+function normalizeHealthCheck(check: AppHealthCheck): AppHealthCheck {
   const { command, ignoreHttp1xx = false, path, port, portIndex, ...common } = check;
   if (command !== undefined) return { ...common, command };
   const protocol = check.protocol ?? "HTTP";

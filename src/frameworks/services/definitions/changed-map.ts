@@ -1,19 +1,19 @@
 // A map that overlays changes on an immutable base map, so that changing one app does not copy ten thousand.
 
 /** The overlay is merged into a new base once it reaches 1/MERGE_RATIO of the map's size. */
-const SHARE = 8;
+const MERGE_RATIO = 8;
 
-export class ChangedMap<Key, Value> implements ReadonlyMap<Key, Value> {
+export class OverlayMap<Key, Value> implements ReadonlyMap<Key, Value> {
   readonly base: ReadonlyMap<Key, Value>;
   /** An undefined value marks a deletion. */
   readonly changes: Map<Key, Value | undefined>;
   #size: number;
 
-  constructor(below: ReadonlyMap<Key, Value>) {
-    const isThin = below instanceof ChangedMap && below.changes.size * SHARE < below.size;
-    this.base = isThin ? below.base : below instanceof ChangedMap ? new Map(below) : below;
-    this.changes = new Map(isThin ? below.changes : []);
-    this.#size = below.size;
+  constructor(source: ReadonlyMap<Key, Value>) {
+    const isSmallOverlay = source instanceof OverlayMap && source.changes.size * MERGE_RATIO < source.size;
+    this.base = isSmallOverlay ? source.base : source instanceof OverlayMap ? new Map(source) : source;
+    this.changes = new Map(isSmallOverlay ? source.changes : []);
+    this.#size = source.size;
   }
 
   get size(): number {
@@ -64,11 +64,11 @@ export class ChangedMap<Key, Value> implements ReadonlyMap<Key, Value> {
 }
 
 /** Returns the keys whose values may differ. Avoids a full scan if `next` is an overlay on `old`. */
-export function keysOfChanges<Key, Value>(
+export function changedKeys<Key, Value>(
   old: ReadonlyMap<Key, Value>,
   next: ReadonlyMap<Key, Value>,
 ): Iterable<Key> {
   if (old === next) return [];
-  if (next instanceof ChangedMap && next.base === old) return next.changes.keys();
+  if (next instanceof OverlayMap && next.base === old) return next.changes.keys();
   return new Set([...next.keys(), ...old.keys()]);
 }

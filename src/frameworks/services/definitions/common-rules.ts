@@ -1,8 +1,8 @@
 // Validation rules shared by apps and pods. The messages are Marathon's, because scripts match on them.
 import { RE2JS } from "re2js";
 import { hasPathSegments, lastSegment } from "./paths.ts";
-import { detailsOf, type Fault } from "./reader.ts";
-import { type Refusal, refusal } from "./refusal.ts";
+import { detailsOf, type Violation } from "./reader.ts";
+import { createRejection, type Rejection } from "./refusal.ts";
 import type { Roles } from "./roles.ts";
 import type { DefinitionSettings, Feature } from "./settings.ts";
 import type {
@@ -17,39 +17,39 @@ import type {
   UnreachableStrategy,
 } from "./types.ts";
 
-export type Faults = Iterable<Fault>;
+export type Violations = Iterable<Violation>;
 
-export function refusalOf(faults: Faults): Refusal | undefined {
-  const found = [...faults];
-  return found.length === 0 ? undefined : refusal(422, "Object is not valid", detailsOf(found));
+export function toRejection(violations: Violations): Rejection | undefined {
+  const found = [...violations];
+  return found.length === 0 ? undefined : createRejection(422, "Object is not valid", detailsOf(found));
 }
 
-export function* when(isWrong: boolean, path: string, error: string): Faults {
-  if (isWrong) yield { path, error };
+export function* when(isViolated: boolean, path: string, error: string): Violations {
+  if (isViolated) yield { path, error };
 }
 
-export function* within(path: string, faults: Faults): Faults {
-  for (const fault of faults) yield { path: `${path}${fault.path}`, error: fault.error };
+export function* within(path: string, violations: Violations): Violations {
+  for (const violation of violations) yield { path: `${path}${violation.path}`, error: violation.error };
 }
 
 /** Validates each item of a list, under the paths `(0)`, `(1)`, … */
 export function* each<Item>(
   items: readonly Item[] | undefined,
-  rules: (item: Item, index: number) => Faults,
-): Faults {
+  rules: (item: Item, index: number) => Violations,
+): Violations {
   for (const [index, item] of (items ?? []).entries()) yield* within(`(${index})`, rules(item, index));
 }
 
-export function hasTwins(values: readonly unknown[]): boolean {
+export function hasDuplicates(values: readonly unknown[]): boolean {
   return new Set(values).size < values.length;
 }
 
 /** Formats a number like a Scala Double. */
-export function decimal(value: number): string {
+export function formatDouble(value: number): string {
   return Number.isInteger(value) ? value.toFixed(1) : String(value);
 }
 
-export function* needsFeature(feature: Feature, path: string, settings: DefinitionSettings): Faults {
+export function* requireFeature(feature: Feature, path: string, settings: DefinitionSettings): Violations {
   const missing = `Feature ${feature} is not enabled. Enable with --enable_features ${feature})`;
   yield* when(!settings.features.has(feature), path, missing);
 }
@@ -59,7 +59,7 @@ const segmentPattern =
 /** These would be ambiguous in the REST API's paths. */
 const reserved = ["restart", "tasks", "versions", ".", ".."];
 
-export function* idFaults(id: PathId): Faults {
+export function* validateId(id: PathId): Violations {
   yield* when(!hasPathSegments(id), "", `must fully match regular expression '${segmentPattern}'`);
   const isReserved = reserved.includes(lastSegment(id) ?? "");
   yield* when(
@@ -69,22 +69,25 @@ export function* idFaults(id: PathId): Faults {
   );
 }
 
-export function* networkFaults(networks: readonly Network[] = [], settings: DefinitionSettings): Faults {
-  const of = (mode: Network["mode"]) => networks.filter((network) => network.mode === mode);
-  const [host, bridge, container] = [of("host"), of("container/bridge"), of("container")];
+export function* validateNetworks(
+  networks: readonly Network[] = [],
+  settings: DefinitionSettings,
+): Violations {
+  const withMode = (mode: Network["mode"]) => networks.filter((network) => network.mode === mode);
+  const [host, bridge, container] = [withMode("host"), withMode("container/bridge"), withMode("container")];
   const names = networks.flatMap(({ name }) => name ?? []);
-  const isAdorned = host.some(
+  const hasNamedHost = host.some(
     ({ name, labels }) => name !== undefined || Object.keys(labels ?? {}).length > 0,
   );
   const unnamed = container.filter(({ name }) => name === undefined);
   const kinds = [host, bridge, container].filter((some) => some.length > 0).length;
-  yield* when(isAdorned, "", "Host networks may not have names or labels");
+  yield* when(hasNamedHost, "", "Host networks may not have names or labels");
   yield* when(
     bridge.some(({ name }) => name !== undefined),
     "",
     "Bridge networks may not have names",
   );
-  yield* when(hasTwins(names) || unnamed.length > 1, "", "Duplicate networks are not allowed");
+  yield* when(hasDuplicates(names) || unnamed.length > 1, "", "Duplicate networks are not allowed");
   yield* when(
     kinds > 1 || host.length > 1 || bridge.length > 1,
     "",
@@ -97,11 +100,11 @@ export function* networkFaults(networks: readonly Network[] = [], settings: Defi
   );
 }
 
-export function* environmentFaults(
+export function* validateEnvironment(
   environment: EnvVars = {},
   secrets: Secrets = {},
   settings: DefinitionSettings,
-): Faults {
+): Violations {
   const references = Object.entries(environment).flatMap(([name, value]) =>
     typeof value === "string" ? [] : [{ name, secret: value.secret }],
   );
@@ -122,13 +125,17 @@ const PUBLIC_ROLE_HINT =
   `DC/OS reserves its public agents for ${PUBLIC_ROLE}: start tepui services with --mesos-role ${PUBLIC_ROLE} and ` +
   `reserve agent resources for that role, as in --resources 'cpus(${PUBLIC_ROLE}):4', or remove the field`;
 
-export function* roleFaults(role: string, { allowed }: Roles): Faults {
+export function* validateRole(role: string, { allowed }: Roles): Violations {
   yield* when(role === PUBLIC_ROLE && !allowed.has(role), "/role", PUBLIC_ROLE_HINT);
   yield* when(!allowed.has(role), "/role", `got ${role}, expected one of: [${[...allowed].join(", ")}]`);
 }
 
 /** Validates the role of a run spec with persistent volumes, which are reserved for that role. */
-export function* residentRoleFaults(kind: "app" | "pod", role: string, { force, previous }: Roles): Faults {
+export function* validateResidentRole(
+  kind: "app" | "pod",
+  role: string,
+  { force, previous }: Roles,
+): Violations {
   yield* when(role === "*", "/role", `Resident ${kind}s cannot have the role *`);
   yield* when(
     previous !== undefined && previous !== role && !force,
@@ -140,7 +147,10 @@ export function* residentRoleFaults(kind: "app" | "pod", role: string, { force, 
 }
 
 /** An unreachable instance must become inactive before it is expunged. */
-export function* unreachableFaults(path: string, strategy: UnreachableStrategy | undefined): Faults {
+export function* validateUnreachableStrategy(
+  path: string,
+  strategy: UnreachableStrategy | undefined,
+): Violations {
   if (strategy === undefined || strategy === "disabled") return;
   const { expungeAfterSeconds: expunge = 0, inactiveAfterSeconds: inactive = 0 } = strategy;
   yield* when(
@@ -150,17 +160,17 @@ export function* unreachableFaults(path: string, strategy: UnreachableStrategy |
   );
 }
 
-export function* acceptedRoleFaults(
+export function* validateAcceptedRoles(
   kind: "app" | "pod",
   accepted: readonly string[] | undefined,
   isResident: boolean,
   role: string,
-): Faults {
-  const known = [...new Set(["*", role])].sort();
+): Violations {
+  const allowed = [...new Set(["*", role])].sort();
   yield* when(
-    accepted?.some((each) => !known.includes(each)) === true,
+    accepted?.some((each) => !allowed.includes(each)) === true,
     "",
-    `acceptedResourceRoles can only contain ${known.join(" and ")}`,
+    `acceptedResourceRoles can only contain ${allowed.join(" and ")}`,
   );
   yield* when(role !== PUBLIC_ROLE && accepted?.includes(PUBLIC_ROLE) === true, "", PUBLIC_ROLE_HINT);
   yield* when(
@@ -170,7 +180,7 @@ export function* acceptedRoleFaults(
   );
 }
 
-export function* limitFaults(limits: ResourceLimits = {}, cpus: number, mem: number): Faults {
+export function* validateResourceLimits(limits: ResourceLimits = {}, cpus: number, mem: number): Violations {
   yield* when(isLess(limits.cpus, cpus), "/cpus", tooSmall(cpus));
   yield* when(isLess(limits.mem, mem), "/mem", tooSmall(mem));
 }
@@ -180,11 +190,11 @@ function isLess(limit: ResourceLimit | undefined, request: number): boolean {
 }
 
 function tooSmall(request: number): string {
-  return `resource limit must be greater than or equal to requested resource (${decimal(request)})`;
+  return `resource limit must be greater than or equal to requested resource (${formatDouble(request)})`;
 }
 
 /** Returns the error message, or undefined if the constraint is valid. */
-export function constraintFault({ fieldName, operator, value }: Constraint): string | undefined {
+export function constraintError({ fieldName, operator, value }: Constraint): string | undefined {
   if (fieldName === "") return "missing field for constraint declaration";
   const isNumber = value !== undefined && /^[-+]?\d+$/.test(value);
   switch (operator) {
@@ -201,7 +211,7 @@ export function constraintFault({ fieldName, operator, value }: Constraint): str
     case "LIKE":
     case "UNLIKE":
       if (value === undefined) return "LIKE and UNLIKE require a non-empty, regular expression value";
-      return isExpression(value) ? undefined : "is not a valid regular expression";
+      return isValidRegex(value) ? undefined : "is not a valid regular expression";
     case "IS":
       return /^[a-zA-Z0-9_/.-]*$/.test(value ?? "")
         ? undefined
@@ -209,7 +219,7 @@ export function constraintFault({ fieldName, operator, value }: Constraint): str
   }
 }
 
-export function isExpression(text: string): boolean {
+export function isValidRegex(text: string): boolean {
   try {
     return RE2JS.compile(text) !== null;
   } catch {
@@ -217,7 +227,7 @@ export function isExpression(text: string): boolean {
   }
 }
 
-export function* linuxFaults({ seccomp, ipcInfo }: LinuxInfo = {}): Faults {
+export function* validateLinuxInfo({ seccomp, ipcInfo }: LinuxInfo = {}): Violations {
   const hasProfile = seccomp?.profileName !== undefined;
   yield* when(
     hasProfile && seccomp.unconfined,

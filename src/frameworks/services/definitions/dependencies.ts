@@ -1,40 +1,40 @@
 // Detects dependency cycles. An app can depend on apps and on whole groups, and inherits the dependencies of its
 // ancestor groups.
-import type { Wanted } from "../model.ts";
+import type { DesiredState } from "../model.ts";
 import { isWithin, parentsOf } from "./paths.ts";
 import type { PathId } from "./types.ts";
 
 /** @param changed ids of the new or modified run specs and groups; any new cycle passes through one of them */
-export function hasCycle(wanted: Wanted, changed: readonly PathId[]): boolean {
+export function hasCycle(desired: DesiredState, changed: readonly PathId[]): boolean {
   const done = new Set<string>();
-  return changed.flatMap((id) => startsOf(id, wanted)).some((start) => isOnCycle(start, wanted, done));
+  return changed.flatMap((id) => startNodesOf(id, desired)).some((start) => isOnCycle(start, desired, done));
 }
 
-function startsOf(id: PathId, wanted: Wanted): readonly string[] {
-  if (wanted.specs.has(id)) return [id];
-  const isWaiting = (wanted.groups.get(id)?.dependencies ?? []).length > 0;
-  return isWaiting ? membersOf(id, wanted) : [];
+function startNodesOf(id: PathId, desired: DesiredState): readonly string[] {
+  if (desired.specs.has(id)) return [id];
+  const hasDependencies = (desired.groups.get(id)?.dependencies ?? []).length > 0;
+  return hasDependencies ? membersOf(id, desired) : [];
 }
 
-function membersOf(group: PathId, { specs }: Wanted): readonly PathId[] {
+function membersOf(group: PathId, { specs }: DesiredState): readonly PathId[] {
   return [...specs.keys()].filter((id) => isWithin(id, group));
 }
 
 /** Iterative depth-first search. A node that is already on the current path closes a cycle. */
-function isOnCycle(start: string, wanted: Wanted, done: Set<string>): boolean {
-  const way = new Map([[start, nextOf(start, wanted)[Symbol.iterator]()]]);
-  const last = [start];
-  for (let node = last.at(-1); node !== undefined; node = last.at(-1)) {
-    const { done: isOver = false, value } = way.get(node)?.next() ?? { done: true, value: undefined };
-    if (isOver || value === undefined) {
+function isOnCycle(start: string, desired: DesiredState, done: Set<string>): boolean {
+  const path = new Map([[start, edgesOf(start, desired)[Symbol.iterator]()]]);
+  const stack = [start];
+  for (let node = stack.at(-1); node !== undefined; node = stack.at(-1)) {
+    const { done: isExhausted = false, value } = path.get(node)?.next() ?? { done: true, value: undefined };
+    if (isExhausted || value === undefined) {
       done.add(node);
-      way.delete(node);
-      last.pop();
-    } else if (way.has(value)) {
+      path.delete(node);
+      stack.pop();
+    } else if (path.has(value)) {
       return true;
     } else if (!done.has(value)) {
-      way.set(value, nextOf(value, wanted)[Symbol.iterator]());
-      last.push(value);
+      path.set(value, edgesOf(value, desired)[Symbol.iterator]());
+      stack.push(value);
     }
   }
   return false;
@@ -44,12 +44,12 @@ function isOnCycle(start: string, wanted: Wanted, done: Set<string>): boolean {
  * Prefix of a node that stands for all members of a group. Without it, a dependency between two groups would need an
  * edge for each pair of apps.
  */
-const ALL_IN = "all in ";
+const GROUP_NODE_PREFIX = "all in ";
 
-function nextOf(node: string, wanted: Wanted): readonly string[] {
-  if (node.startsWith(ALL_IN)) return membersOf(node.slice(ALL_IN.length), wanted);
-  const spec = wanted.specs.get(node);
+function edgesOf(node: string, desired: DesiredState): readonly string[] {
+  if (node.startsWith(GROUP_NODE_PREFIX)) return membersOf(node.slice(GROUP_NODE_PREFIX.length), desired);
+  const spec = desired.specs.get(node);
   const own = spec?.kind === "app" ? (spec.definition.dependencies ?? []) : [];
-  const ofGroups = parentsOf(node).flatMap((group) => wanted.groups.get(group)?.dependencies ?? []);
-  return [...own, ...ofGroups].map((id) => (wanted.specs.has(id) ? id : `${ALL_IN}${id}`));
+  const inherited = parentsOf(node).flatMap((group) => desired.groups.get(group)?.dependencies ?? []);
+  return [...own, ...inherited].map((id) => (desired.specs.has(id) ? id : `${GROUP_NODE_PREFIX}${id}`));
 }

@@ -1,8 +1,8 @@
 // A parsed request to change the desired state.
 import type { Result } from "../../../kernel/result.ts";
-import type { RunSpec, Wanted } from "../model.ts";
-import type { Unknown } from "./reader.ts";
-import type { Refusal } from "./refusal.ts";
+import type { DesiredState, RunSpec } from "../model.ts";
+import type { IgnoredField } from "./reader.ts";
+import type { Rejection } from "./refusal.ts";
 import type { PathId } from "./types.ts";
 
 /**
@@ -13,13 +13,13 @@ export interface Edit {
   /** Absolute ids of the apps, pods or groups in the request. */
   readonly ids: readonly PathId[];
   /** Fields that Marathon would ignore. `toFieldWarnings` turns them into warnings. */
-  readonly unknown: readonly Unknown[];
-  readonly change: (wanted: Wanted, version: string) => Result<Wanted, Refusal>;
+  readonly ignoredFields: readonly IgnoredField[];
+  readonly change: (desired: DesiredState, version: string) => Result<DesiredState, Rejection>;
 }
 
 /** Earlier versions, for rollback requests. */
-export interface Past {
+export interface VersionHistory {
   readonly spec: (id: PathId, version: string) => RunSpec | undefined;
   /** The desired state as of that version. */
-  readonly wanted: (version: string) => Wanted | undefined;
+  readonly desiredState: (version: string) => DesiredState | undefined;
 }

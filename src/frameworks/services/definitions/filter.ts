@@ -1,6 +1,6 @@
 // Filters app lists by id substring, command substring and label selector.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { type Refusal, refusal } from "./refusal.ts";
+import { createRejection, type Rejection } from "./refusal.ts";
 import type { AppDefinition, KVLabels } from "./types.ts";
 
 export interface AppQuery {
@@ -16,11 +16,11 @@ export interface AppQuery {
 type LabelTest = (labels: KVLabels) => boolean;
 
 /** GET /v2/apps with `id`, `cmd` and `label`. */
-export function appFilter(query: AppQuery): Result<(app: AppDefinition) => boolean, Refusal> {
-  const tests = labelTests(query.label ?? "");
+export function appFilter(query: AppQuery): Result<(app: AppDefinition) => boolean, Rejection> {
+  const tests = parseLabelSelector(query.label ?? "");
   if (tests === undefined) {
     const reason = "end of input expected";
-    return err(refusal(422, `Can not parse label selector ${query.label}. Reason: ${reason}`));
+    return err(createRejection(422, `Can not parse label selector ${query.label}. Reason: ${reason}`));
   }
   return ok(
     ({ cmd, id, labels }) =>
@@ -39,14 +39,14 @@ const selector = new RegExp(
 );
 
 /** Returns undefined if the selector is malformed. */
-function labelTests(text: string): readonly LabelTest[] | undefined {
+function parseLabelSelector(text: string): readonly LabelTest[] | undefined {
   const tests: LabelTest[] = [];
   let at = 0;
   while (text.slice(at).trim() !== "") {
     selector.lastIndex = at;
-    const found = selector.exec(text);
-    if (found === null) return undefined;
-    tests.push(testOf(found));
+    const match = selector.exec(text);
+    if (match === null) return undefined;
+    tests.push(toLabelTest(match));
     at = selector.lastIndex;
     if (at === text.length) break;
     if (text[at] !== "," || text.slice(at + 1).trim() === "") return undefined;
@@ -55,21 +55,21 @@ function labelTests(text: string): readonly LabelTest[] | undefined {
   return tests;
 }
 
-function testOf([, key = "", equality, value = "", set, values = ""]: RegExpExecArray): LabelTest {
-  const name = plain(key);
-  const wanted = new Set(equality === undefined ? termsIn(values) : [plain(value)]);
+function toLabelTest([, key = "", equality, value = "", set, values = ""]: RegExpExecArray): LabelTest {
+  const name = unescapeTerm(key);
+  const allowed = new Set(equality === undefined ? termsIn(values) : [unescapeTerm(value)]);
   const isNegated = equality === "!=" || set === "notin";
   const isAny = equality === undefined && set === undefined;
   return (labels) => {
     const label = Object.hasOwn(labels, name) ? labels[name] : undefined;
-    return label !== undefined && (isAny || wanted.has(label) !== isNegated);
+    return label !== undefined && (isAny || allowed.has(label) !== isNegated);
   };
 }
 
 function termsIn(values: string): readonly string[] {
-  return [...values.matchAll(new RegExp(term, "g"))].map(([found]) => plain(found));
+  return [...values.matchAll(new RegExp(term, "g"))].map(([match]) => unescapeTerm(match));
 }
 
-function plain(escaped: string): string {
+function unescapeTerm(escaped: string): string {
   return escaped.replace(/\\(.)/g, "$1");
 }

@@ -1,16 +1,16 @@
 // Turns group requests into edits of the desired state: replace a subtree, scale it or roll it back.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import type { Wanted } from "../model.ts";
-import { completeApp } from "./app.ts";
-import { ChangedMap } from "./changed-map.ts";
-import { each, type Faults, idFaults, refusalOf, when, within } from "./common-rules.ts";
-import type { Edit, Past } from "./edit.ts";
-import { type GroupPart, groupPart, groupPatch } from "./group-shape.ts";
-import { absolutePath, isTopLevel, isWithin, parentOf, parentsOf, ROOT, topOf } from "./paths.ts";
-import { completePod } from "./pod.ts";
-import { readWhole } from "./read-whole.ts";
-import type { Unknown } from "./reader.ts";
-import { type Refusal, refusal } from "./refusal.ts";
+import type { DesiredState } from "../model.ts";
+import { normalizeApp } from "./app.ts";
+import { OverlayMap } from "./changed-map.ts";
+import { each, toRejection, type Violations, validateId, when, within } from "./common-rules.ts";
+import type { Edit, VersionHistory } from "./edit.ts";
+import { type GroupRequest, groupPatchSchema, groupSchema } from "./group-shape.ts";
+import { absolutePath, isTopLevel, isWithin, parentOf, parentsOf, ROOT, topLevelNameOf } from "./paths.ts";
+import { normalizePod } from "./pod.ts";
+import { parseWithSchema } from "./read-whole.ts";
+import type { IgnoredField } from "./reader.ts";
+import { createRejection, type Rejection } from "./refusal.ts";
 import { rolesFor } from "./roles.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import {
@@ -19,12 +19,12 @@ import {
   draftOf,
   dropGroup,
   dropSpec,
-  finished,
+  finishDraft,
   newGroup,
   putGroup,
   putSpec,
-  sharedIdRefusal,
   touchGroups,
+  validateUniqueId,
 } from "./tree.ts";
 import type { App, PathId } from "./types.ts";
 
@@ -32,25 +32,25 @@ import type { App, PathId } from "./types.ts";
 export function createGroup(
   path: PathId,
   body: unknown,
-  past: Past,
+  history: VersionHistory,
   settings: DefinitionSettings,
-): Result<Edit, Refusal> {
-  const edit = changeGroup(path, body, past, settings);
+): Result<Edit, Rejection> {
+  const edit = changeGroup(path, body, history, settings);
   if (!edit.ok) return edit;
   const { change, ids } = edit.value;
   const [id = ROOT] = ids;
   return ok({
     ...edit.value,
-    change(wanted, version) {
-      const others = new ChangedMap(wanted.specs);
-      const isApp = wanted.specs.get(id)?.kind === "app";
+    change(desired, version) {
+      const others = new OverlayMap(desired.specs);
+      const isApp = desired.specs.get(id)?.kind === "app";
       if (isApp) others.delete(id);
-      const changed = change({ ...wanted, specs: others }, version);
+      const changed = change({ ...desired, specs: others }, version);
       if (!changed.ok) return changed;
-      if (id === ROOT || wanted.groups.has(id)) {
-        return err(refusal(409, `Group ${id} is already created. Use PUT to change this group.`));
+      if (id === ROOT || desired.groups.has(id)) {
+        return err(createRejection(409, `Group ${id} is already created. Use PUT to change this group.`));
       }
-      return isApp ? err(refusal(409, `An app with the path ${id} already exists.`)) : changed;
+      return isApp ? err(createRejection(409, `An app with the path ${id} already exists.`)) : changed;
     },
   });
 }
@@ -59,48 +59,56 @@ export function createGroup(
 export function changeGroup(
   path: PathId,
   body: unknown,
-  past: Past,
+  history: VersionHistory,
   settings: DefinitionSettings,
-): Result<Edit, Refusal> {
-  const unknown: Unknown[] = [];
-  const read = readWhole(groupPart, body, unknown);
-  if (!read.ok) return read;
-  const part = read.value;
+): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parsed = parseWithSchema(groupSchema, body, ignoredFields);
+  if (!parsed.ok) return parsed;
+  const part = parsed.value;
   const id = absolutePath(part.id ?? "", absolutePath(path));
   return ok({
     ids: [id],
-    unknown,
-    change(wanted, version) {
-      const isWrong = refusalOf(groupFaults(id, part, wanted, changesServices(part)));
-      if (isWrong !== undefined) return err(isWrong);
-      const draft = draftOf(wanted, version, settings);
-      if (isReadBack(part)) return withoutDeletions(wanted, newTree(draft, wanted, id, part));
-      if (part.version !== undefined) return olderGroup(draft, id, part.version, past);
+    ignoredFields,
+    change(desired, version) {
+      const rejection = toRejection(validateGroup(id, part, desired, changesServices(part)));
+      if (rejection !== undefined) return err(rejection);
+      const draft = draftOf(desired, version, settings);
+      if (isReadBack(part)) return withoutDeletions(desired, replaceTree(draft, desired, id, part));
+      if (part.version !== undefined) return rolledBackGroup(draft, id, part.version, history);
       if (part.scaleBy !== undefined) return scaledGroup(draft, id, part.scaleBy);
-      return newTree(draft, wanted, id, part);
+      return replaceTree(draft, desired, id, part);
     },
   });
 }
 
 /** A group copied from a GET response also has a version, but is not a rollback request. */
-function isReadBack({ pods, version }: GroupPart): boolean {
+function isReadBack({ pods, version }: GroupRequest): boolean {
   return pods !== undefined && version !== undefined;
 }
 
 /** Rejects implicit deletions, because a GET response may be outdated or have empty lists due to `embed`. */
-function withoutDeletions(before: Wanted, next: Result<Wanted, Refusal>): Result<Wanted, Refusal> {
+function withoutDeletions(
+  before: DesiredState,
+  next: Result<DesiredState, Rejection>,
+): Result<DesiredState, Rejection> {
   const deleted = next.ok ? [...before.specs.keys()].find((id) => !next.value.specs.has(id)) : undefined;
   const error = `the request would delete ${deleted}; remove the group's version to confirm`;
-  const refused = refusalOf(when(deleted !== undefined, "/version", error));
-  return refused === undefined ? next : err(refused);
+  const rejection = toRejection(when(deleted !== undefined, "/version", error));
+  return rejection === undefined ? next : err(rejection);
 }
 
 /** @param changesApps true if the request contains apps at any level */
-function* groupFaults(id: PathId, part: GroupPart, wanted: Wanted, isMixed: boolean): Faults {
+function* validateGroup(
+  id: PathId,
+  part: GroupRequest,
+  desired: DesiredState,
+  changesApps: boolean,
+): Violations {
   const isAlone = Object.keys(part).length === 1;
-  const known = wanted.groups.get(id);
-  const changesRole = part.enforceRole !== undefined && part.enforceRole !== (known?.enforceRole ?? false);
-  yield* within("/id", idFaults(id));
+  const existing = desired.groups.get(id);
+  const changesRole = part.enforceRole !== undefined && part.enforceRole !== (existing?.enforceRole ?? false);
+  yield* within("/id", validateId(id));
   for (const name of ["version", "scaleBy"] as const) {
     const hasOthers = part[name] !== undefined && !isAlone && !(name === "version" && isReadBack(part));
     yield* when(hasOthers, `/${name}`, "not allowed in conjunction with other properties.");
@@ -111,7 +119,7 @@ function* groupFaults(id: PathId, part: GroupPart, wanted: Wanted, isMixed: bool
     `enforceRole can only be set for top-level groups, and ${id} is not top-level`,
   );
   yield* when(
-    known !== undefined && changesRole && isMixed,
+    existing !== undefined && changesRole && changesApps,
     "/enforceRole",
     "enforceRole cannot be modified in a request that adds, removes or modifies services; please make these changes in separate requests.",
   );
@@ -131,21 +139,22 @@ function* groupFaults(id: PathId, part: GroupPart, wanted: Wanted, isMixed: bool
     "/groups",
     each(part.groups, function* (group) {
       yield* when(group.id === undefined, "/id", "not defined");
-      if (group.id !== undefined) yield* groupFaults(absolutePath(group.id, id), group, wanted, isMixed);
+      if (group.id !== undefined)
+        yield* validateGroup(absolutePath(group.id, id), group, desired, changesApps);
     }),
   );
 }
 
-function changesServices({ apps, groups = [] }: GroupPart): boolean {
+function changesServices({ apps, groups = [] }: GroupRequest): boolean {
   return apps !== undefined || groups.some(changesServices);
 }
 
 /** Working state while a subtree is replaced. */
-interface NewTree {
+interface TreeReplacement {
   readonly draft: Draft;
-  readonly wanted: Wanted;
+  readonly desired: DesiredState;
   /** The existing apps, by parent group. */
-  readonly appsIn: ReadonlyMap<PathId, readonly PathId[]>;
+  readonly existingApps: ReadonlyMap<PathId, readonly PathId[]>;
   /** Ids that are new or modified. */
   readonly changed: PathId[];
 }
@@ -154,17 +163,22 @@ interface NewTree {
  * Deletes apps and groups that are missing from a list in the request. An omitted list changes nothing, and pods are
  * never deleted from a group.
  */
-function newTree(draft: Draft, wanted: Wanted, id: PathId, part: GroupPart): Result<Wanted, Refusal> {
-  const tree: NewTree = { draft, wanted, appsIn: appsByGroup(wanted), changed: [] };
-  const top = topOf(id) ?? "";
+function replaceTree(
+  draft: Draft,
+  desired: DesiredState,
+  id: PathId,
+  part: GroupRequest,
+): Result<DesiredState, Rejection> {
+  const tree: TreeReplacement = { draft, desired, existingApps: appsByGroup(desired), changed: [] };
+  const top = topLevelNameOf(id) ?? "";
   const enforced = part.enforceRole ?? draft.groups.get(`/${top}`)?.enforceRole;
-  const isWrong = replaceGroup(tree, id, part, enforced);
-  if (isWrong !== undefined) return err(isWrong);
+  const rejection = replaceGroup(tree, id, part, enforced);
+  if (rejection !== undefined) return err(rejection);
   touchGroups(draft, parentsOf(id));
-  return finished(draft, tree.changed);
+  return finishDraft(draft, tree.changed);
 }
 
-function appsByGroup({ specs }: Wanted): ReadonlyMap<PathId, readonly PathId[]> {
+function appsByGroup({ specs }: DesiredState): ReadonlyMap<PathId, readonly PathId[]> {
   const apps = new Map<PathId, PathId[]>();
   for (const [id, { kind }] of specs) {
     if (kind !== "app") continue;
@@ -178,70 +192,70 @@ function appsByGroup({ specs }: Wanted): ReadonlyMap<PathId, readonly PathId[]> 
 
 /** @returns the first validation failure, if any */
 function replaceGroup(
-  tree: NewTree,
+  tree: TreeReplacement,
   id: PathId,
-  part: GroupPart,
+  part: GroupRequest,
   enforced: boolean | undefined,
-): Refusal | undefined {
+): Rejection | undefined {
   const { draft } = tree;
-  const known = draft.groups.get(id) ?? newGroup(id, draft);
-  const dependencies = part.dependencies?.map((each) => absolutePath(each, id)) ?? known.dependencies;
-  const isEnforced = part.enforceRole ?? known.enforceRole;
+  const existing = draft.groups.get(id) ?? newGroup(id, draft);
+  const dependencies = part.dependencies?.map((each) => absolutePath(each, id)) ?? existing.dependencies;
+  const isEnforced = part.enforceRole ?? existing.enforceRole;
   const role = isTopLevel(id) && isEnforced !== undefined ? { enforceRole: isEnforced } : {};
-  putGroup(draft, { ...known, dependencies, ...role });
+  putGroup(draft, { ...existing, dependencies, ...role });
   tree.changed.push(id);
-  const isWrong = replaceApps(tree, id, part.apps, enforced) ?? putPods(tree, id, part, enforced);
-  if (isWrong !== undefined || part.groups === undefined) return isWrong;
+  const rejection = replaceApps(tree, id, part.apps, enforced) ?? putPods(tree, id, part, enforced);
+  if (rejection !== undefined || part.groups === undefined) return rejection;
   const children = part.groups.map((group) => ({ group, child: absolutePath(group.id ?? "", id) }));
-  const kept = new Set(children.map(({ child }) => child));
-  for (const child of childGroups(draft, id)) if (!kept.has(child)) dropGroup(draft, child);
+  const listed = new Set(children.map(({ child }) => child));
+  for (const child of childGroups(draft, id)) if (!listed.has(child)) dropGroup(draft, child);
   for (const { child, group } of children) {
     const isEnforcedBelow = isTopLevel(child) ? group.enforceRole : enforced;
-    const fault = replaceGroup(tree, child, group, isEnforcedBelow);
-    if (fault !== undefined) return fault;
+    const childRejection = replaceGroup(tree, child, group, isEnforcedBelow);
+    if (childRejection !== undefined) return childRejection;
   }
   return undefined;
 }
 
 function replaceApps(
-  { appsIn, changed, draft, wanted }: NewTree,
+  { existingApps, changed, draft, desired }: TreeReplacement,
   group: PathId,
   apps: readonly App[] | undefined,
   enforced: boolean | undefined,
-): Refusal | undefined {
+): Rejection | undefined {
   if (apps === undefined) return undefined;
   const { settings, version } = draft;
-  const kept = new Set(apps.map(({ id }) => absolutePath(id, group)));
-  for (const id of appsIn.get(group) ?? []) if (!kept.has(id)) dropSpec(draft, id);
+  const listed = new Set(apps.map(({ id }) => absolutePath(id, group)));
+  for (const id of existingApps.get(group) ?? []) if (!listed.has(id)) dropSpec(draft, id);
   for (const app of apps) {
     const id = absolutePath(app.id, group);
-    const roles = rolesFor(id, wanted, settings, { enforced });
-    const stored = wanted.specs.get(id);
+    const roles = rolesFor(id, desired, settings, { enforced });
+    const stored = desired.specs.get(id);
     const storedChecks = stored?.kind === "app" ? stored.definition.healthChecks : undefined;
-    const complete = completeApp(app, { base: group, roles, settings, version, storedChecks });
-    if (!complete.ok) return complete.error;
-    const isWrong = sharedIdRefusal(draft, id, "app");
-    if (isWrong !== undefined) return isWrong;
-    putSpec(draft, { kind: "app", definition: complete.value });
+    const normalized = normalizeApp(app, { base: group, roles, settings, version, storedChecks });
+    if (!normalized.ok) return normalized.error;
+    const rejection = validateUniqueId(draft, id, "app");
+    if (rejection !== undefined) return rejection;
+    putSpec(draft, { kind: "app", definition: normalized.value });
     changed.push(id);
   }
   return undefined;
 }
 
 function putPods(
-  { changed, draft, wanted }: NewTree,
+  { changed, draft, desired }: TreeReplacement,
   group: PathId,
-  { pods = [] }: GroupPart,
+  { pods = [] }: GroupRequest,
   enforced: boolean | undefined,
-): Refusal | undefined {
+): Rejection | undefined {
   const { settings, version } = draft;
   for (const { spec } of pods) {
     const id = absolutePath(spec.id, group);
-    const roles = rolesFor(id, wanted, settings, { enforced });
-    const pod = completePod({ ...spec, id }, { roles, settings, version });
+    const roles = rolesFor(id, desired, settings, { enforced });
+    const pod = normalizePod({ ...spec, id }, { roles, settings, version });
     if (!pod.ok) return pod.error;
-    const isWrong = sharedIdRefusal(draft, id, "pod");
-    if (isWrong !== undefined) return isWrong;
+    const rejection = validateUniqueId(draft, id, "pod");
+    if (rejection !== undefined) return rejection;
     putSpec(draft, { kind: "pod", definition: pod.value });
     changed.push(id);
   }
@@ -249,49 +263,58 @@ function putPods(
 }
 
 /** Scales all apps in the group, rounding up. Pods are not scaled. */
-function scaledGroup(draft: Draft, group: PathId, factor: number): Result<Wanted, Refusal> {
+function scaledGroup(draft: Draft, group: PathId, factor: number): Result<DesiredState, Rejection> {
   for (const [id, spec] of draft.specs) {
     if (spec.kind !== "app" || !isWithin(id, group)) continue;
     const instances = Math.ceil(spec.definition.instances * factor);
     putSpec(draft, { kind: "app", definition: { ...spec.definition, instances } });
   }
   touchGroups(draft, [group, ...parentsOf(group)]);
-  return finished(draft, []);
+  return finishDraft(draft, []);
 }
 
-function olderGroup(draft: Draft, id: PathId, version: string, past: Past): Result<Wanted, Refusal> {
-  const then = past.wanted(version);
-  if (then?.groups.has(id) !== true) {
-    return err(refusal(422, `Group ${id} not available in version ${version}`));
+function rolledBackGroup(
+  draft: Draft,
+  id: PathId,
+  version: string,
+  history: VersionHistory,
+): Result<DesiredState, Rejection> {
+  const previous = history.desiredState(version);
+  if (previous?.groups.has(id) !== true) {
+    return err(createRejection(422, `Group ${id} not available in version ${version}`));
   }
   dropGroup(draft, id);
-  for (const group of then.groups.values()) if (isWithin(group.id, id)) putGroup(draft, group);
-  const specs = [...then.specs].filter(([each]) => isWithin(each, id) && each !== id);
+  for (const group of previous.groups.values()) if (isWithin(group.id, id)) putGroup(draft, group);
+  const specs = [...previous.specs].filter(([each]) => isWithin(each, id) && each !== id);
   for (const [, spec] of specs) putSpec(draft, spec);
-  return finished(
+  return finishDraft(
     draft,
     specs.map(([each]) => each),
   );
 }
 
 /** PATCH /v2/groups/{id} */
-export function patchGroup(path: PathId, body: unknown, settings: DefinitionSettings): Result<Edit, Refusal> {
-  const unknown: Unknown[] = [];
-  const read = readWhole(groupPatch, body, unknown);
-  if (!read.ok) return read;
+export function patchGroup(
+  path: PathId,
+  body: unknown,
+  settings: DefinitionSettings,
+): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parsed = parseWithSchema(groupPatchSchema, body, ignoredFields);
+  if (!parsed.ok) return parsed;
   const id = absolutePath(path);
-  const isWrong = refusalOf(when(!isTopLevel(id), "", "Path needs to be top-level"));
-  if (isWrong !== undefined) return err(isWrong);
-  const enforceRole = read.value.enforceRole ?? settings.newGroupEnforceRole === "top";
+  const rejection = toRejection(when(!isTopLevel(id), "", "Path needs to be top-level"));
+  if (rejection !== undefined) return err(rejection);
+  const enforceRole = parsed.value.enforceRole ?? settings.newGroupEnforceRole === "top";
   return ok({
     ids: [id],
-    unknown,
-    change(wanted, version) {
-      const group = wanted.groups.get(id);
-      if (group === undefined) return err(refusal(404, `Group '${id}' does not exist`, []));
-      const draft = draftOf(wanted, version, settings);
+    ignoredFields,
+    change(desired, version) {
+      const group = desired.groups.get(id);
+      if (group === undefined) return err(createRejection(404, `Group '${id}' does not exist`, []));
+      const draft = draftOf(desired, version, settings);
       putGroup(draft, { ...group, enforceRole });
-      return finished(draft, []);
+      return finishDraft(draft, []);
     },
   });
 }

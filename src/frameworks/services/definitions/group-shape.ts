@@ -1,36 +1,38 @@
 // The schema of groups in requests.
-import { wholeApp } from "./app-shape.ts";
-import { wholePod } from "./pod-shape.ts";
-import { flag, isObject, list, moment, object, optional, type Reader, real, text } from "./reader.ts";
+import { appSchema } from "./app-shape.ts";
+import { podSchema } from "./pod-shape.ts";
+import { bool, double, isObject, list, object, optional, type Schema, text, timestamp } from "./reader.ts";
 import { pathId } from "./shapes.ts";
 import type { GroupUpdate, Pod } from "./types.ts";
 
 /** The id is optional if the request's URL contains it. */
-export type GroupPart = Partial<Omit<GroupUpdate, "groups">> & {
-  readonly groups?: readonly GroupPart[];
+export type GroupRequest = Partial<Omit<GroupUpdate, "groups">> & {
+  readonly groups?: readonly GroupRequest[];
   /** Present only in a group copied from a GET response. */
   readonly pods?: readonly { readonly spec: Pod }[];
 };
 
 /** Reads a pod status and uses only its definition. */
-const podStatus: Reader<{ readonly spec: Pod }> = {
-  read(json, path, notes) {
-    const spec = wholePod.read(isObject(json) ? (json.spec ?? json) : json, path, notes);
+const podStatus: Schema<{ readonly spec: Pod }> = {
+  read(json, path, issues) {
+    const spec = podSchema.read(isObject(json) ? (json.spec ?? json) : json, path, issues);
     return spec && { spec };
   },
 };
 
-const inner: Reader<GroupPart> = { read: (json, path, notes) => groupPart.read(json, path, notes) };
+const nestedGroup: Schema<GroupRequest> = {
+  read: (json, path, issues) => groupSchema.read(json, path, issues),
+};
 
-export const groupPart: Reader<GroupPart> = object<GroupPart>({
+export const groupSchema: Schema<GroupRequest> = object<GroupRequest>({
   id: optional(pathId),
-  apps: optional(list(wholeApp)),
-  groups: optional(list(inner)),
+  apps: optional(list(appSchema)),
+  groups: optional(list(nestedGroup)),
   pods: optional(list(podStatus)),
   dependencies: optional(list(text(), { unique: true })),
-  scaleBy: optional(real({ min: 0 })),
-  version: optional(moment),
-  enforceRole: optional(flag),
+  scaleBy: optional(double({ min: 0 })),
+  version: optional(timestamp),
+  enforceRole: optional(bool),
 });
 
-export const groupPatch = object<{ readonly enforceRole?: boolean }>({ enforceRole: optional(flag) });
+export const groupPatchSchema = object<{ readonly enforceRole?: boolean }>({ enforceRole: optional(bool) });

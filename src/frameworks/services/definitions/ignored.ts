@@ -1,8 +1,8 @@
 // Builds warnings for request fields that Marathon would silently ignore, with spelling suggestions.
-import { nearestOf } from "../../../kernel/nearest.ts";
-import type { Unknown } from "./reader.ts";
+import { closestMatch } from "../../../kernel/nearest.ts";
+import type { IgnoredField } from "./reader.ts";
 
-export interface Ignored {
+export interface FieldWarning {
   /** For example, `/instnaces`. */
   readonly path: string;
   /** The known field with the most similar spelling. */
@@ -12,7 +12,7 @@ export interface Ignored {
 }
 
 /** Read-only fields of Marathon's responses. Clients often send them back, so they cause no warning. */
-const shownOnly = new Set([
+const readOnlyFields = new Set([
   "deployments",
   "lastTaskFailure",
   "readinessCheckResults",
@@ -25,12 +25,12 @@ const shownOnly = new Set([
   "tasksUnhealthy",
 ]);
 
-export function ignoredOf(unknown: readonly Unknown[]): readonly Ignored[] {
-  return unknown
-    .filter(({ name }) => !shownOnly.has(name))
+export function toFieldWarnings(fields: readonly IgnoredField[]): readonly FieldWarning[] {
+  return fields
+    .filter(({ name }) => !readOnlyFields.has(name))
     .map(({ known, name, path, reason }) => {
       if (reason !== undefined) return { path: `${path}/${name}`, reason };
-      const nearest = nearestOf(name, known);
+      const nearest = closestMatch(name, known);
       return { path: `${path}/${name}`, ...(nearest === null ? {} : { nearest }) };
     });
 }

@@ -14,7 +14,7 @@ import type {
 } from "./types.ts";
 
 /** Returns an error message if deprecated fields conflict with their replacements. */
-export function conflictOf({
+export function findLegacyConflict({
   container,
   ipAddress,
   networks,
@@ -22,27 +22,27 @@ export function conflictOf({
   uris,
 }: Partial<App>): string | undefined {
   const legacy = container?.docker?.network;
-  if (isFilled(uris) && isFilled(fetch)) return "cannot specify both uris and fetch fields";
+  if (isNonEmpty(uris) && isNonEmpty(fetch)) return "cannot specify both uris and fetch fields";
   if (legacy === "NONE") return "unsupported docker network type NONE";
-  if ((legacy !== undefined || ipAddress !== undefined) && isFilled(networks)) {
+  if ((legacy !== undefined || ipAddress !== undefined) && isNonEmpty(networks)) {
     return "cannot mix deprecated and canonical network APIs";
   }
-  if (isFilled(container?.portMappings) && isFilled(container?.docker?.portMappings)) {
+  if (isNonEmpty(container?.portMappings) && isNonEmpty(container?.docker?.portMappings)) {
     return "cannot specify both portMappings and docker.portMappings";
   }
-  if (container === undefined || !isFilled(ipAddress?.discovery?.ports)) return undefined;
+  if (container === undefined || !isNonEmpty(ipAddress?.discovery?.ports)) return undefined;
   if (container.type === "DOCKER") return "ipAddress.discovery.ports do not apply for container type DOCKER";
-  return isFilled(container.portMappings)
+  return isNonEmpty(container.portMappings)
     ? "container.portMappings and ipAddress.discovery.ports must not both be set"
     : undefined;
 }
 
-export function isFilled(list: readonly unknown[] | undefined): boolean {
+export function isNonEmpty(list: readonly unknown[] | undefined): boolean {
   return list !== undefined && list.length > 0;
 }
 
 /** Migrates a partial update without adding fields that it omits. */
-export function modernPart(part: Partial<App>, settings: DefinitionSettings): Partial<App> {
+export function migratePartialApp(part: Partial<App>, settings: DefinitionSettings): Partial<App> {
   const { ipAddress: _, ports, uris, ...rest } = part;
   const fetch = fetchOf(part);
   const networks = networksOf(part, settings);
@@ -54,8 +54,10 @@ export function modernPart(part: Partial<App>, settings: DefinitionSettings): Pa
     ...(networks === undefined ? {} : { networks }),
     ...(container === undefined ? {} : { container }),
     ...(portDefinitions === undefined ? {} : { portDefinitions }),
-    ...(part.healthChecks === undefined ? {} : { healthChecks: part.healthChecks.map(withPort) }),
-    ...(part.readinessChecks === undefined ? {} : { readinessChecks: part.readinessChecks.map(withCodes) }),
+    ...(part.healthChecks === undefined ? {} : { healthChecks: part.healthChecks.map(withDefaultPortIndex) }),
+    ...(part.readinessChecks === undefined
+      ? {}
+      : { readinessChecks: part.readinessChecks.map(withDefaultStatusCodes) }),
   };
 }
 
@@ -63,20 +65,22 @@ export function modernPart(part: Partial<App>, settings: DefinitionSettings): Pa
  * Migrates a complete app, and adds the default port if it defines none.
  * @param isUpdate leave the health checks unchanged; otherwise scaling the app would restart it
  */
-export function modernApp(app: App, settings: DefinitionSettings, isUpdate = false): App {
-  const part = modernPart(app, settings);
-  const { container: brought, portDefinitions: asked, ...rest } = part;
+export function migrateApp(app: App, settings: DefinitionSettings, isUpdate = false): App {
+  const part = migratePartialApp(app, settings);
+  const { container: submitted, portDefinitions: definitions, ...rest } = part;
   const isOnHost = usesHostNetwork(part.networks);
-  const isElsewhere = part.networks?.some(({ mode }) => mode !== "host") === true;
-  const given = brought ?? (isUpdate && isElsewhere ? emptyContainer : undefined);
-  const container = given && withMappings(given, isOnHost, asked?.length ?? 0);
+  const isOnContainerNetwork = part.networks?.some(({ mode }) => mode !== "host") === true;
+  const source = submitted ?? (isUpdate && isOnContainerNetwork ? emptyContainer : undefined);
+  const container = source && withMappings(source, isOnHost, definitions?.length ?? 0);
   const residency = hasPersistentVolumes(part) ? (app.residency ?? defaultResidency) : app.residency;
-  const hasPorts = !isUpdate && (isFilled(app.portDefinitions) || container?.portMappings !== undefined);
+  const hasPorts = !isUpdate && (isNonEmpty(app.portDefinitions) || container?.portMappings !== undefined);
   return {
     ...rest,
     id: app.id,
     ...(container === undefined ? {} : { container }),
-    ...(isElsewhere ? {} : { portDefinitions: asked ?? [{ port: 0, name: "default", protocol: "tcp" }] }),
+    ...(isOnContainerNetwork
+      ? {}
+      : { portDefinitions: definitions ?? [{ port: 0, name: "default", protocol: "tcp" }] }),
     ...(residency === undefined ? {} : { residency }),
     ...(hasPorts ? {} : { healthChecks: app.healthChecks ?? [] }),
   };
@@ -95,11 +99,11 @@ export function hasPersistentVolumes({ container }: Partial<App>): boolean {
 
 /** The host network is the default. */
 export function usesHostNetwork(networks: readonly Network[] | undefined): boolean {
-  return !isFilled(networks) || networks?.some(({ mode }) => mode === "host") === true;
+  return !isNonEmpty(networks) || networks?.some(({ mode }) => mode === "host") === true;
 }
 
 function fetchOf({ fetch, uris }: Partial<App>): readonly Artifact[] | undefined {
-  if (!isFilled(uris)) return fetch;
+  if (!isNonEmpty(uris)) return fetch;
   return uris?.map((uri) => ({ uri, extract: isArchive(uri), executable: false, cache: false }));
 }
 
@@ -107,7 +111,7 @@ const archives = [".tar", ".tar.gz", ".tar.bz2", ".tar.xz", ".gz", ".tgz", ".tbz
 
 function isArchive(uri: string): boolean {
   const path = uri.replace(/[?#].*$/s, "");
-  return archives.some((ending) => path.endsWith(ending));
+  return archives.some((extension) => path.endsWith(extension));
 }
 
 function networksOf(part: Partial<App>, settings: DefinitionSettings): readonly Network[] | undefined {
@@ -123,11 +127,13 @@ function networksOf(part: Partial<App>, settings: DefinitionSettings): readonly 
 }
 
 function containerOf(part: Partial<App>): Container | undefined {
-  const given = part.container ?? (part.ipAddress && emptyContainer);
-  if (given === undefined) return undefined;
-  const { docker, portMappings, ...rest } = given;
-  const { network: _, portMappings: older, ...image } = docker ?? { image: "" };
-  const mappings = isFilled(portMappings) ? portMappings : (discovered(part) ?? older ?? portMappings);
+  const source = part.container ?? (part.ipAddress && emptyContainer);
+  if (source === undefined) return undefined;
+  const { docker, portMappings, ...rest } = source;
+  const { network: _, portMappings: legacyMappings, ...image } = docker ?? { image: "" };
+  const mappings = isNonEmpty(portMappings)
+    ? portMappings
+    : (discoveryMappings(part) ?? legacyMappings ?? portMappings);
   return {
     ...rest,
     ...(docker === undefined ? {} : { docker: image }),
@@ -135,9 +141,9 @@ function containerOf(part: Partial<App>): Container | undefined {
   };
 }
 
-function discovered({ ipAddress }: Partial<App>): readonly ContainerPortMapping[] | undefined {
+function discoveryMappings({ ipAddress }: Partial<App>): readonly ContainerPortMapping[] | undefined {
   const ports = ipAddress?.discovery?.ports;
-  if (!isFilled(ports)) return undefined;
+  if (!isNonEmpty(ports)) return undefined;
   return ports?.map(({ number = 0, labels = {}, name, protocol = "tcp" }) => ({
     ...blankMapping,
     containerPort: number,
@@ -162,11 +168,11 @@ function definitionOf(port: number): PortDefinition {
   return { port, protocol: "tcp" };
 }
 
-function withPort(check: AppHealthCheck): AppHealthCheck {
-  const isElsewhere = check.port !== undefined || check.portIndex !== undefined;
-  return isElsewhere || check.protocol === "COMMAND" ? check : { ...check, portIndex: 0 };
+function withDefaultPortIndex(check: AppHealthCheck): AppHealthCheck {
+  const hasPort = check.port !== undefined || check.portIndex !== undefined;
+  return hasPort || check.protocol === "COMMAND" ? check : { ...check, portIndex: 0 };
 }
 
-function withCodes(check: ReadinessCheck): ReadinessCheck {
+function withDefaultStatusCodes(check: ReadinessCheck): ReadinessCheck {
   return { ...check, httpStatusCodesForReady: check.httpStatusCodesForReady ?? [200] };
 }

@@ -27,7 +27,7 @@ export function lastSegment(id: string): string | undefined {
 }
 
 /** The first segment: `shop` for `/shop/web`. */
-export function topOf(id: PathId): string | undefined {
+export function topLevelNameOf(id: PathId): string | undefined {
   return segmentsOf(id)[0];
 }
 
@@ -47,19 +47,19 @@ export function isWithin(id: PathId, group: PathId): boolean {
 }
 
 /** A DNS label. */
-export const label = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
+export const dnsLabel = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/;
 
 /** A hostname such as `web` or `v1.web`. */
-function isName(segment: string): boolean {
-  return segment.split(".").every((part) => label.test(part));
+function isHostname(segment: string): boolean {
+  return segment.split(".").every((part) => dnsLabel.test(part));
 }
 
 /** The schema's rule for ids. It allows `..` and repeated slashes. */
-export function isPathText(path: string): boolean {
-  return segmentsOf(path).every((segment) => segment === ".." || isName(segment));
+export function isValidPath(path: string): boolean {
+  return segmentsOf(path).every((segment) => segment === ".." || isHostname(segment));
 }
 
 /** The rule for an id or a dependency before `.` and `..` are resolved. */
 export function hasPathSegments(path: string): boolean {
-  return segmentsOf(path).every((segment) => segment === "." || segment === ".." || isName(segment));
+  return segmentsOf(path).every((segment) => segment === "." || segment === ".." || isHostname(segment));
 }

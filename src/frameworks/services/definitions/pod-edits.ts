@@ -1,31 +1,31 @@
 // Turns create and update requests for pods into edits of the desired state.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import type { Wanted } from "../model.ts";
+import type { DesiredState } from "../model.ts";
 import type { Edit } from "./edit.ts";
 import { absolutePath } from "./paths.ts";
-import { completePod } from "./pod.ts";
-import { wholePod } from "./pod-shape.ts";
-import { readWhole } from "./read-whole.ts";
-import type { Unknown } from "./reader.ts";
-import { type Refusal, refusal } from "./refusal.ts";
+import { normalizePod } from "./pod.ts";
+import { podSchema } from "./pod-shape.ts";
+import { parseWithSchema } from "./read-whole.ts";
+import type { IgnoredField } from "./reader.ts";
+import { createRejection, type Rejection } from "./refusal.ts";
 import { rolesFor } from "./roles.ts";
 import type { DefinitionSettings } from "./settings.ts";
-import { draftOf, finished, putSpec, sharedIdRefusal } from "./tree.ts";
+import { draftOf, finishDraft, putSpec, validateUniqueId } from "./tree.ts";
 import type { PathId, Pod } from "./types.ts";
 
 /** POST /v2/pods */
-export function createPod(body: unknown, settings: DefinitionSettings): Result<Edit, Refusal> {
-  const unknown: Unknown[] = [];
-  const read = readWhole(wholePod, body, unknown);
-  if (!read.ok) return read;
-  const id = absolutePath(read.value.id);
+export function createPod(body: unknown, settings: DefinitionSettings): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parsed = parseWithSchema(podSchema, body, ignoredFields);
+  if (!parsed.ok) return parsed;
+  const id = absolutePath(parsed.value.id);
   return ok({
     ids: [id],
-    unknown,
-    change(wanted, version) {
-      const changed = withPod(wanted, read.value, version, { force: false, settings });
-      const isThere = changed.ok && wanted.specs.get(id)?.kind === "pod";
-      return isThere ? err(refusal(409, `A pod with id [${id}] already exists.`)) : changed;
+    ignoredFields,
+    change(desired, version) {
+      const changed = withPod(desired, parsed.value, version, { force: false, settings });
+      const exists = changed.ok && desired.specs.get(id)?.kind === "pod";
+      return exists ? err(createRejection(409, `A pod with id [${id}] already exists.`)) : changed;
     },
   });
 }
@@ -36,33 +36,33 @@ export function changePod(
   body: unknown,
   { force }: { readonly force: boolean },
   settings: DefinitionSettings,
-): Result<Edit, Refusal> {
-  const unknown: Unknown[] = [];
-  const read = readWhole(wholePod, body, unknown);
-  if (!read.ok) return read;
+): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parsed = parseWithSchema(podSchema, body, ignoredFields);
+  if (!parsed.ok) return parsed;
   const id = absolutePath(path);
-  const differs = refusal(400, `'${id}' does not match definition's id ('${read.value.id}')`);
-  if (absolutePath(read.value.id) !== id) return err(differs);
+  const mismatch = createRejection(400, `'${id}' does not match definition's id ('${parsed.value.id}')`);
+  if (absolutePath(parsed.value.id) !== id) return err(mismatch);
   return ok({
     ids: [id],
-    unknown,
-    change: (wanted, version) => withPod(wanted, read.value, version, { force, settings }),
+    ignoredFields,
+    change: (desired, version) => withPod(desired, parsed.value, version, { force, settings }),
   });
 }
 
 function withPod(
-  wanted: Wanted,
-  brought: Pod,
+  desired: DesiredState,
+  submitted: Pod,
   version: string,
   { force, settings }: { readonly force: boolean; readonly settings: DefinitionSettings },
-): Result<Wanted, Refusal> {
-  const id = absolutePath(brought.id);
-  const roles = rolesFor(id, wanted, settings, { force });
-  const pod = completePod(brought, { roles, settings, version });
+): Result<DesiredState, Rejection> {
+  const id = absolutePath(submitted.id);
+  const roles = rolesFor(id, desired, settings, { force });
+  const pod = normalizePod(submitted, { roles, settings, version });
   if (!pod.ok) return pod;
-  const isWrong = sharedIdRefusal(wanted, id, "pod");
-  if (isWrong !== undefined) return err(isWrong);
-  const draft = draftOf(wanted, version, settings);
+  const rejection = validateUniqueId(desired, id, "pod");
+  if (rejection !== undefined) return err(rejection);
+  const draft = draftOf(desired, version, settings);
   putSpec(draft, { kind: "pod", definition: pod.value });
-  return finished(draft, [id]);
+  return finishDraft(draft, [id]);
 }

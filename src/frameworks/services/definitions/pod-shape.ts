@@ -1,21 +1,21 @@
 // The schema of pods.
 import {
+  bool,
   dictionary,
+  double,
   type Fields,
-  flag,
+  integer,
   isObject,
   list,
-  moment,
   object,
+  omitIfEmpty,
   oneOf,
   optional,
-  type Reader,
-  real,
   required,
+  type Schema,
   text,
+  timestamp,
   union,
-  unlessEmpty,
-  whole,
   withDefault,
 } from "./reader.ts";
 import {
@@ -32,6 +32,7 @@ import {
   linuxInfo,
   name,
   network,
+  nonEmptyText,
   path,
   pathId,
   persistentVolume,
@@ -39,7 +40,6 @@ import {
   pullConfig,
   resourceLimits,
   secrets,
-  someText,
   unreachableStrategy,
 } from "./shapes.ts";
 import type {
@@ -71,9 +71,9 @@ import type {
 
 const environment = dictionary(environmentValue, /^[a-zA-Z_][a-zA-Z0-9_]{0,253}$/);
 
-const volume: Reader<PodVolume> = union(
-  object<PodPersistentVolume>({ name: required(someText), persistent: required(persistentVolume) }),
-  object<PodSecretVolume>({ name: required(someText), secret: required(someText) }),
+const volume: Schema<PodVolume> = union(
+  object<PodPersistentVolume>({ name: required(nonEmptyText), persistent: required(persistentVolume) }),
+  object<PodSecretVolume>({ name: required(nonEmptyText), secret: required(nonEmptyText) }),
   object<PodHostVolume>({ name: required(name), host: required(text()) }),
   object<PodEphemeralVolume>({ name: required(name) }),
 );
@@ -82,15 +82,15 @@ const endpoint = object<Endpoint>({
   name: required(name),
   containerPort: optional(port),
   hostPort: optional(anyPort),
-  protocol: unlessEmpty(list(text(), { min: 1 })),
-  labels: unlessEmpty(labels),
-  networkNames: unlessEmpty(list(text())),
+  protocol: omitIfEmpty(list(text(), { min: 1 })),
+  labels: omitIfEmpty(labels),
+  networkNames: omitIfEmpty(list(text())),
 });
 
 const resources = object<Resources>({
-  cpus: withDefault(real({ min: 0.001 }), 1),
-  mem: withDefault(real({ min: 0.001 }), 128),
-  disk: withDefault(real({ min: 0 }), 0),
+  cpus: withDefault(double({ min: 0.001 }), 1),
+  mem: withDefault(double({ min: 0.001 }), 128),
+  disk: withDefault(double({ min: 0 }), 0),
   gpus: withDefault(count, 0),
 });
 
@@ -113,21 +113,21 @@ const image = object<Image>({
   kind: required(oneOf("DOCKER")),
   id: required(path),
   pullConfig: optional(pullConfig),
-  forcePull: optional(flag),
-  labels: unlessEmpty(labels),
+  forcePull: optional(bool),
+  labels: omitIfEmpty(labels),
 });
 
 const container = object<PodContainer>({
   name: required(name),
   exec: optional(
-    object<MesosExec>({ command: required(command), overrideEntrypoint: optional(flag) }, { plain: true }),
+    object<MesosExec>({ command: required(command), overrideEntrypoint: optional(bool) }, { plain: true }),
   ),
   resources: required(resources),
   resourceLimits: optional(resourceLimits),
-  endpoints: unlessEmpty(list(endpoint)),
+  endpoints: omitIfEmpty(list(endpoint)),
   linuxInfo: optional(linuxInfo),
   image: optional(image),
-  environment: unlessEmpty(environment),
+  environment: omitIfEmpty(environment),
   user: optional(text()),
   healthCheck: optional(
     object<HealthCheck>({
@@ -137,30 +137,30 @@ const container = object<PodContainer>({
     }),
   ),
   check: optional(object<Check>(checks)),
-  volumeMounts: unlessEmpty(
+  volumeMounts: omitIfEmpty(
     list(
       object<VolumeMount>({
         name: required(name),
         mountPath: required(path),
-        readOnly: withDefault(flag, false),
+        readOnly: withDefault(bool, false),
       }),
     ),
   ),
-  artifacts: unlessEmpty(list(artifact)),
-  labels: unlessEmpty(labels),
-  lifecycle: optional(object<Lifecycle>({ killGracePeriodSeconds: optional(real({ min: 0 })) })),
-  tty: optional(flag),
+  artifacts: omitIfEmpty(list(artifact)),
+  labels: omitIfEmpty(labels),
+  lifecycle: optional(object<Lifecycle>({ killGracePeriodSeconds: optional(double({ min: 0 })) })),
+  tty: optional(bool),
 });
 
 const fixedScaling = object<PodScalingPolicy>({
   kind: required(oneOf("fixed")),
-  instances: withDefault(whole(), 1),
+  instances: withDefault(integer(), 1),
 });
 /** An unknown `kind` is reported at the policy's path, as in Marathon. */
-const scaling: Reader<PodScalingPolicy> = {
-  read(json, at, notes) {
-    if (isObject(json) && json.kind === "fixed") return fixedScaling.read(json, at, notes);
-    notes.faults.push({ path: at, error: "error.expected.jsstring" });
+const scaling: Schema<PodScalingPolicy> = {
+  read(json, at, issues) {
+    if (isObject(json) && json.kind === "fixed") return fixedScaling.read(json, at, issues);
+    issues.violations.push({ path: at, error: "error.expected.jsstring" });
     return undefined;
   },
 };
@@ -174,33 +174,33 @@ const constraint = object<Constraint>(
   { plain: true },
 );
 
-const share = real({ min: 0, max: 1 });
-const positive = real({ min: 0 });
+const fraction = double({ min: 0, max: 1 });
+const nonNegative = double({ min: 0 });
 
 const backoff = object<PodSchedulingBackoffStrategy>({
-  backoff: withDefault(positive, 1),
-  backoffFactor: withDefault(positive, 1.15),
-  maxLaunchDelay: withDefault(positive, 300),
+  backoff: withDefault(nonNegative, 1),
+  backoffFactor: withDefault(nonNegative, 1.15),
+  maxLaunchDelay: withDefault(nonNegative, 300),
 });
 const upgrade = object<PodUpgradeStrategy>({
-  minimumHealthCapacity: withDefault(share, 1),
-  maximumOverCapacity: withDefault(share, 1),
+  minimumHealthCapacity: withDefault(fraction, 1),
+  maximumOverCapacity: withDefault(fraction, 1),
 });
 const placement = object<PodPlacementPolicy>({
-  constraints: unlessEmpty(list(constraint, { unique: true })),
-  acceptedResourceRoles: unlessEmpty(list(text())),
+  constraints: omitIfEmpty(list(constraint, { unique: true })),
+  acceptedResourceRoles: omitIfEmpty(list(text())),
 });
 
 const fields: Fields<Pod> = {
   id: required(pathId),
-  labels: unlessEmpty(labels),
-  version: optional(moment),
+  labels: omitIfEmpty(labels),
+  version: optional(timestamp),
   user: optional(text()),
-  environment: unlessEmpty(environment),
+  environment: omitIfEmpty(environment),
   containers: required(list(container, { min: 1 })),
-  secrets: unlessEmpty(secrets),
-  volumes: unlessEmpty(list(volume)),
-  networks: unlessEmpty(list(network)),
+  secrets: omitIfEmpty(secrets),
+  volumes: omitIfEmpty(list(volume)),
+  networks: omitIfEmpty(list(network)),
   scaling: optional(scaling),
   scheduling: optional(
     object<PodSchedulingPolicy>(
@@ -215,11 +215,11 @@ const fields: Fields<Pod> = {
     ),
   ),
   executorResources: optional(executorResources),
-  role: optional(someText),
+  role: optional(nonEmptyText),
   linuxInfo: optional(linuxInfo),
-  legacySharedCgroups: optional(flag),
+  legacySharedCgroups: optional(bool),
 };
 
-export const wholePod = object<Pod>(fields);
+export const podSchema = object<Pod>(fields);
 /** A stored pod, in which all defaults are filled in. */
-export const keptPod: Reader<PodDefinition> = object<PodDefinition>(fields);
+export const storedPodSchema: Schema<PodDefinition> = object<PodDefinition>(fields);

@@ -2,17 +2,17 @@
 
 import { pushAll } from "../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { detailsOf, newNotes, type Reader, type Unknown } from "./reader.ts";
-import { type Refusal, refusal } from "./refusal.ts";
+import { detailsOf, type IgnoredField, newIssues, type Schema } from "./reader.ts";
+import { createRejection, type Rejection } from "./refusal.ts";
 
-export function readWhole<Value>(
-  reader: Reader<Value>,
+export function parseWithSchema<Value>(
+  schema: Schema<Value>,
   json: unknown,
-  unknown: Unknown[] = [],
-): Result<Value, Refusal> {
-  const notes = newNotes();
-  const value = reader.read(json, "", notes);
-  if (value === undefined) return err(refusal(422, "Invalid JSON", detailsOf(notes.faults, "")));
-  pushAll(unknown, notes.unknown);
+  ignoredFields: IgnoredField[] = [],
+): Result<Value, Rejection> {
+  const issues = newIssues();
+  const value = schema.read(json, "", issues);
+  if (value === undefined) return err(createRejection(422, "Invalid JSON", detailsOf(issues.violations, "")));
+  pushAll(ignoredFields, issues.ignoredFields);
   return ok(value);
 }

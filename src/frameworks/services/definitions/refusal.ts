@@ -1,13 +1,13 @@
 // Error responses of Marathon's REST API: an HTTP status and a body with a message and optional per-field details.
 
-export interface Refusal {
+export interface Rejection {
   readonly kind: "refused";
   readonly status: 400 | 403 | 404 | 409 | 422 | 500 | 503;
   /** Sent verbatim. */
-  readonly body: RefusalBody;
+  readonly body: RejectionBody;
 }
 
-export interface RefusalBody {
+export interface RejectionBody {
   readonly message: string;
   readonly details?: string | readonly Detail[];
 }
@@ -18,10 +18,10 @@ export interface Detail {
   readonly errors: readonly string[];
 }
 
-export function refusal(
-  status: Refusal["status"],
+export function createRejection(
+  status: Rejection["status"],
   message: string,
-  details?: RefusalBody["details"],
-): Refusal {
+  details?: RejectionBody["details"],
+): Rejection {
   return { kind: "refused", status, body: { message, ...(details === undefined ? {} : { details }) } };
 }

@@ -1,6 +1,6 @@
 // Determines the Mesos roles that a run spec may use: the framework's default role, or the name of its top-level group.
-import type { Wanted } from "../model.ts";
-import { isTopLevel, topOf } from "./paths.ts";
+import type { DesiredState } from "../model.ts";
+import { isTopLevel, topLevelNameOf } from "./paths.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import type { PathId } from "./types.ts";
 
@@ -17,18 +17,18 @@ export interface Roles {
 /** @param options.enforced the group's `enforceRole` from the same request, which overrides the stored value */
 export function rolesFor(
   id: PathId,
-  wanted: Wanted,
+  desired: DesiredState,
   settings: DefinitionSettings,
   options: { readonly force?: boolean; readonly enforced?: boolean | undefined } = {},
 ): Roles {
   const { mesosRole, newGroupEnforceRole } = settings;
   const force = options.force ?? false;
-  const top = topOf(id) ?? "";
+  const top = topLevelNameOf(id) ?? "";
   if (isTopLevel(id)) return { default: mesosRole, allowed: new Set([mesosRole]), force };
-  const group = wanted.groups.get(`/${top}`);
+  const group = desired.groups.get(`/${top}`);
   const isEnforced =
     options.enforced ?? (group === undefined ? newGroupEnforceRole === "top" : group.enforceRole === true);
-  const previous = wanted.specs.get(id)?.definition.role;
+  const previous = desired.specs.get(id)?.definition.role;
   const allowed = new Set(isEnforced ? [top] : [mesosRole, top]);
   return {
     default: isEnforced ? top : mesosRole,

@@ -1,46 +1,48 @@
 // Parses a GET /v2/groups response back into a desired state, so that clients can preview a change.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import type { Group, RunSpec, Wanted } from "../model.ts";
-import { keptApp } from "./app-shape.ts";
-import { keptPod } from "./pod-shape.ts";
-import { readWhole } from "./read-whole.ts";
-import { flag, list, moment, object, optional, type Reader, required, text } from "./reader.ts";
-import type { Refusal } from "./refusal.ts";
+import type { DesiredState, Group, RunSpec } from "../model.ts";
+import { storedAppSchema } from "./app-shape.ts";
+import { storedPodSchema } from "./pod-shape.ts";
+import { parseWithSchema } from "./read-whole.ts";
+import { bool, list, object, optional, required, type Schema, text, timestamp } from "./reader.ts";
+import type { Rejection } from "./refusal.ts";
 import type { AppDefinition, PathId, PodDefinition } from "./types.ts";
 
-interface ShownGroup extends Group {
+interface GroupResponse extends Group {
   readonly apps: readonly AppDefinition[];
   readonly pods: readonly { readonly spec: PodDefinition }[];
-  readonly groups: readonly ShownGroup[];
+  readonly groups: readonly GroupResponse[];
 }
 
-const inner: Reader<ShownGroup> = { read: (json, path, notes) => shownGroup.read(json, path, notes) };
+const nestedGroup: Schema<GroupResponse> = {
+  read: (json, path, issues) => groupResponseSchema.read(json, path, issues),
+};
 
-const shownGroup = object<ShownGroup>({
+const groupResponseSchema = object<GroupResponse>({
   id: required(text()),
   dependencies: required(list(text())),
-  version: required(moment),
-  enforceRole: optional(flag),
-  apps: required(list(keptApp)),
-  pods: required(list(object<{ readonly spec: PodDefinition }>({ spec: required(keptPod) }))),
-  groups: required(list(inner)),
+  version: required(timestamp),
+  enforceRole: optional(bool),
+  apps: required(list(storedAppSchema)),
+  pods: required(list(object<{ readonly spec: PodDefinition }>({ spec: required(storedPodSchema) }))),
+  groups: required(list(nestedGroup)),
 });
 
-export function readShownTree(json: unknown): Result<Wanted, Refusal> {
-  const root = readWhole(shownGroup, json);
+export function parseGroupTree(json: unknown): Result<DesiredState, Rejection> {
+  const root = parseWithSchema(groupResponseSchema, json);
   if (!root.ok) return err(root.error);
-  const wanted = { groups: new Map<PathId, Group>(), specs: new Map<PathId, RunSpec>() };
-  gather(root.value, wanted);
-  return ok(wanted);
+  const desired = { groups: new Map<PathId, Group>(), specs: new Map<PathId, RunSpec>() };
+  flatten(root.value, desired);
+  return ok(desired);
 }
 
-function gather(
-  shown: ShownGroup,
-  wanted: { readonly groups: Map<PathId, Group>; readonly specs: Map<PathId, RunSpec> },
+function flatten(
+  response: GroupResponse,
+  desired: { readonly groups: Map<PathId, Group>; readonly specs: Map<PathId, RunSpec> },
 ): void {
-  const { apps, groups, pods, ...group } = shown;
-  wanted.groups.set(group.id, group);
-  for (const definition of apps) wanted.specs.set(definition.id, { kind: "app", definition });
-  for (const { spec } of pods) wanted.specs.set(spec.id, { kind: "pod", definition: spec });
-  for (const child of groups) gather(child, wanted);
+  const { apps, groups, pods, ...group } = response;
+  desired.groups.set(group.id, group);
+  for (const definition of apps) desired.specs.set(definition.id, { kind: "app", definition });
+  for (const { spec } of pods) desired.specs.set(spec.id, { kind: "pod", definition: spec });
+  for (const child of groups) flatten(child, desired);
 }

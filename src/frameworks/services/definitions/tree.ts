@@ -1,24 +1,24 @@
 // Edits the group tree, which is stored as flat maps. Creates missing ancestor groups and checks that ids are unique.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import type { Group, RunSpec, Wanted } from "../model.ts";
-import { ChangedMap } from "./changed-map.ts";
-import { refusalOf, when } from "./common-rules.ts";
+import type { DesiredState, Group, RunSpec } from "../model.ts";
+import { OverlayMap } from "./changed-map.ts";
+import { toRejection, when } from "./common-rules.ts";
 import { hasCycle } from "./dependencies.ts";
 import { isTopLevel, isWithin, parentOf, parentsOf, ROOT } from "./paths.ts";
-import type { Refusal } from "./refusal.ts";
+import type { Rejection } from "./refusal.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import type { PathId } from "./types.ts";
 
 /** A desired state that is being edited. */
 export interface Draft {
-  readonly groups: ChangedMap<PathId, Group>;
-  readonly specs: ChangedMap<PathId, RunSpec>;
+  readonly groups: OverlayMap<PathId, Group>;
+  readonly specs: OverlayMap<PathId, RunSpec>;
   readonly version: string;
   readonly settings: DefinitionSettings;
 }
 
-export function draftOf(wanted: Wanted, version: string, settings: DefinitionSettings): Draft {
-  return { groups: new ChangedMap(wanted.groups), specs: new ChangedMap(wanted.specs), version, settings };
+export function draftOf(desired: DesiredState, version: string, settings: DefinitionSettings): Draft {
+  return { groups: new OverlayMap(desired.groups), specs: new OverlayMap(desired.specs), version, settings };
 }
 
 /** Gives the groups the draft's version, and creates those that are missing. */
@@ -72,27 +72,35 @@ export function childGroups({ groups }: Draft, parent: PathId): readonly PathId[
  * Checks the draft for id conflicts and dependency cycles, and returns the new desired state.
  * @param changed ids that are new or modified
  */
-export function finished(draft: Draft, changed: readonly PathId[]): Result<Wanted, Refusal> {
+export function finishDraft(draft: Draft, changed: readonly PathId[]): Result<DesiredState, Rejection> {
   const { groups, specs } = draft;
-  const taken = changed.flatMap((id) => [id, ...parentsOf(id)]).find((id) => groups.has(id) && specs.has(id));
-  const kind = taken !== undefined && specs.get(taken)?.kind === "pod" ? "Pods" : "Applications";
-  const path = taken === undefined ? "" : pathOfGroup(draft, parentOf(taken));
-  const isWrong =
-    refusalOf(when(taken !== undefined, path, `Groups and ${kind} may not have the same identifier.`)) ??
-    refusalOf(when(hasCycle(draft, changed), "", "Dependency graph has cyclic dependencies."));
-  return isWrong === undefined ? ok({ groups, specs }) : err(isWrong);
+  const conflictingId = changed
+    .flatMap((id) => [id, ...parentsOf(id)])
+    .find((id) => groups.has(id) && specs.has(id));
+  const kind =
+    conflictingId !== undefined && specs.get(conflictingId)?.kind === "pod" ? "Pods" : "Applications";
+  const path = conflictingId === undefined ? "" : pathOfGroup(draft, parentOf(conflictingId));
+  const rejection =
+    toRejection(
+      when(conflictingId !== undefined, path, `Groups and ${kind} may not have the same identifier.`),
+    ) ?? toRejection(when(hasCycle(draft, changed), "", "Dependency graph has cyclic dependencies."));
+  return rejection === undefined ? ok({ groups, specs }) : err(rejection);
 }
 
 /** Rejects an id that both an app and a pod use. Like Marathon, reports it for every ancestor group. */
-export function sharedIdRefusal(wanted: Wanted, id: PathId, kind: RunSpec["kind"]): Refusal | undefined {
-  const other = wanted.specs.get(id);
+export function validateUniqueId(
+  desired: DesiredState,
+  id: PathId,
+  kind: RunSpec["kind"],
+): Rejection | undefined {
+  const other = desired.specs.get(id);
   if (other === undefined || other.kind === kind) return undefined;
   const error = "Applications and Pods may not share the same id";
-  return refusalOf(parentsOf(id).map((group) => ({ path: pathOfGroup(wanted, group), error })));
+  return toRejection(parentsOf(id).map((group) => ({ path: pathOfGroup(desired, group), error })));
 }
 
 /** Marathon's error path indexes all non-root groups, sorted by depth. */
-function pathOfGroup({ groups }: Pick<Wanted, "groups">, id: PathId): string {
+function pathOfGroup({ groups }: Pick<DesiredState, "groups">, id: PathId): string {
   if (id === ROOT) return "";
   const others = [...groups.keys()].filter((each) => each !== ROOT);
   return `/groups(${others.sort((a, b) => parentsOf(a).length - parentsOf(b).length).indexOf(id)})`;

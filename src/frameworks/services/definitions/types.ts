@@ -2,7 +2,7 @@
 // and `PodDefinition`, have their defaults filled in.
 
 /** Fields that every stored app has. */
-type Filled =
+type DefaultedField =
   | "backoffFactor"
   | "backoffSeconds"
   | "cpus"
@@ -22,7 +22,7 @@ type Filled =
   | "version"
   | "versionInfo";
 
-export type AppDefinition = App & Required<Pick<App, Filled>>;
+export type AppDefinition = App & Required<Pick<App, DefaultedField>>;
 export type PodDefinition = Pod &
   Required<Pick<Pod, "executorResources" | "role" | "scaling" | "scheduling" | "version">>;
 

@@ -1,5 +1,5 @@
 // Marathon's rule for resident apps and pods: an update may not add, drop or alter a persistent volume.
-import { isSameValue } from "../core/same-value.ts";
+import { isDeepEqual } from "../core/same-value.ts";
 import type { RunSpec } from "../model.ts";
 import { volumesOf } from "../placement/volumes.ts";
 import { diskType } from "./volume-rules.ts";
@@ -7,7 +7,7 @@ import { diskType } from "./volume-rules.ts";
 /** Also compares the role, because volumes are reserved for it and offered to no other role. */
 export function hasSameVolumes(a: RunSpec, b: RunSpec): boolean {
   const [before, after] = [comparable(a), comparable(b)];
-  return isSameValue(before, after) && (before.length === 0 || a.definition.role === b.definition.role);
+  return isDeepEqual(before, after) && (before.length === 0 || a.definition.role === b.definition.role);
 }
 
 /** For example, `data (500 MB) in role shop`, or `none`. */

@@ -1,5 +1,13 @@
 // Validation of app volumes.
-import { each, type Faults, hasTwins, isExpression, needsFeature, when, within } from "./common-rules.ts";
+import {
+  each,
+  hasDuplicates,
+  isValidRegex,
+  requireFeature,
+  type Violations,
+  when,
+  within,
+} from "./common-rules.ts";
 import type { DefinitionSettings } from "./settings.ts";
 import type {
   AppPersistentVolume,
@@ -10,23 +18,23 @@ import type {
   VolumeConstraint,
 } from "./types.ts";
 
-export function* volumeFaults(
+export function* validateVolumes(
   volumes: readonly AppVolume[],
   secrets: Secrets,
   settings: DefinitionSettings,
-): Faults {
+): Violations {
   const names = volumes.flatMap((volume) => ("external" in volume ? (volume.external.name ?? []) : []));
-  yield* when(hasTwins(names), "", "Volume names must be unique");
+  yield* when(hasDuplicates(names), "", "Volume names must be unique");
   yield* each(volumes, function* (volume) {
     if ("persistent" in volume) {
-      yield* persistentFaults(volume);
+      yield* validatePersistentVolume(volume);
     } else if ("external" in volume) {
-      yield* needsFeature("external_volumes", "", settings);
+      yield* requireFeature("external_volumes", "", settings);
       if (settings.features.has("external_volumes")) {
-        yield* within("/external", externalFaults(volume.external));
+        yield* within("/external", validateExternalVolume(volume.external));
       }
     } else if ("secret" in volume) {
-      yield* needsFeature("secrets", "", settings);
+      yield* requireFeature("secrets", "", settings);
       yield* when(
         !Object.hasOwn(secrets, volume.secret),
         "",
@@ -36,19 +44,19 @@ export function* volumeFaults(
   });
 }
 
-function* persistentFaults({ containerPath, mode, persistent }: AppPersistentVolume): Faults {
+function* validatePersistentVolume({ containerPath, mode, persistent }: AppPersistentVolume): Violations {
   const isDots = containerPath === "." || containerPath === "..";
   yield* when(isDots, "/containerPath", "can not be one of (.,..)");
   yield* when(containerPath.includes("/"), "/containerPath", 'value must not contain "/"');
   yield* when(mode !== "RW", "/mode", "does not equal RW");
-  yield* within("/persistent", diskFaults(persistent));
+  yield* within("/persistent", validateDisk(persistent));
 }
 
-export function* diskFaults(disk: PersistentVolumeInfo): Faults {
+export function* validateDisk(disk: PersistentVolumeInfo): Violations {
   const { constraints = [], maxSize, profileName, size } = disk;
   const type = diskType(disk);
   yield* when(size === 0, "/size", "got 0, expected more than 0");
-  for (const constraint of constraints) yield* within("/constraints", pathConstraintFaults(constraint));
+  for (const constraint of constraints) yield* within("/constraints", validatePathConstraint(constraint));
   yield* when(type === "root" && constraints.length > 0, "", "Constraints on root volumes are not supported");
   yield* when(type !== "mount" && maxSize !== undefined, "", "Only mount volumes can have maxSize");
   yield* when(maxSize !== undefined && maxSize <= size, "", "Max size must be larger than size");
@@ -60,20 +68,20 @@ export function diskType({ profileName, type }: PersistentVolumeInfo): "root" | 
   return type ?? (profileName === undefined ? "root" : "mount");
 }
 
-function* pathConstraintFaults(constraint: VolumeConstraint): Faults {
+function* validatePathConstraint(constraint: VolumeConstraint): Violations {
   const [field, operator, value] = constraint;
   if (field !== "path" || operator === undefined || value === undefined) {
     yield { path: "", error: `Unsupported constraint ${constraint.join(",")}` };
   } else if (operator !== "LIKE" && operator !== "UNLIKE") {
     yield { path: "", error: "Operator must be one of LIKE, UNLIKE" };
   } else {
-    yield* when(!isExpression(value), "", "Invalid regular expression");
+    yield* when(!isValidRegex(value), "", "Invalid regular expression");
   }
 }
 
 const optionKey = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[A-Za-z0-9]([-A-Za-z0-9._:]*[A-Za-z0-9])?$/;
 
-function* externalFaults(info: ExternalVolumeInfo): Faults {
+function* validateExternalVolume(info: ExternalVolumeInfo): Violations {
   if (info.provider === "csi") return;
   const options = "options" in info ? Object.keys(info.options ?? {}) : [];
   yield* when(info.name === undefined, "/name", "must not be empty");

@@ -1,19 +1,19 @@
 // A TCP proxy that listens on service ports and balances connections round-robin across instances.
 import { connect, createServer, type Server, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import { addressText } from "../../../kernel/address.ts";
-import type { Tracer } from "../../../kernel/ports.ts";
+import { formatAddress } from "../../../kernel/address.ts";
+import type { Logger } from "../../../kernel/ports.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
 import {
   INGRESS_CONNECT_MS_MAX,
   INGRESS_CONNECTIONS_MAX,
-  INGRESS_LOOK_MS,
+  INGRESS_KEEPALIVE_MS,
+  INGRESS_POLL_MS,
   INGRESS_ROUNDS,
-  INGRESS_SILENCE_MS_MAX,
 } from "./limits.ts";
 import type { Target, Targets } from "./targets.ts";
 
-interface OpenPort {
+interface Listener {
   readonly port: number;
   readonly server: Server;
   readonly warn: Warn;
@@ -23,72 +23,72 @@ interface OpenPort {
 }
 
 /** Without TCP keepalive, a peer that vanished would occupy a connection slot forever. */
-const ASKED_WHEN_SILENT = { keepAlive: true, keepAliveInitialDelay: INGRESS_SILENCE_MS_MAX };
+const KEEPALIVE_OPTIONS = { keepAlive: true, keepAliveInitialDelay: INGRESS_KEEPALIVE_MS };
 
 export class Ingress {
   readonly #host: string;
-  readonly #tracer: Tracer;
+  readonly #logger: Logger;
   readonly #warn: Warn;
-  readonly #open = new Map<number, OpenPort>();
+  readonly #listeners = new Map<number, Listener>();
 
-  constructor(host: string, tracer: Tracer) {
+  constructor(host: string, logger: Logger) {
     this.#host = host;
-    this.#tracer = tracer;
-    this.#warn = throttledWarnings(tracer, () => performance.now());
+    this.#logger = logger;
+    this.#warn = throttledWarnings(logger, () => performance.now());
   }
 
   /** Updates the listening ports and their targets. Established connections are not affected. */
-  lead(targets: Targets): void {
-    for (const [port, { server }] of this.#open) {
+  setTargets(targets: Targets): void {
+    for (const [port, { server }] of this.#listeners) {
       if (targets.has(port)) continue;
       server.close();
-      this.#open.delete(port);
-      this.#tracer.info("ingress.port-closed", { port });
+      this.#listeners.delete(port);
+      this.#logger.info("ingress.port-closed", { port });
     }
-    for (const [port, places] of targets) {
-      const known = this.#open.get(port);
-      if (known === undefined) this.#listen(port, places);
-      else known.targets = places;
+    for (const [port, portTargets] of targets) {
+      const existing = this.#listeners.get(port);
+      if (existing === undefined) this.#listen(port, portTargets);
+      else existing.targets = portTargets;
     }
   }
 
   close(): void {
-    this.lead(new Map());
+    this.setTargets(new Map());
   }
 
   /** If the port is in use, the next update retries it. */
   #listen(port: number, targets: readonly Target[]): void {
     const server = createServer(
-      { allowHalfOpen: true, pauseOnConnect: true, ...ASKED_WHEN_SILENT },
+      { allowHalfOpen: true, pauseOnConnect: true, ...KEEPALIVE_OPTIONS },
       (client) => {
         // A client can disconnect before it is proxied.
         client.on("error", () => client.destroy());
-        takeOn(open, client, INGRESS_ROUNDS);
+        handleConnection(listener, client, INGRESS_ROUNDS);
       },
     );
-    const open: OpenPort = { port, server, warn: this.#warn, targets, next: 0 };
-    this.#open.set(port, open);
+    const listener: Listener = { port, server, warn: this.#warn, targets, next: 0 };
+    this.#listeners.set(port, listener);
     server.maxConnections = INGRESS_CONNECTIONS_MAX;
     server.on("error", (error: NodeJS.ErrnoException) => {
       this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: error.message });
-      this.#open.delete(port);
+      this.#listeners.delete(port);
     });
     // `reusePort` lets a replacement ingress start before this one exits.
     server.listen({ host: this.#host, port, reusePort: true }, () =>
-      this.#tracer.info("ingress.port-opened", { port, instances: targets.length }),
+      this.#logger.info("ingress.port-opened", { port, instances: targets.length }),
     );
   }
 }
 
 /** Tries all targets, starting with the next in turn. If all fail, retries after the next poll. */
-function takeOn(open: OpenPort, client: Socket, rounds: number): void {
-  const { port, targets, next } = open;
-  open.next++;
+function handleConnection(listener: Listener, client: Socket, rounds: number): void {
+  const { port, targets, next } = listener;
+  listener.next++;
   const first = targets.length === 0 ? 0 : next % targets.length;
-  passOn(open, client, [...targets.slice(first), ...targets.slice(0, first)], () => {
-    if (rounds > 1) setTimeout(() => takeOn(open, client, rounds - 1), INGRESS_LOOK_MS);
+  proxyToFirst(listener, client, [...targets.slice(first), ...targets.slice(0, first)], () => {
+    if (rounds > 1) setTimeout(() => handleConnection(listener, client, rounds - 1), INGRESS_POLL_MS);
     else {
-      open.warn(`none ${port}`, "ingress.no-instance", { port, instances: targets.length });
+      listener.warn(`none ${port}`, "ingress.no-instance", { port, instances: targets.length });
       client.destroy();
     }
   });
@@ -98,43 +98,43 @@ function takeOn(open: OpenPort, client: Socket, rounds: number): void {
  * Proxies the client to the first target that accepts the connection.
  * @param onAllFailed called if no target does
  */
-function passOn(
-  open: OpenPort,
+function proxyToFirst(
+  listener: Listener,
   client: Socket,
   [target, ...others]: readonly Target[],
-  onNone: () => void,
+  onAllFailed: () => void,
 ): void {
   if (client.destroyed) return;
   if (target === undefined) {
-    onNone();
+    onAllFailed();
     return;
   }
-  const instance = connect({ ...target, allowHalfOpen: true, ...ASKED_WHEN_SILENT });
+  const upstream = connect({ ...target, allowHalfOpen: true, ...KEEPALIVE_OPTIONS });
   const failed = (error: string): void => {
-    const address = addressText(target);
-    open.warn(address, "ingress.connect-failed", { port: open.port, address, error });
-    instance.destroy();
-    passOn(open, client, others, onNone);
+    const address = formatAddress(target);
+    listener.warn(address, "ingress.connect-failed", { port: listener.port, address, error });
+    upstream.destroy();
+    proxyToFirst(listener, client, others, onAllFailed);
   };
   const timer = setTimeout(
     () => failed(`timeout after ${INGRESS_CONNECT_MS_MAX} ms`),
     INGRESS_CONNECT_MS_MAX,
   );
-  const giveUp = (error: Error): void => {
+  const onConnectError = (error: Error): void => {
     clearTimeout(timer);
     failed(error.message);
   };
-  instance.once("error", giveUp);
-  instance.once("connect", () => {
+  upstream.once("error", onConnectError);
+  upstream.once("connect", () => {
     clearTimeout(timer);
-    instance.off("error", giveUp);
-    join(client, instance);
-    join(instance, client);
+    upstream.off("error", onConnectError);
+    pipeSocket(client, upstream);
+    pipeSocket(upstream, client);
   });
 }
 
 /** Pipes one direction of a connection, and propagates errors and aborts. */
-export function join(from: Duplex, to: Duplex): void {
+export function pipeSocket(from: Duplex, to: Duplex): void {
   from.on("error", () => to.destroy());
   // After a clean end of stream, the other side must be allowed to flush.
   from.on("close", () => {

@@ -1,7 +1,7 @@
 // Limits and timeouts of the ingress.
 
 /** Interval between polls for the current targets. */
-export const INGRESS_LOOK_MS = 1_000;
+export const INGRESS_POLL_MS = 1_000;
 /** Connect timeout, after which the next target is tried. */
 export const INGRESS_CONNECT_MS_MAX = 3_000;
 /** Maximum number of concurrent connections per port. Further connections are closed immediately. */
@@ -9,4 +9,4 @@ export const INGRESS_CONNECTIONS_MAX = 10_000;
 /** How many times all targets are tried, one poll interval apart, before a client is disconnected. */
 export const INGRESS_ROUNDS = 4;
 /** Idle time before TCP keepalive probes start. */
-export const INGRESS_SILENCE_MS_MAX = 60_000;
+export const INGRESS_KEEPALIVE_MS = 60_000;

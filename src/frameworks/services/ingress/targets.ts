@@ -42,10 +42,10 @@ export function targetsOf(apps: readonly IngressApp[]): Targets {
     for (const each of ports) {
       const servicePort = servicePortOf(each);
       if (servicePort === 0 || !(each.protocol ?? "tcp").includes("tcp")) continue;
-      const own = backends.filter((backend) => backend.servicePort === servicePort);
+      const matching = backends.filter((backend) => backend.servicePort === servicePort);
       targets.set(servicePort, [
         ...(targets.get(servicePort) ?? []),
-        ...own.map(({ host, port }) => ({ host, port })),
+        ...matching.map(({ host, port }) => ({ host, port })),
       ]);
     }
   }

@@ -1,6 +1,6 @@
 // Size limits of the values that the services write to the store.
 
 /** Longer values are compressed. Characters. */
-export const PLAIN_CHARACTERS_MAX = 100_000;
+export const UNCOMPRESSED_CHARACTERS_MAX = 100_000;
 /** One version of an app or a pod, as JSON. It fits into a store value even if compression does not help. Characters. */
 export const DEFINITION_CHARACTERS_MAX = 750_000;

@@ -1,32 +1,32 @@
 // A cache of the secrets in the services' store, for apps, pods and jobs. Tasks carry references, which the masters
 // resolve at launch. While any master runs an older release, tasks carry the values instead.
-import type { Clock, Tracer } from "../../../kernel/ports.ts";
-import type { KeyStore, StoreEntry, StoreNews } from "../../sdk/index.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
+import type { KeyStore, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
 import { type FindSecret, SECRET_PREFIX as PREFIX, referenceTo, secretNameOf } from "../placement/secrets.ts";
 
 const RETRY_MS = 1_000;
 
-export interface SecretsOptions {
+export interface SecretCacheOptions {
   readonly store: KeyStore;
   readonly clock: Clock;
-  readonly tracer: Tracer;
+  readonly logger: Logger;
   /** Whether all masters resolve references. Once true, it stays true. */
   readonly resolvesReferences: () => Promise<boolean>;
 }
 
-export class Secrets {
+export class SecretCache {
   /** Resolves after the first listing, or on `stop`. */
-  readonly known: Promise<void>;
-  readonly #options: SecretsOptions;
+  readonly ready: Promise<void>;
+  readonly #options: SecretCacheOptions;
   readonly #entries = new Map<string, StoreEntry>();
   #usesReferences = false;
   readonly #stopped = new AbortController();
-  #onKnown: () => void = () => undefined;
+  #onReady: () => void = () => undefined;
 
-  constructor(options: SecretsOptions) {
+  constructor(options: SecretCacheOptions) {
     this.#options = options;
-    this.known = new Promise((resolve) => {
-      this.#onKnown = resolve;
+    this.ready = new Promise((resolve) => {
+      this.#onReady = resolve;
     });
     void this.#start();
   }
@@ -40,32 +40,32 @@ export class Secrets {
 
   stop(): void {
     this.#stopped.abort();
-    this.#onKnown();
+    this.#onReady();
   }
 
   /** Queries the masters before the first launch, so that no secret value is sent unnecessarily. */
   async #start(): Promise<void> {
-    await this.#askMasters();
-    void this.#follow();
+    await this.#checkReferenceSupport();
+    void this.#watch();
     while (!this.#usesReferences && !this.#stopped.signal.aborted) {
       await new Promise<void>((resolve) => this.#options.clock.after(RETRY_MS, resolve));
-      await this.#askMasters();
+      await this.#checkReferenceSupport();
     }
   }
 
-  async #askMasters(): Promise<void> {
+  async #checkReferenceSupport(): Promise<void> {
     if (this.#stopped.signal.aborted) return;
     this.#usesReferences = await this.#options.resolvesReferences().catch(() => false);
   }
 
-  async #follow(): Promise<void> {
-    const { store, clock, tracer } = this.#options;
+  async #watch(): Promise<void> {
+    const { store, clock, logger } = this.#options;
     const { signal } = this.#stopped;
     while (!signal.aborted) {
       try {
-        for await (const news of store.watch(PREFIX, undefined, signal)) this.#take(news);
+        for await (const event of store.watch(PREFIX, undefined, signal)) this.#apply(event);
       } catch (error) {
-        tracer.warn("cannot read the secrets", {
+        logger.warn("cannot read the secrets", {
           error: error instanceof Error ? error.message : String(error),
         });
       }
@@ -73,11 +73,11 @@ export class Secrets {
     }
   }
 
-  #take(news: StoreNews): void {
-    if (news.kind === "listing") this.#entries.clear();
-    const [put, deleted] = news.kind === "listing" ? [news.entries, []] : [news.put, news.deleted];
+  #apply(event: StoreWatchEvent): void {
+    if (event.kind === "listing") this.#entries.clear();
+    const [put, deleted] = event.kind === "listing" ? [event.entries, []] : [event.put, event.deleted];
     for (const key of deleted) this.#entries.delete(secretNameOf(key.slice(PREFIX.length)));
     for (const entry of put) this.#entries.set(secretNameOf(entry.key.slice(PREFIX.length)), entry);
-    this.#onKnown();
+    this.#onReady();
   }
 }

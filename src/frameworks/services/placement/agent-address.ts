@@ -1,9 +1,9 @@
 // The address at which an instance's host ports are dialed. An agent's hostname need not resolve on other machines.
 import type { InstanceTask, Place, RunSpec } from "../model.ts";
-import { isOnHost } from "./spec-ports.ts";
+import { isHostNetwork } from "./spec-ports.ts";
 
 /** Falls back to the hostname for an instance that an older release launched, until an offer gives its agent's address. */
 export function agentAddressOf(spec: RunSpec, { ipAddresses }: InstanceTask, place: Place): string {
-  const reported = isOnHost(spec.definition.networks) ? ipAddresses[0]?.ipAddress : undefined;
+  const reported = isHostNetwork(spec.definition.networks) ? ipAddresses[0]?.ipAddress : undefined;
   return place.address ?? reported ?? place.host;
 }

@@ -6,10 +6,10 @@ import { commandOfApp } from "./command.ts";
 import { containerOfApp } from "./container.ts";
 import { discoveryOf, hostNameOf } from "./discovery.ts";
 import { environmentOfApp } from "./environment.ts";
-import { given } from "./given.ts";
+import { omitUndefined } from "./given.ts";
 import { taskLabelsOf } from "./labels.ts";
 import { type Grant, type Launch, launch } from "./launch.ts";
-import { hasOwnExecutor } from "./needs.ts";
+import { hasCustomExecutor } from "./needs.ts";
 import { portsOfApp } from "./spec-ports.ts";
 import { APP_CONTAINER, taskIdOf } from "./task-id.ts";
 
@@ -23,20 +23,20 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
   const container = containerOfApp(app, id, published, secretOf);
   const context = { taskId: id, host: offer.hostname, ...published, random: request.random, secretOf };
   const command = commandOfApp(app, environmentOfApp(app, context));
-  const [own = [], executors = []] = grant.resources;
+  const [taskResources = [], executorResources = []] = grant.resources;
   const task: TaskInfo = {
     name: hostNameOf(app.id),
     task_id: { value: id },
     agent_id: offer.agent_id,
-    resources: [...own, ...grant.ports, ...grant.volumes],
-    ...(hasOwnExecutor(app)
-      ? { executor: executorOf(app, id, command, container, executors) }
-      : { command, ...given({ container }) }),
+    resources: [...taskResources, ...grant.ports, ...grant.volumes],
+    ...(hasCustomExecutor(app)
+      ? { executor: executorOf(app, id, command, container, executorResources) }
+      : { command, ...omitUndefined({ container }) }),
     discovery: discoveryOf(app.id, app.networks, ports, hostPorts),
     ...taskLabelsOf(request.spec, app.labels),
     ...killPolicyOf(app.taskKillGracePeriodSeconds),
     ...limitsOf(app.resourceLimits),
-    ...given({
+    ...omitUndefined({
       health_check: healthCheckOfApp(app.healthChecks, published),
       check: app.check === undefined ? undefined : checkOfApp(app.check, published),
     }),
@@ -59,7 +59,7 @@ function executorOf(
     type: "CUSTOM",
     executor_id: { value: `marathon-${taskId}` },
     command: { ...rest, shell: true, value },
-    ...given({ container }),
+    ...omitUndefined({ container }),
     ...(resources.length === 0 ? {} : { resources }),
   };
 }
@@ -70,7 +70,7 @@ export function killPolicyOf(seconds: number | undefined): Pick<TaskInfo, "kill_
 }
 
 export function limitsOf({ cpus, mem }: ResourceLimits = {}): Pick<TaskInfo, "limits"> {
-  const limits = Object.entries(given({ cpus, mem })).map(
+  const limits = Object.entries(omitUndefined({ cpus, mem })).map(
     ([name, limit]) => [name, { value: limit === "unlimited" ? Number.POSITIVE_INFINITY : limit }] as const,
   );
   return limits.length === 0 ? {} : { limits: Object.fromEntries(limits) };

@@ -8,11 +8,11 @@ import type {
   MesosCommand,
   HealthCheck as PodHealthCheck,
 } from "../definitions/types.ts";
-import { given } from "./given.ts";
+import { omitUndefined } from "./given.ts";
 import type { SpecPort } from "./spec-ports.ts";
 
 /** The task's ports. Agents probe them from inside the task's network namespace. */
-export interface AskedPorts {
+export interface TaskPorts {
   readonly ports: readonly SpecPort[];
   /** 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
@@ -21,105 +21,116 @@ export interface AskedPorts {
 /** In Marathon, `maxConsecutiveFailures: 0` means no limit, but Mesos would kill the task on the first failure. */
 const FAILURES_MAX = 2 ** 32 - 1;
 
-interface Times {
+interface Timing {
   readonly delaySeconds?: number;
   readonly intervalSeconds?: number;
   readonly timeoutSeconds?: number;
 }
 
-export function isMadeByAgent({ protocol = "HTTP" }: AppHealthCheck): boolean {
+export function isRunByAgent({ protocol = "HTTP" }: AppHealthCheck): boolean {
   return protocol === "COMMAND" || protocol.startsWith("MESOS_");
 }
 
 /** Mesos supports one health check per task, so the first is used. */
 export function healthCheckOfApp(
   checks: readonly AppHealthCheck[] | undefined,
-  asked: AskedPorts,
+  taskPorts: TaskPorts,
 ): HealthCheck | undefined {
-  const check = checks?.find(isMadeByAgent);
+  const check = checks?.find(isRunByAgent);
   if (check === undefined) return undefined;
-  return { ...healthTimesOf(check), ...questionOfApp(check, asked) };
+  return { ...healthTimingOf(check), ...probeOfApp(check, taskPorts) };
 }
 
-function questionOfApp(check: AppHealthCheck, asked: AskedPorts): HealthCheck {
+function probeOfApp(check: AppHealthCheck, taskPorts: TaskPorts): HealthCheck {
   const { protocol, command, path, ipProtocol } = check;
   if (protocol === "COMMAND") {
     return { type: "COMMAND", command: { shell: true, value: command?.value ?? "" } };
   }
-  const server = { port: portOf(check, asked), ...given({ protocol: ipProtocol }) };
-  if (protocol === "MESOS_TCP") return { type: "TCP", tcp: server };
+  const target = { port: portOf(check, taskPorts), ...omitUndefined({ protocol: ipProtocol }) };
+  if (protocol === "MESOS_TCP") return { type: "TCP", tcp: target };
   const scheme = protocol === "MESOS_HTTPS" ? "https" : "http";
-  return { type: "HTTP", http: { ...server, scheme, ...given({ path }) } };
+  return { type: "HTTP", http: { ...target, scheme, ...omitUndefined({ path }) } };
 }
 
-export function healthCheckOfContainer(check: PodHealthCheck, asked: AskedPorts): HealthCheck {
+export function healthCheckOfContainer(check: PodHealthCheck, taskPorts: TaskPorts): HealthCheck {
   const { http, tcp, exec } = check;
-  const times = healthTimesOf(check);
-  if (exec !== undefined) return { ...times, type: "COMMAND", command: commandOf(exec.command) };
-  if (tcp !== undefined) return { ...times, type: "TCP", tcp: { port: endpointPort(tcp.endpoint, asked) } };
+  const timing = healthTimingOf(check);
+  if (exec !== undefined) return { ...timing, type: "COMMAND", command: commandOf(exec.command) };
+  if (tcp !== undefined)
+    return { ...timing, type: "TCP", tcp: { port: endpointPort(tcp.endpoint, taskPorts) } };
   const { endpoint = "", scheme = "HTTP", path } = http ?? {};
-  const server = { port: endpointPort(endpoint, asked), scheme: scheme.toLowerCase(), ...given({ path }) };
-  return { ...times, type: "HTTP", http: server };
+  const target = {
+    port: endpointPort(endpoint, taskPorts),
+    scheme: scheme.toLowerCase(),
+    ...omitUndefined({ path }),
+  };
+  return { ...timing, type: "HTTP", http: target };
 }
 
-export function checkOfApp(check: AppCheck, asked: AskedPorts): CheckInfo {
+export function checkOfApp(check: AppCheck, taskPorts: TaskPorts): CheckInfo {
   const { http, tcp, exec } = check;
   if (exec !== undefined) return commandCheck(check, exec.command);
-  if (tcp !== undefined) return { ...timesOf(check), type: "TCP", tcp: { port: portOf(tcp, asked) } };
-  const server = { port: portOf(http ?? {}, asked), ...given({ path: http?.path }) };
-  return { ...timesOf(check), type: "HTTP", http: server };
+  if (tcp !== undefined) return { ...timingOf(check), type: "TCP", tcp: { port: portOf(tcp, taskPorts) } };
+  const target = { port: portOf(http ?? {}, taskPorts), ...omitUndefined({ path: http?.path }) };
+  return { ...timingOf(check), type: "HTTP", http: target };
 }
 
-export function checkOfContainer(check: Check, asked: AskedPorts): CheckInfo {
+export function checkOfContainer(check: Check, taskPorts: TaskPorts): CheckInfo {
   const { http, tcp, exec } = check;
   if (exec !== undefined) return commandCheck(check, exec.command);
   if (tcp !== undefined) {
-    return { ...timesOf(check), type: "TCP", tcp: { port: endpointPort(tcp.endpoint, asked) } };
+    return { ...timingOf(check), type: "TCP", tcp: { port: endpointPort(tcp.endpoint, taskPorts) } };
   }
-  const server = { port: endpointPort(http?.endpoint ?? "", asked), ...given({ path: http?.path }) };
-  return { ...timesOf(check), type: "HTTP", http: server };
+  const target = {
+    port: endpointPort(http?.endpoint ?? "", taskPorts),
+    ...omitUndefined({ path: http?.path }),
+  };
+  return { ...timingOf(check), type: "HTTP", http: target };
 }
 
-function commandCheck(times: Times, command: MesosCommand): CheckInfo {
-  return { ...timesOf(times), type: "COMMAND", command: { command: commandOf(command) } };
+function commandCheck(timing: Timing, command: MesosCommand): CheckInfo {
+  return { ...timingOf(timing), type: "COMMAND", command: { command: commandOf(command) } };
 }
 
 export function commandOf(command: MesosCommand): CommandInfo {
   if ("shell" in command) return { shell: true, value: command.shell };
   const [value] = command.argv;
-  return { shell: false, ...given({ value }), arguments: command.argv };
+  return { shell: false, ...omitUndefined({ value }), arguments: command.argv };
 }
 
 function portOf(
   { port, portIndex = 0 }: { readonly port?: number; readonly portIndex?: number },
-  asked: AskedPorts,
+  taskPorts: TaskPorts,
 ): number {
-  return port ?? portAt(portIndex, asked);
+  return port ?? portAt(portIndex, taskPorts);
 }
 
-function endpointPort(name: string, asked: AskedPorts): number {
+function endpointPort(name: string, taskPorts: TaskPorts): number {
   return portAt(
-    asked.ports.findIndex((port) => port.name === name),
-    asked,
+    taskPorts.ports.findIndex((port) => port.name === name),
+    taskPorts,
   );
 }
 
-function portAt(index: number, { ports, hostPorts }: AskedPorts): number {
+function portAt(index: number, { ports, hostPorts }: TaskPorts): number {
   return ports[index]?.containerPort || (hostPorts[index] ?? 0);
 }
 
-function healthTimesOf(
-  check: Times & { readonly gracePeriodSeconds?: number; readonly maxConsecutiveFailures?: number },
+function healthTimingOf(
+  check: Timing & { readonly gracePeriodSeconds?: number; readonly maxConsecutiveFailures?: number },
 ): HealthCheck {
   const { gracePeriodSeconds: grace_period_seconds, maxConsecutiveFailures: failures } = check;
   return {
-    ...timesOf(check),
-    ...given({ grace_period_seconds, consecutive_failures: failures === 0 ? FAILURES_MAX : failures }),
+    ...timingOf(check),
+    ...omitUndefined({
+      grace_period_seconds,
+      consecutive_failures: failures === 0 ? FAILURES_MAX : failures,
+    }),
   };
 }
 
-function timesOf({ delaySeconds, intervalSeconds, timeoutSeconds }: Times) {
-  return given({
+function timingOf({ delaySeconds, intervalSeconds, timeoutSeconds }: Timing) {
+  return omitUndefined({
     delay_seconds: delaySeconds,
     interval_seconds: intervalSeconds,
     timeout_seconds: timeoutSeconds,

@@ -1,17 +1,22 @@
 // Builds the CommandInfo of a task: command, user and URIs to fetch.
 import type { CommandInfo, CommandInfoURI, Environment } from "../../../contract/types.ts";
 import type { AppDefinition, Artifact, PodContainer, PodDefinition } from "../definitions/types.ts";
-import { given } from "./given.ts";
+import { omitUndefined } from "./given.ts";
 
 export function commandOfApp(app: AppDefinition, environment: Environment): CommandInfo {
-  return { ...wordsOfApp(app), ...urisOf(app.fetch), ...given({ user: app.user }), environment };
+  return {
+    ...commandLineOfApp(app),
+    ...urisOf(app.fetch),
+    ...omitUndefined({ user: app.user }),
+    environment,
+  };
 }
 
 /** With an image, `args` are passed to the image's entrypoint. */
-function wordsOfApp({ cmd = "", args = [], container }: AppDefinition): CommandInfo {
+function commandLineOfApp({ cmd = "", args = [], container }: AppDefinition): CommandInfo {
   if (args.length === 0) return cmd === "" ? { shell: false } : { shell: true, value: cmd };
   const value = container?.docker === undefined ? args[0] : undefined;
-  return { shell: false, ...given({ value }), arguments: args };
+  return { shell: false, ...omitUndefined({ value }), arguments: args };
 }
 
 export function commandOfContainer(
@@ -20,15 +25,20 @@ export function commandOfContainer(
   environment: Environment,
 ): CommandInfo {
   const user = container.user ?? pod.user;
-  return { ...wordsOfContainer(container), ...urisOf(container.artifacts), ...given({ user }), environment };
+  return {
+    ...commandLineOfContainer(container),
+    ...urisOf(container.artifacts),
+    ...omitUndefined({ user }),
+    environment,
+  };
 }
 
-function wordsOfContainer({ exec, image }: PodContainer): CommandInfo {
+function commandLineOfContainer({ exec, image }: PodContainer): CommandInfo {
   if (exec === undefined) return { shell: false };
   if ("shell" in exec.command) return { shell: true, value: exec.command.shell };
   const { argv } = exec.command;
-  const isOwn = image === undefined || exec.overrideEntrypoint === true;
-  return { shell: false, ...given({ value: isOwn ? argv[0] : undefined }), arguments: argv };
+  const setsEntrypoint = image === undefined || exec.overrideEntrypoint === true;
+  return { shell: false, ...omitUndefined({ value: setsEntrypoint ? argv[0] : undefined }), arguments: argv };
 }
 
 function urisOf(artifacts: readonly Artifact[] = []): { readonly uris?: readonly CommandInfoURI[] } {
@@ -36,7 +46,7 @@ function urisOf(artifacts: readonly Artifact[] = []): { readonly uris?: readonly
   return {
     uris: artifacts.map(({ uri, extract, executable, cache, destPath }) => ({
       value: uri,
-      ...given({ extract, executable, cache, output_file: destPath }),
+      ...omitUndefined({ extract, executable, cache, output_file: destPath }),
     })),
   };
 }

@@ -4,15 +4,15 @@ import { RE2JS } from "re2js";
 import { minOf } from "../../../kernel/lists.ts";
 import type { AppConstraint, Constraint, VolumeConstraint } from "../definitions/types.ts";
 import type { Place, RunSpec } from "../model.ts";
-import { type Counts, type Neighbours, valueAt, Whereabouts } from "./whereabouts.ts";
+import { type Counts, fieldValueOf, PeerCounter, type Peers } from "./whereabouts.ts";
 
 export class Constraints {
   /** Compiled regular expressions, by constraint. */
   readonly #expressions = new WeakMap<object, RE2JS | null>();
-  readonly #whereabouts = new Whereabouts();
+  readonly #counter = new PeerCounter();
 
-  areMet(spec: RunSpec, place: Place, neighbours: Neighbours): boolean {
-    return constraintsOf(spec).every((constraint) => this.#isMet(constraint, place, neighbours));
+  areMet(spec: RunSpec, place: Place, peers: Peers): boolean {
+    return constraintsOf(spec).every((constraint) => this.#isMet(constraint, place, peers));
   }
 
   /** Evaluates a volume constraint. Only LIKE and UNLIKE on the disk's `path` are supported. */
@@ -22,26 +22,28 @@ export class Constraints {
     return field === "path" && isLike === (operator === "LIKE");
   }
 
-  #isMet(constraint: Constraint | AppConstraint, place: Place, neighbours: Neighbours): boolean {
+  #isMet(constraint: Constraint | AppConstraint, place: Place, peers: Peers): boolean {
     const [field = "", operator, value = ""] = partsOf(constraint);
-    const here = valueAt(place, field);
-    if (here === undefined) return operator === "UNLIKE";
-    const counts = () => this.#whereabouts.counts(neighbours, field);
+    const agentValue = fieldValueOf(place, field);
+    if (agentValue === undefined) return operator === "UNLIKE";
+    const counts = () => this.#counter.counts(peers, field);
     switch (operator) {
       case "IS":
-        return here === value;
+        return agentValue === value;
       case "LIKE":
-        return this.#expression(constraint, value)?.testExact(here) === true;
+        return this.#expression(constraint, value)?.testExact(agentValue) === true;
       case "UNLIKE":
-        return this.#expression(constraint, value)?.testExact(here) === false;
+        return this.#expression(constraint, value)?.testExact(agentValue) === false;
       case "UNIQUE":
-        return !counts().has(here);
+        return !counts().has(agentValue);
       case "CLUSTER":
-        return value === "" ? [...counts().keys()].every((other) => other === here) : here === value;
+        return value === ""
+          ? [...counts().keys()].every((other) => other === agentValue)
+          : agentValue === value;
       case "MAX_PER":
-        return (counts().get(here) ?? 0) < Number(value);
+        return (counts().get(agentValue) ?? 0) < Number(value);
       case "GROUP_BY":
-        return isEven(counts(), here, Number(value));
+        return isBalanced(counts(), agentValue, Number(value));
       default:
         return false;
     }
@@ -49,8 +51,8 @@ export class Constraints {
 
   /** Returns null for an invalid expression, which satisfies neither LIKE nor UNLIKE. */
   #expression(constraint: object, text: string): RE2JS | null {
-    const known = this.#expressions.get(constraint);
-    if (known !== undefined) return known;
+    const cached = this.#expressions.get(constraint);
+    if (cached !== undefined) return cached;
     const compiled = compile(text);
     this.#expressions.set(constraint, compiled);
     return compiled;
@@ -58,7 +60,7 @@ export class Constraints {
 }
 
 /** Run specs without a region constraint run only in the masters' region. */
-export function asksForRegions(spec: RunSpec): boolean {
+export function hasRegionConstraint(spec: RunSpec): boolean {
   return constraintsOf(spec).some((constraint) => partsOf(constraint)[0] === "@region");
 }
 
@@ -84,8 +86,8 @@ function partsOf(constraint: Constraint | AppConstraint): readonly (string | und
  * The GROUP_BY rule: a new group always matches. An existing group matches if it is among the smallest and the
  * requested number of groups exists.
  */
-function isEven(counts: Counts, here: string, groups: number): boolean {
-  const count = counts.get(here);
+function isBalanced(counts: Counts, agentValue: string, groups: number): boolean {
+  const count = counts.get(agentValue);
   if (count === undefined) return true;
   return counts.size >= (groups || 0) && count === minOf(counts.values());
 }

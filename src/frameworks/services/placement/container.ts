@@ -16,7 +16,7 @@ import type {
   LinuxInfo,
   Network,
 } from "../definitions/types.ts";
-import { given } from "./given.ts";
+import { omitUndefined } from "./given.ts";
 import { labelsOf } from "./labels.ts";
 import type { SecretOf } from "./secrets.ts";
 import type { SpecPort } from "./spec-ports.ts";
@@ -24,7 +24,7 @@ import type { SpecPort } from "./spec-ports.ts";
 /** Name of the agent's default bridge network. */
 const BRIDGE = "bridge";
 
-export interface Published {
+export interface PublishedPorts {
   readonly ports: readonly SpecPort[];
   /** 0 for a port that has no host port. */
   readonly hostPorts: readonly number[];
@@ -34,7 +34,7 @@ export interface Published {
 export function containerOfApp(
   app: AppDefinition,
   taskId: string,
-  published: Published,
+  published: PublishedPorts,
   secretOf: SecretOf,
 ): ContainerInfo | undefined {
   const { container, networks, tty } = app;
@@ -84,7 +84,7 @@ function dockerInfo(
   docker: DockerContainer,
   networks: readonly Network[],
   taskId: string,
-  published: Published,
+  published: PublishedPorts,
 ): ContainerInfoDockerInfo {
   const { image, privileged, forcePullImage, parameters = [] } = docker;
   const mappings = mappingsOf(published);
@@ -94,7 +94,7 @@ function dockerInfo(
     image,
     network: network === undefined ? "HOST" : modes[network.mode ?? "container"],
     ...(mappings.length === 0 ? {} : { port_mappings: mappings }),
-    ...given({ privileged, force_pull_image: forcePullImage }),
+    ...omitUndefined({ privileged, force_pull_image: forcePullImage }),
     parameters: [...parameters, { key: "label", value: `MESOS_TASK_ID=${taskId}` }],
   };
 }
@@ -102,12 +102,12 @@ function dockerInfo(
 /** Returns no field for the host network. */
 export function networkInfosOf(
   networks: readonly Network[],
-  published: Published,
+  published: PublishedPorts,
 ): { readonly network_infos?: readonly NetworkInfo[] } {
-  const own = networks.filter(({ mode }) => mode !== "host");
-  if (own.length === 0) return {};
+  const containerNetworks = networks.filter(({ mode }) => mode !== "host");
+  if (containerNetworks.length === 0) return {};
   return {
-    network_infos: own.map(({ mode, name = BRIDGE, labels }) => {
+    network_infos: containerNetworks.map(({ mode, name = BRIDGE, labels }) => {
       const isBridge = mode === "container/bridge";
       const mappings = mappingsOf(published, isBridge ? undefined : name);
       return {
@@ -123,11 +123,14 @@ export function networkInfosOf(
  * Returns one mapping per port and protocol.
  * @param network include only the ports that are mapped on this network
  */
-function mappingsOf({ ports, hostPorts }: Published, network?: string): readonly NetworkInfoPortMapping[] {
+function mappingsOf(
+  { ports, hostPorts }: PublishedPorts,
+  network?: string,
+): readonly NetworkInfoPortMapping[] {
   return ports.flatMap(({ containerPort, protocols, networkNames }, at) => {
     const host_port = hostPorts[at] ?? 0;
-    const isThere = network === undefined || networkNames.length === 0 || networkNames.includes(network);
-    if (containerPort === undefined || host_port === 0 || !isThere) return [];
+    const isOnNetwork = network === undefined || networkNames.length === 0 || networkNames.includes(network);
+    if (containerPort === undefined || host_port === 0 || !isOnNetwork) return [];
     // A container port of 0 means the host port, so that the task can advertise the port that it listens on.
     return protocols.map((protocol) => ({ host_port, container_port: containerPort || host_port, protocol }));
   });
@@ -137,10 +140,10 @@ export function linuxInfoOf({ seccomp, ipcInfo }: LinuxInfo = {}): { readonly li
   if (seccomp === undefined && ipcInfo === undefined) return {};
   const { profileName, unconfined } = seccomp ?? {};
   // A profile name implies `unconfined: false`.
-  const confined = unconfined === true ? { unconfined } : given({ profile_name: profileName });
+  const confined = unconfined === true ? { unconfined } : omitUndefined({ profile_name: profileName });
   const linux_info = {
     ...(seccomp === undefined ? {} : { seccomp: confined }),
-    ...given({ ipc_mode: ipcInfo?.mode, shm_size: ipcInfo?.shmSize }),
+    ...omitUndefined({ ipc_mode: ipcInfo?.mode, shm_size: ipcInfo?.shmSize }),
   };
   return { linux_info };
 }

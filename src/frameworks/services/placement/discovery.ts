@@ -3,7 +3,7 @@
 import type { DiscoveryInfo, Port } from "../../../contract/types.ts";
 import type { KVLabels, Network, PathId } from "../definitions/types.ts";
 import { labelsOf } from "./labels.ts";
-import { isOnHost, type SpecPort } from "./spec-ports.ts";
+import { isHostNetwork, type SpecPort } from "./spec-ports.ts";
 
 /** Converts `/shop/web` to `web.shop`. */
 export function hostNameOf(id: PathId): string {
@@ -27,7 +27,7 @@ export function discoveryOf(
 
 function portsOf(port: SpecPort, hostPort: number, networks: readonly Network[]): readonly Port[] {
   const { name, protocols, labels, containerPort = 0 } = port;
-  const scopes = isOnHost(networks)
+  const scopes = isHostNetwork(networks)
     ? [{}]
     : hostPort > 0
       ? [{ "network-scope": "host" }]

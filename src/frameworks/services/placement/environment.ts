@@ -1,6 +1,6 @@
 // Builds a task's environment: Marathon's variables for the task and its ports, and the definition's own.
 import type { Environment, EnvironmentVariable } from "../../../contract/types.ts";
-import { decimal } from "../definitions/common-rules.ts";
+import { formatDouble } from "../definitions/common-rules.ts";
 import type {
   AppDefinition,
   EnvVars,
@@ -10,7 +10,7 @@ import type {
   Resources,
 } from "../definitions/types.ts";
 import type { SecretOf } from "./secrets.ts";
-import { isOnHost, type SpecPort } from "./spec-ports.ts";
+import { isHostNetwork, type SpecPort } from "./spec-ports.ts";
 
 type Variables = Readonly<Record<string, string>>;
 
@@ -33,7 +33,7 @@ export interface TaskContext {
 /** The definition's variables override Marathon's. */
 export function environmentOfApp(app: AppDefinition, context: TaskContext): Environment {
   const image = app.container?.docker?.image;
-  const own = {
+  const builtIn = {
     MESOS_TASK_ID: context.taskId,
     MARATHON_APP_ID: app.id,
     MARATHON_APP_VERSION: app.version,
@@ -43,7 +43,7 @@ export function environmentOfApp(app: AppDefinition, context: TaskContext): Envi
     ...portVariables(context),
     HOST: context.host,
   };
-  return environmentOf([own, app.env ?? {}], context.secretOf);
+  return environmentOf([builtIn, app.env ?? {}], context.secretOf);
 }
 
 /**
@@ -56,7 +56,7 @@ export function environmentOfContainer(
   executorId: string,
   context: TaskContext,
 ): Environment {
-  const own = {
+  const builtIn = {
     HOST: context.host,
     MESOS_TASK_ID: context.taskId,
     MESOS_EXECUTOR_ID: executorId,
@@ -65,9 +65,9 @@ export function environmentOfContainer(
     MARATHON_CONTAINER_ID: container.name,
     ...resourceVariables("MARATHON_CONTAINER_RESOURCE", container.resources),
     ...labelVariables({ ...pod.labels, ...container.labels }),
-    ...endpointVariables(isOnHost(pod.networks), context),
+    ...endpointVariables(isHostNetwork(pod.networks), context),
   };
-  return environmentOf([pod.environment ?? {}, container.environment ?? {}, own], context.secretOf);
+  return environmentOf([pod.environment ?? {}, container.environment ?? {}, builtIn], context.secretOf);
 }
 
 function environmentOf(layers: readonly EnvVars[], secretOf: SecretOf): Environment {
@@ -84,9 +84,9 @@ function environmentOf(layers: readonly EnvVars[], secretOf: SecretOf): Environm
 
 function resourceVariables(prefix: string, { cpus, mem, disk = 0, gpus = 0 }: Resources): Variables {
   return {
-    [`${prefix}_CPUS`]: decimal(cpus),
-    [`${prefix}_MEM`]: decimal(mem),
-    [`${prefix}_DISK`]: decimal(disk),
+    [`${prefix}_CPUS`]: formatDouble(cpus),
+    [`${prefix}_MEM`]: formatDouble(mem),
+    [`${prefix}_DISK`]: formatDouble(disk),
     [`${prefix}_GPUS`]: String(gpus),
   };
 }
@@ -96,7 +96,7 @@ function labelVariables(labels: KVLabels): Variables {
     ([key, value]) =>
       key.length < VALUE_CHARACTERS_MAX - LABEL_PREFIX.length && value.length < VALUE_CHARACTERS_MAX,
   );
-  const named = short.map(([key, value]) => [nameOf(key), value] as const);
+  const named = short.map(([key, value]) => [toVariableName(key), value] as const);
   return {
     MARATHON_APP_LABELS: named.map(([name]) => name).join(" "),
     ...Object.fromEntries(named.map(([name, value]) => [LABEL_PREFIX + name, value])),
@@ -104,7 +104,7 @@ function labelVariables(labels: KVLabels): Variables {
 }
 
 /** Converts text to a valid variable name. */
-function nameOf(text: string): string {
+function toVariableName(text: string): string {
   return text.replaceAll(/[^a-zA-Z0-9_]+/g, "_").toUpperCase();
 }
 
@@ -115,7 +115,7 @@ function nameOf(text: string): string {
 function portVariables({ ports, hostPorts, random }: TaskContext): Variables {
   if (ports.length === 0) return {};
   const variables: Record<string, string> = {};
-  const numbers = ports.map(({ containerPort }, at) => hostPorts[at] || containerPort || anyPort(random));
+  const numbers = ports.map(({ containerPort }, at) => hostPorts[at] || containerPort || randomPort(random));
   for (const [at, { declared, name }] of ports.entries()) {
     const number = String(numbers[at]);
     variables[`PORT${at}`] = number;
@@ -123,15 +123,19 @@ function portVariables({ ports, hostPorts, random }: TaskContext): Variables {
     if (name === undefined || hostPorts[at] === 0) continue;
     // Marathon's name can contain dashes, which shells cannot read, so a sanitized name is set too.
     variables[`PORT_${name.toUpperCase()}`] = number;
-    variables[`PORT_${nameOf(name)}`] = number;
+    variables[`PORT_${toVariableName(name)}`] = number;
   }
-  const reached = numbers.filter((_, at) => hostPorts[at] !== 0 || ports[at]?.containerPort === 0);
-  const [first] = reached;
-  return { ...variables, ...(first === undefined ? {} : { PORT: String(first) }), PORTS: reached.join(",") };
+  const reachable = numbers.filter((_, at) => hostPorts[at] !== 0 || ports[at]?.containerPort === 0);
+  const [first] = reachable;
+  return {
+    ...variables,
+    ...(first === undefined ? {} : { PORT: String(first) }),
+    PORTS: reachable.join(","),
+  };
 }
 
 /** On a container network every port is free. */
-function anyPort(random: () => number): number {
+function randomPort(random: () => number): number {
   return PORT_MIN + Math.floor(random() * (PORT_MAX - PORT_MIN));
 }
 
@@ -140,9 +144,9 @@ function endpointVariables(onHost: boolean, { ports, hostPorts }: TaskContext): 
   for (const [at, { name = "", containerPort }] of ports.entries()) {
     const [host = 0, container = 0] = [hostPorts[at], containerPort];
     const inside = onHost ? host : container || host;
-    if (inside > 0) variables[`ENDPOINT_${nameOf(name)}`] = String(inside);
-    if (host > 0) variables[`EP_HOST_${nameOf(name)}`] = String(host);
-    if (!onHost && inside > 0) variables[`EP_CONTAINER_${nameOf(name)}`] = String(inside);
+    if (inside > 0) variables[`ENDPOINT_${toVariableName(name)}`] = String(inside);
+    if (host > 0) variables[`EP_HOST_${toVariableName(name)}`] = String(host);
+    if (!onHost && inside > 0) variables[`EP_CONTAINER_${toVariableName(name)}`] = String(inside);
   }
   return variables;
 }

@@ -1,10 +1,10 @@
 // A helper for building messages with many optional fields.
 
-type Given<Fields> = { readonly [Key in keyof Fields]?: Exclude<Fields[Key], undefined> };
+type Defined<Fields> = { readonly [Key in keyof Fields]?: Exclude<Fields[Key], undefined> };
 
 /** Drops undefined fields, as `exactOptionalPropertyTypes` requires. */
-export function given<Fields extends object>(fields: Fields): Given<Fields> {
+export function omitUndefined<Fields extends object>(fields: Fields): Defined<Fields> {
   return Object.fromEntries(
     Object.entries(fields).filter(([, value]) => value !== undefined),
-  ) as Given<Fields>;
+  ) as Defined<Fields>;
 }

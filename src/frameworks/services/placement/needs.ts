@@ -3,9 +3,9 @@ import type { Resource } from "../../../contract/types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { AppDefinition, ExecutorResources } from "../definitions/types.ts";
 import type { RejectReason, RunSpec } from "../model.ts";
-import type { Rest } from "./rest.ts";
+import type { ResourcePool } from "./rest.ts";
 
-export interface Need extends ExecutorResources {
+export interface ResourceRequest extends ExecutorResources {
   readonly gpus?: number;
 }
 
@@ -14,33 +14,33 @@ const REASONS = [
   ["mem", "InsufficientMemory"],
   ["disk", "InsufficientDisk"],
   ["gpus", "InsufficientGpus"],
-] as const satisfies readonly (readonly [keyof Need, RejectReason])[];
+] as const satisfies readonly (readonly [keyof ResourceRequest, RejectReason])[];
 
 /**
  * For an app, returns the task's request and then that of its custom executor, if any. For a pod, returns the
  * executor's and then each container's.
  */
-export function needsOf({ kind, definition }: RunSpec): readonly Need[] {
+export function resourceRequestsOf({ kind, definition }: RunSpec): readonly ResourceRequest[] {
   if (kind === "pod") {
     return [definition.executorResources, ...definition.containers.map(({ resources }) => resources)];
   }
-  return hasOwnExecutor(definition) ? [definition, definition.executorResources ?? {}] : [definition];
+  return hasCustomExecutor(definition) ? [definition, definition.executorResources ?? {}] : [definition];
 }
 
 /** An empty string and `//cmd` both mean the default command executor. */
-export function hasOwnExecutor({ executor }: AppDefinition): boolean {
+export function hasCustomExecutor({ executor }: AppDefinition): boolean {
   return executor !== "" && executor !== "//cmd";
 }
 
 /** Returns the resources for each request in order, or the reject reason if a resource is insufficient. */
-export function takeNeeds(
-  rest: Rest,
-  needs: readonly Need[],
+export function takeScalars(
+  pool: ResourcePool,
+  requests: readonly ResourceRequest[],
 ): readonly (readonly Resource[])[] | RejectReason {
-  const taken: Resource[][] = needs.map(() => []);
+  const taken: Resource[][] = requests.map(() => []);
   for (const [name, reason] of REASONS) {
-    for (const [at, need] of needs.entries()) {
-      const parts = rest.take(name, need[name] ?? 0);
+    for (const [at, request] of requests.entries()) {
+      const parts = pool.take(name, request[name] ?? 0);
       if (parts === null) return reason;
       pushAll(taken[at] ?? [], parts);
     }

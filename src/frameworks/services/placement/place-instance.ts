@@ -1,18 +1,18 @@
 // Matches an instance against an offer. Returns the operations that launch it, or the first reject reason in Marathon's
 // order.
 import type { Offer } from "../../../contract/types.ts";
-import { configOf, hasReadinessChecks } from "../core/spec.ts";
+import { configVersionOf, hasReadinessChecks } from "../core/spec.ts";
 import type { Place, RejectReason, RunSpec } from "../model.ts";
-import type { OfferRest, PlaceInstance, Placement, PlacementRequest } from "../parts.ts";
+import type { PlaceInstance, Placement, PlacementRequest, RemainingOffer } from "../parts.ts";
 import { launchApp } from "./app-task.ts";
-import { asksForRegions, Constraints } from "./constraints.ts";
-import { needsOf } from "./needs.ts";
+import { Constraints, hasRegionConstraint } from "./constraints.ts";
+import { resourceRequestsOf } from "./needs.ts";
 import { placeOf } from "./place-of.ts";
 import { launchPod } from "./pod-tasks.ts";
 import { roleOf, UNRESERVED } from "./reservations.ts";
-import { Rest } from "./rest.ts";
+import { ResourcePool } from "./rest.ts";
 import { secretsOf } from "./secrets.ts";
-import { preferenceOf, takeParts } from "./take-parts.ts";
+import { allocate, preferenceOf } from "./take-parts.ts";
 import { findVolumes } from "./volumes.ts";
 
 const NS_PER_MS = 1_000_000n;
@@ -25,28 +25,28 @@ export function newPlacement(): PlaceInstance {
   const constraints = new Constraints();
   return (offered, request) => {
     const place = placeOf(offered.offer);
-    const reason = objectionOf(offered, request, place, constraints);
-    return reason === undefined ? placeAt(offered, request, place, constraints) : refused(reason);
+    const reason = findRejectReason(offered, request, place, constraints);
+    return reason === undefined ? placeAt(offered, request, place, constraints) : reject(reason);
   };
 }
 
-function refused(reason: RejectReason): Placement {
+function reject(reason: RejectReason): Placement {
   return { kind: "refused", reason };
 }
 
 /** Runs the checks that do not depend on resource amounts. */
-function objectionOf(
-  { offer, left }: OfferRest,
-  { spec, instance, neighbours, nowMs, homeRegion }: PlacementRequest,
+function findRejectReason(
+  { offer, resources: unused }: RemainingOffer,
+  { spec, instance, peers, nowMs, homeRegion }: PlacementRequest,
   place: Place,
   constraints: Constraints,
 ): RejectReason | undefined {
   if (!isForRole(offer, spec)) return "UnfulfilledRole";
   const { region = homeRegion } = place;
-  const isAway = homeRegion !== undefined && region !== homeRegion && !asksForRegions(spec);
-  const others = { instances: neighbours, since: configOf(spec) };
-  if (isAway || !constraints.areMet(spec, place, others)) return "UnfulfilledConstraint";
-  if (findVolumes(instance.place?.volumes ?? [], left ?? []) === null)
+  const isRemoteRegion = homeRegion !== undefined && region !== homeRegion && !hasRegionConstraint(spec);
+  const others = { instances: peers, since: configVersionOf(spec) };
+  if (isRemoteRegion || !constraints.areMet(spec, place, others)) return "UnfulfilledConstraint";
+  if (findVolumes(instance.place?.volumes ?? [], unused ?? []) === null)
     return "NoCorrespondingReservationFound";
   return isInMaintenance(offer, nowMs) ? "AgentMaintenance" : undefined;
 }
@@ -75,37 +75,37 @@ function isInMaintenance({ unavailability }: Offer, nowMs: number): boolean {
 }
 
 function placeAt(
-  { offer, left = [] }: OfferRest,
+  { offer, resources: unused = [] }: RemainingOffer,
   request: PlacementRequest,
   place: Place,
   constraints: Constraints,
 ): Placement {
   const { spec, nowMs } = request;
-  const rest = new Rest(left, preferenceOf(request, acceptedRolesOf(spec)));
-  const taken = takeParts(offer, rest, request, constraints);
-  if (typeof taken === "string") return refused(taken);
-  if (taken.volumes.length === 0 && wastesGpus(offer, spec)) return refused("DeclinedScarceResources");
+  const pool = new ResourcePool(unused, preferenceOf(request, acceptedRolesOf(spec)));
+  const allocation = allocate(offer, pool, request, constraints);
+  if (typeof allocation === "string") return reject(allocation);
+  if (allocation.volumes.length === 0 && wastesGpus(offer, spec)) return reject("DeclinedScarceResources");
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
-  const grant = { ...taken, offer, request, secretOf };
+  const grant = { ...allocation, offer, request, secretOf };
   const launch = spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant);
   // Persisted before the launch, so that DNS never sees a running task without its readiness state.
   const readiness = hasReadinessChecks(spec) ? { isReady: false } : {};
   return {
     kind: "placed",
-    operations: [...taken.operations, launch.operation],
-    place: { ...place, volumes: taken.localVolumes },
+    operations: [...allocation.operations, launch.operation],
+    place: { ...place, volumes: allocation.localVolumes },
     tasks: Object.fromEntries(
       Object.entries(launch.tasks).map(([name, task]) => [
         name,
         { ...task, ...readiness, ipAddresses: [], stagedAt: nowMs },
       ]),
     ),
-    rest: { offer, left: rest.resources },
+    remaining: { offer, resources: pool.resources },
   };
 }
 
 function wastesGpus({ resources = [] }: Offer, spec: RunSpec): boolean {
   const hasGpus = resources.some(({ name, scalar }) => name === "gpus" && (scalar?.value ?? 0) > 0);
-  const isUseful = needsOf(spec).some(({ gpus = 0 }) => gpus > 0);
-  return hasGpus && !isUseful && spec.definition.labels?.[GPU_LABEL]?.toLowerCase() !== "unrestricted";
+  const needsGpus = resourceRequestsOf(spec).some(({ gpus = 0 }) => gpus > 0);
+  return hasGpus && !needsGpus && spec.definition.labels?.[GPU_LABEL]?.toLowerCase() !== "unrestricted";
 }

@@ -14,28 +14,37 @@ import { portsOfContainer, portsOfPod, type SpecPort } from "./spec-ports.ts";
 import { taskIdOf } from "./task-id.ts";
 
 /** Directory of ephemeral volumes, relative to the pod's sandbox. */
-const VOLUMES_FOLDER = "volumes";
+const VOLUMES_DIR = "volumes";
 
 export function launchPod(pod: PodDefinition, grant: Grant): Launch {
   const { request, resources, hostPorts } = grant;
   const executorId = `instance-${request.instance.id}`;
-  const [ofExecutor = [], ...ofContainers] = resources;
+  const [executorResources = [], ...containerResources] = resources;
   let from = 0;
   const placed = pod.containers.map((container, at) => {
     const ports = portsOfContainer(container, pod.networks);
-    const own = hostPorts.slice(from, from + ports.length);
+    const containerPorts = hostPorts.slice(from, from + ports.length);
     from += ports.length;
     return {
       name: container.name,
       id: taskIdOf(request.instance, container.name),
-      hostPorts: own,
-      task: taskOf(pod, container, { ports, hostPorts: own }, executorId, ofContainers[at] ?? [], grant),
+      hostPorts: containerPorts,
+      task: taskOf(
+        pod,
+        container,
+        { ports, hostPorts: containerPorts },
+        executorId,
+        containerResources[at] ?? [],
+        grant,
+      ),
     };
   });
   const tasks = placed.map(({ task }) => task);
   return {
-    operation: launchGroup(executorOf(pod, executorId, ofExecutor, grant), tasks),
-    tasks: Object.fromEntries(placed.map(({ name, id, hostPorts: own }) => [name, { id, hostPorts: own }])),
+    operation: launchGroup(executorOf(pod, executorId, executorResources, grant), tasks),
+    tasks: Object.fromEntries(
+      placed.map(({ name, id, hostPorts: containerPorts }) => [name, { id, hostPorts: containerPorts }]),
+    ),
   };
 }
 
@@ -62,7 +71,7 @@ function executorOf(
 function taskOf(
   pod: PodDefinition,
   container: PodContainer,
-  own: { readonly ports: readonly SpecPort[]; readonly hostPorts: readonly number[] },
+  containerPorts: { readonly ports: readonly SpecPort[]; readonly hostPorts: readonly number[] },
   executorId: string,
   resources: readonly Resource[],
   { offer, request, hostPorts, secretOf }: Grant,
@@ -84,12 +93,14 @@ function taskOf(
     resources,
     command: commandOfContainer(pod, container, environmentOfContainer(pod, container, executorId, context)),
     container: containerOf(pod, container, secretOf),
-    discovery: discoveryOf(pod.id, pod.networks, own.ports, own.hostPorts),
+    discovery: discoveryOf(pod.id, pod.networks, containerPorts.ports, containerPorts.hostPorts),
     ...taskLabelsOf(request.spec, container.labels),
     ...killPolicyOf(lifecycle?.killGracePeriodSeconds),
     ...limitsOf(container.resourceLimits),
-    ...(healthCheck === undefined ? {} : { health_check: healthCheckOfContainer(healthCheck, own) }),
-    ...(check === undefined ? {} : { check: checkOfContainer(check, own) }),
+    ...(healthCheck === undefined
+      ? {}
+      : { health_check: healthCheckOfContainer(healthCheck, containerPorts) }),
+    ...(check === undefined ? {} : { check: checkOfContainer(check, containerPorts) }),
   };
 }
 
@@ -117,6 +128,6 @@ function volumeOf(mount: VolumeMount, volumes: readonly PodVolume[], secretOf: S
   if (volume !== undefined && "secret" in volume) {
     return { container_path, mode: "RO", source: { type: "SECRET", secret: secretOf(volume.secret) } };
   }
-  const path = volume !== undefined && "persistent" in volume ? name : `${VOLUMES_FOLDER}/${name}`;
+  const path = volume !== undefined && "persistent" in volume ? name : `${VOLUMES_DIR}/${name}`;
   return { container_path, mode, source: { type: "SANDBOX_PATH", sandbox_path: { type: "PARENT", path } } };
 }

@@ -8,7 +8,7 @@ export interface PortRange {
 }
 
 /** Beyond this many ranges, allocation starts at the beginning of a range instead of splitting one. */
-const RANGES_WHOLE_MAX = 16;
+const SPLITTABLE_RANGES_MAX = 16;
 
 /**
  * @param requested for each port: a fixed number, 0 for a dynamic port, or undefined for no host port
@@ -17,20 +17,20 @@ const RANGES_WHOLE_MAX = 16;
  * @returns the ports, with 0 for no host port, or null if a port is unavailable
  */
 export function choosePorts(
-  wanted: readonly (number | undefined)[],
+  requested: readonly (number | undefined)[],
   groups: readonly (readonly PortRange[])[],
-  place: () => number,
+  position: () => number,
 ): readonly number[] | null {
-  const fixed = new Set(wanted.filter((port = 0) => port !== 0));
+  const fixed = new Set(requested.filter((port = 0) => port !== 0));
   for (const port of fixed) {
-    if (port !== undefined && !groups.some((ranges) => isIn(ranges, port))) return null;
+    if (port !== undefined && !groups.some((ranges) => containsPort(ranges, port))) return null;
   }
-  const free = wanted.includes(0) ? freePorts(groups, fixed, place()) : undefined;
-  const chosen = wanted.map((port) => (port === 0 ? free?.next().value : (port ?? 0)));
+  const free = requested.includes(0) ? freePorts(groups, fixed, position()) : undefined;
+  const chosen = requested.map((port) => (port === 0 ? free?.next().value : (port ?? 0)));
   return chosen.every((port) => port !== undefined) ? chosen : null;
 }
 
-export function isIn(ranges: readonly PortRange[], port: number): boolean {
+export function containsPort(ranges: readonly PortRange[], port: number): boolean {
   return ranges.some(({ begin, end }) => port >= begin && port <= end);
 }
 
@@ -46,9 +46,9 @@ export function rangesOf(ports: readonly number[]): readonly PortRange[] {
 }
 
 export function withoutPorts(ranges: readonly PortRange[], ports: readonly number[]): readonly PortRange[] {
-  let left = ranges;
-  for (const port of ports) left = left.flatMap((range) => without(range, port));
-  return left;
+  let remaining = ranges;
+  for (const port of ports) remaining = remaining.flatMap((range) => without(range, port));
+  return remaining;
 }
 
 function without(range: PortRange, port: number): readonly PortRange[] {
@@ -64,27 +64,27 @@ function without(range: PortRange, port: number): readonly PortRange[] {
 function* freePorts(
   groups: readonly (readonly PortRange[])[],
   taken: ReadonlySet<number | undefined>,
-  place: number,
+  position: number,
 ): Generator<number, undefined> {
-  for (const { begin, end } of groups.flatMap((ranges) => turned(ranges, place))) {
+  for (const { begin, end } of groups.flatMap((ranges) => rotate(ranges, position))) {
     for (let port = begin; port <= end; port++) if (!taken.has(port)) yield port;
   }
 }
 
 /** Rotates the ranges so that they start at the given relative position. */
-function turned(ranges: readonly PortRange[], place: number): readonly PortRange[] {
+function rotate(ranges: readonly PortRange[], position: number): readonly PortRange[] {
   // Already fragmented: start at a range boundary to avoid another split.
-  if (ranges.length > RANGES_WHOLE_MAX) return turnedAt(ranges, Math.floor(place * ranges.length), 0);
-  let before = Math.floor(place * ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, 0));
+  if (ranges.length > SPLITTABLE_RANGES_MAX) return rotateAt(ranges, Math.floor(position * ranges.length), 0);
+  let before = Math.floor(position * ranges.reduce((sum, { begin, end }) => sum + end - begin + 1, 0));
   for (const [at, { begin, end }] of ranges.entries()) {
     const size = end - begin + 1;
-    if (before < size) return turnedAt(ranges, at, before);
+    if (before < size) return rotateAt(ranges, at, before);
     before -= size;
   }
   return ranges;
 }
 
-function turnedAt(ranges: readonly PortRange[], at: number, ports: number): readonly PortRange[] {
+function rotateAt(ranges: readonly PortRange[], at: number, ports: number): readonly PortRange[] {
   const first = ranges[at];
   if (first === undefined) return ranges;
   const begin = first.begin + ports;

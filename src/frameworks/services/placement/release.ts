@@ -1,34 +1,37 @@
 // Destroys the volumes and unreserves the resources of instances that will not be relaunched.
 import type { OfferOperation, Resource } from "../../../contract/types.ts";
-import type { OfferRest } from "../parts.ts";
+import type { RemainingOffer } from "../parts.ts";
 import { ownerOf } from "./reservations.ts";
 
 export interface Release {
   /** Empty if the offer has nothing to release. */
   readonly operations: readonly OfferOperation[];
   /** Excludes the released resources, which the master offers again later. */
-  readonly rest: OfferRest;
+  readonly remaining: RemainingOffer;
 }
 
 /**
  * @param isInUse whether the instance still exists and has its volumes on this agent; not called for other frameworks'
  * reservations
  */
-export function release({ offer, left = [] }: OfferRest, isKept: (instanceId: string) => boolean): Release {
-  const isOver = (resource: Resource): boolean => {
+export function release(
+  { offer, resources: unused = [] }: RemainingOffer,
+  isInUse: (instanceId: string) => boolean,
+): Release {
+  const isOrphaned = (resource: Resource): boolean => {
     const owner = ownerOf(resource);
-    return owner?.frameworkId === offer.framework_id.value && !isKept(owner.instanceId);
+    return owner?.frameworkId === offer.framework_id.value && !isInUse(owner.instanceId);
   };
-  const over = left.filter(isOver);
-  const volumes = over.filter(({ disk }) => disk?.persistence !== undefined);
+  const orphaned = unused.filter(isOrphaned);
+  const volumes = orphaned.filter(({ disk }) => disk?.persistence !== undefined);
   return {
     operations: [
       ...(volumes.length === 0 ? [] : [{ type: "DESTROY", destroy: { volumes } } as const]),
-      ...(over.length === 0
+      ...(orphaned.length === 0
         ? []
-        : [{ type: "UNRESERVE", unreserve: { resources: over.map(withoutVolume) } } as const]),
+        : [{ type: "UNRESERVE", unreserve: { resources: orphaned.map(withoutVolume) } } as const]),
     ],
-    rest: { offer, left: left.filter((resource) => !over.includes(resource)) },
+    remaining: { offer, resources: unused.filter((resource) => !orphaned.includes(resource)) },
   };
 }
 

@@ -30,8 +30,8 @@ export function roleOf({ reservations = [], role = UNRESERVED }: Resource): stri
 export function ownerOf({ reservations = [], reservation }: Resource): Owner | undefined {
   const labels = (reservations.at(-1) ?? reservation)?.labels?.labels;
   if (labels === undefined) return undefined;
-  const labelled = (name: string) => labels.find(({ key }) => key === name)?.value;
-  const [frameworkId, instanceId] = [labelled(FRAMEWORK_LABEL), labelled(INSTANCE_LABEL)];
+  const labelValue = (name: string) => labels.find(({ key }) => key === name)?.value;
+  const [frameworkId, instanceId] = [labelValue(FRAMEWORK_LABEL), labelValue(INSTANCE_LABEL)];
   return frameworkId === undefined || instanceId === undefined ? undefined : { frameworkId, instanceId };
 }
 

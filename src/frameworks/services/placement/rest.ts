@@ -1,7 +1,7 @@
 // The unused resources of an offer while one instance is being matched. Like the master, it does arithmetic in
 // thousandths.
 import type { Resource } from "../../../contract/types.ts";
-import { choosePorts, isIn, type PortRange, rangesOf, withoutPorts } from "./port-ranges.ts";
+import { choosePorts, containsPort, type PortRange, rangesOf, withoutPorts } from "./port-ranges.ts";
 
 /** Ranks a resource. Lower ranks are used first, and undefined excludes the resource. */
 export type Preference = (resource: Resource) => number | undefined;
@@ -12,26 +12,26 @@ export interface TakenPorts {
   readonly resources: readonly Resource[];
 }
 
-export class Rest {
+export class ResourcePool {
   /** In order of preference. */
-  #open: Resource[];
+  #usable: Resource[];
   /** Volumes, and resources that are reserved for other roles or instances. */
-  #closed: readonly Resource[];
+  #excluded: readonly Resource[];
 
-  constructor(left: readonly Resource[], prefer: Preference) {
-    const open: { readonly rank: number; readonly resource: Resource }[] = [];
-    const closed: Resource[] = [];
-    for (const resource of left) {
+  constructor(remaining: readonly Resource[], prefer: Preference) {
+    const usable: { readonly rank: number; readonly resource: Resource }[] = [];
+    const excluded: Resource[] = [];
+    for (const resource of remaining) {
       const rank = prefer(resource);
-      if (rank === undefined) closed.push(resource);
-      else open.push({ rank, resource });
+      if (rank === undefined) excluded.push(resource);
+      else usable.push({ rank, resource });
     }
-    this.#open = open.sort((a, b) => a.rank - b.rank).map(({ resource }) => resource);
-    this.#closed = closed;
+    this.#usable = usable.sort((a, b) => a.rank - b.rank).map(({ resource }) => resource);
+    this.#excluded = excluded;
   }
 
   get resources(): readonly Resource[] {
-    return [...this.#open, ...this.#closed];
+    return [...this.#usable, ...this.#excluded];
   }
 
   /** Takes resources that add up to the amount. If there are too few, takes nothing and returns null. */
@@ -39,53 +39,54 @@ export class Rest {
     let missing = thousandths(amount);
     if (missing === 0) return [];
     const taken: Resource[] = [];
-    const left: Resource[] = [];
-    for (const resource of this.#open) {
-      const there = resource.name === name ? thousandths(resource.scalar?.value ?? 0) : 0;
-      const part = Math.min(there, missing);
+    const remaining: Resource[] = [];
+    for (const resource of this.#usable) {
+      const available = resource.name === name ? thousandths(resource.scalar?.value ?? 0) : 0;
+      const part = Math.min(available, missing);
       if (part > 0) taken.push(withAmount(resource, part));
-      if (part === 0) left.push(resource);
-      else if (part < there) left.push(withAmount(resource, there - part));
+      if (part === 0) remaining.push(resource);
+      else if (part < available) remaining.push(withAmount(resource, available - part));
       missing -= part;
     }
     if (missing > 0) return null;
-    this.#open = left;
+    this.#usable = remaining;
     return taken;
   }
 
   /** Takes part or all of a specific disk, for a volume. */
   takeFrom(disk: Resource, amount: number): Resource {
-    const left = thousandths(disk.scalar?.value ?? 0) - thousandths(amount);
-    const after = left > 0 ? [withAmount(disk, left)] : [];
+    const remaining = thousandths(disk.scalar?.value ?? 0) - thousandths(amount);
+    const after = remaining > 0 ? [withAmount(disk, remaining)] : [];
     const without = (all: readonly Resource[]) => all.flatMap((each) => (each === disk ? after : [each]));
-    this.#open = without(this.#open);
-    this.#closed = without(this.#closed);
+    this.#usable = without(this.#usable);
+    this.#excluded = without(this.#excluded);
     return withAmount(disk, thousandths(amount));
   }
 
   takeVolume(volume: Resource): void {
-    this.#closed = this.#closed.filter((each) => each !== volume);
+    this.#excluded = this.#excluded.filter((each) => each !== volume);
   }
 
   /** See `choosePorts` for the parameters. */
-  takePorts(wanted: readonly (number | undefined)[], place: () => number): TakenPorts | null {
-    const offered = this.#open.filter(({ name }) => name === "ports");
+  takePorts(requested: readonly (number | undefined)[], position: () => number): TakenPorts | null {
+    const offered = this.#usable.filter(({ name }) => name === "ports");
     const hostPorts = choosePorts(
-      wanted,
+      requested,
       offered.map(({ ranges }) => ranges?.range ?? []),
-      place,
+      position,
     );
     if (hostPorts === null) return null;
     const missing = new Set(hostPorts.filter((port) => port !== 0));
     const resources: Resource[] = [];
-    this.#open = this.#open.flatMap((resource) => {
+    this.#usable = this.#usable.flatMap((resource) => {
       const ranges = resource.ranges?.range ?? [];
-      const ports = resource.name === "ports" ? [...missing].filter((port) => isIn(ranges, port)) : [];
+      const ports =
+        resource.name === "ports" ? [...missing].filter((port) => containsPort(ranges, port)) : [];
       if (ports.length === 0) return [resource];
       for (const port of ports) missing.delete(port);
       resources.push(withRanges(resource, rangesOf(ports)));
-      const left = withoutPorts(ranges, ports);
-      return left.length === 0 ? [] : [withRanges(resource, left)];
+      const remaining = withoutPorts(ranges, ports);
+      return remaining.length === 0 ? [] : [withRanges(resource, remaining)];
     });
     return { hostPorts, resources };
   }

@@ -25,7 +25,7 @@ export interface SpecPort {
   readonly networkNames: readonly string[];
 }
 
-export function isOnHost(networks: readonly Network[] = []): boolean {
+export function isHostNetwork(networks: readonly Network[] = []): boolean {
   return networks.every(({ mode = "container" }) => mode === "host");
 }
 
@@ -38,7 +38,7 @@ export function portsOfPod({ containers, networks }: PodDefinition): readonly Sp
 }
 
 export function portsOfApp(app: AppDefinition): readonly SpecPort[] {
-  if (isOnHost(app.networks))
+  if (isHostNetwork(app.networks))
     return (app.portDefinitions ?? []).map((port) => portOnHost(port, app.requirePorts));
   const isBridge = app.networks.some(({ mode }) => mode === "container/bridge");
   return (app.container?.portMappings ?? []).map((mapping) => mappedPort(mapping, isBridge));
@@ -77,7 +77,7 @@ export function portsOfContainer(
   { endpoints = [] }: PodContainer,
   networks: readonly Network[] | undefined,
 ): readonly SpecPort[] {
-  return endpoints.map((endpoint) => endpointPort(endpoint, isOnHost(networks)));
+  return endpoints.map((endpoint) => endpointPort(endpoint, isHostNetwork(networks)));
 }
 
 function endpointPort(endpoint: Endpoint, onHost: boolean): SpecPort {
@@ -94,5 +94,5 @@ function endpointPort(endpoint: Endpoint, onHost: boolean): SpecPort {
 }
 
 function protocolsOf(protocol = "tcp"): readonly string[] {
-  return protocol.split(",").map((word) => word.trim());
+  return protocol.split(",").map((name) => name.trim());
 }

@@ -5,13 +5,13 @@ import type { LocalVolume, RejectReason } from "../model.ts";
 import type { PlacementRequest } from "../parts.ts";
 import type { Constraints } from "./constraints.ts";
 import type { Grant } from "./launch.ts";
-import { needsOf, takeNeeds } from "./needs.ts";
+import { resourceRequestsOf, takeScalars } from "./needs.ts";
 import { ownerOf, reservedFor, roleOf, UNRESERVED } from "./reservations.ts";
-import type { Preference, Rest } from "./rest.ts";
+import type { Preference, ResourcePool } from "./rest.ts";
 import { portsOf } from "./spec-ports.ts";
-import { findVolumes, takeDisk, volumeOn, volumesOf, type WantedVolume } from "./volumes.ts";
+import { createVolume, findVolumes, takeDisk, type VolumeRequest, volumesOf } from "./volumes.ts";
 
-export interface Parts extends Pick<Grant, "resources" | "volumes" | "ports" | "hostPorts"> {
+export interface Allocation extends Pick<Grant, "resources" | "volumes" | "ports" | "hostPorts"> {
   /** RESERVE and CREATE for new reservations and volumes. */
   readonly operations: readonly OfferOperation[];
   readonly localVolumes: readonly LocalVolume[];
@@ -36,41 +36,41 @@ export function preferenceOf(
 }
 
 /** @returns the allocation, or the reject reason if a resource is insufficient */
-export function takeParts(
+export function allocate(
   offer: Offer,
-  rest: Rest,
+  pool: ResourcePool,
   request: PlacementRequest,
   constraints: Constraints,
-): Parts | RejectReason {
+): Allocation | RejectReason {
   const { spec, instance, random } = request;
-  const waiting = instance.place?.volumes ?? [];
-  const known = findVolumes(waiting, rest.resources) ?? [];
-  for (const volume of known) rest.takeVolume(volume);
-  const resources = takeNeeds(rest, needsOf(spec));
+  const ownVolumes = instance.place?.volumes ?? [];
+  const existing = findVolumes(ownVolumes, pool.resources) ?? [];
+  for (const volume of existing) pool.takeVolume(volume);
+  const resources = takeScalars(pool, resourceRequestsOf(spec));
   if (typeof resources === "string") return resources;
-  const disks = takeDisks(rest, known.length > 0 ? [] : volumesOf(spec), constraints);
+  const disks = takeDisks(pool, existing.length > 0 ? [] : volumesOf(spec), constraints);
   if (disks === null) return "InsufficientDisk";
-  const wanted = portsOf(spec).map(({ hostPort }) => hostPort);
-  const ports = rest.takePorts(wanted, random);
+  const requestedPorts = portsOf(spec).map(({ hostPort }) => hostPort);
+  const ports = pool.takePorts(requestedPorts, random);
   if (ports === null) return "InsufficientPorts";
-  const parts = { resources, volumes: known, ports: ports.resources, hostPorts: ports.hostPorts };
-  if (known.length + disks.length === 0) return { ...parts, operations: [], localVolumes: [] };
-  return reserve({ ...parts, operations: [], localVolumes: waiting }, disks, offer, request);
+  const allocation = { resources, volumes: existing, ports: ports.resources, hostPorts: ports.hostPorts };
+  if (existing.length + disks.length === 0) return { ...allocation, operations: [], localVolumes: [] };
+  return reserve({ ...allocation, operations: [], localVolumes: ownVolumes }, disks, offer, request);
 }
 
 interface NewDisk {
   readonly disk: Resource;
-  readonly volume: WantedVolume;
+  readonly volume: VolumeRequest;
 }
 
 function takeDisks(
-  rest: Rest,
-  volumes: readonly WantedVolume[],
+  pool: ResourcePool,
+  volumes: readonly VolumeRequest[],
   constraints: Constraints,
 ): readonly NewDisk[] | null {
   const disks: NewDisk[] = [];
   for (const volume of volumes) {
-    const disk = takeDisk(rest, volume.info, constraints);
+    const disk = takeDisk(pool, volume.info, constraints);
     if (disk === null) return null;
     disks.push({ disk, volume });
   }
@@ -78,7 +78,12 @@ function takeDisks(
 }
 
 /** Reserves the unreserved resources and creates the new volumes. Existing reservations are unchanged. */
-function reserve(parts: Parts, disks: readonly NewDisk[], offer: Offer, request: PlacementRequest): Parts {
+function reserve(
+  allocation: Allocation,
+  disks: readonly NewDisk[],
+  offer: Offer,
+  request: PlacementRequest,
+): Allocation {
   const { spec, instance, principal } = request;
   const reservation = {
     frameworkId: offer.framework_id.value,
@@ -87,17 +92,19 @@ function reserve(parts: Parts, disks: readonly NewDisk[], offer: Offer, request:
     ...(principal === undefined ? {} : { principal }),
   };
   const isNew = (part: Resource): boolean => roleOf(part) === UNRESERVED;
-  const kept = (part: Resource): Resource => (isNew(part) ? reservedFor(part, reservation) : part);
-  const created = disks.map(({ disk, volume }) => volumeOn(kept(disk), volume, instance, principal));
-  const all = [...parts.resources.flat(), ...parts.ports, ...disks.map(({ disk }) => disk)];
-  const reserved = all.filter(isNew).map(kept);
+  const withReservation = (part: Resource): Resource => (isNew(part) ? reservedFor(part, reservation) : part);
+  const created = disks.map(({ disk, volume }) =>
+    createVolume(withReservation(disk), volume, instance, principal),
+  );
+  const all = [...allocation.resources.flat(), ...allocation.ports, ...disks.map(({ disk }) => disk)];
+  const reserved = all.filter(isNew).map(withReservation);
   const volumes = created.map(({ resource }) => resource);
   return {
-    resources: parts.resources.map((each) => each.map(kept)),
-    ports: parts.ports.map(kept),
-    hostPorts: parts.hostPorts,
-    volumes: [...parts.volumes, ...volumes],
-    localVolumes: [...parts.localVolumes, ...created.map(({ volume }) => volume)],
+    resources: allocation.resources.map((each) => each.map(withReservation)),
+    ports: allocation.ports.map(withReservation),
+    hostPorts: allocation.hostPorts,
+    volumes: [...allocation.volumes, ...volumes],
+    localVolumes: [...allocation.localVolumes, ...created.map(({ volume }) => volume)],
     operations: [
       ...(reserved.length === 0 ? [] : [{ type: "RESERVE", reserve: { resources: reserved } } as const]),
       ...(volumes.length === 0 ? [] : [{ type: "CREATE", create: { volumes } } as const]),

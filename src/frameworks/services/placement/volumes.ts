@@ -4,15 +4,15 @@ import type { PersistentVolumeInfo, ReadMode } from "../definitions/types.ts";
 import type { Instance, LocalVolume, RunSpec } from "../model.ts";
 import type { Constraints } from "./constraints.ts";
 import { roleOf, UNRESERVED } from "./reservations.ts";
-import type { Rest } from "./rest.ts";
+import type { ResourcePool } from "./rest.ts";
 
-export interface WantedVolume {
+export interface VolumeRequest {
   readonly containerPath: string;
   readonly mode: ReadMode;
   readonly info: PersistentVolumeInfo;
 }
 
-export function volumesOf({ kind, definition }: RunSpec): readonly WantedVolume[] {
+export function volumesOf({ kind, definition }: RunSpec): readonly VolumeRequest[] {
   if (kind === "app") {
     return (definition.container?.volumes ?? []).flatMap((volume) =>
       "persistent" in volume
@@ -38,33 +38,37 @@ export function findVolumes(
 }
 
 /** Takes an unreserved disk for a new volume. Returns null if none fits. */
-export function takeDisk(rest: Rest, info: PersistentVolumeInfo, constraints: Constraints): Resource | null {
+export function takeDisk(
+  pool: ResourcePool,
+  info: PersistentVolumeInfo,
+  constraints: Constraints,
+): Resource | null {
   const { type = "root", size, maxSize = Number.POSITIVE_INFINITY } = info;
-  const disks = rest.resources.filter((resource) => isDisk(resource, info, constraints));
+  const disks = pool.resources.filter((resource) => isMatchingDisk(resource, info, constraints));
   const disk = disks.find(({ scalar }) => {
-    const there = scalar?.value ?? 0;
-    return there >= size && (type !== "mount" || there <= maxSize);
+    const available = scalar?.value ?? 0;
+    return available >= size && (type !== "mount" || available <= maxSize);
   });
   if (disk === undefined) return null;
   // A MOUNT disk cannot be split.
-  return rest.takeFrom(disk, type === "mount" ? (disk.scalar?.value ?? 0) : size);
+  return pool.takeFrom(disk, type === "mount" ? (disk.scalar?.value ?? 0) : size);
 }
 
-function isDisk(resource: Resource, info: PersistentVolumeInfo, constraints: Constraints): boolean {
+function isMatchingDisk(resource: Resource, info: PersistentVolumeInfo, constraints: Constraints): boolean {
   const { disk, name, shared, revocable } = resource;
   const isFree = disk?.persistence === undefined && roleOf(resource) === UNRESERVED;
   if (name !== "disk" || !isFree || shared !== undefined || revocable !== undefined) return false;
-  const { type = "root", profileName, constraints: wanted = [] } = info;
+  const { type = "root", profileName, constraints: pathConstraints = [] } = info;
   const source = disk?.source;
   const types = { root: undefined, path: "PATH", mount: "MOUNT" } as const;
   if (source?.type !== types[type] || source?.profile !== profileName) return false;
   const path = source?.path?.root ?? source?.mount?.root ?? "";
-  return wanted.every((constraint) => constraints.isPathMet(constraint, path));
+  return pathConstraints.every((constraint) => constraints.isPathMet(constraint, path));
 }
 
-export function volumeOn(
+export function createVolume(
   disk: Resource,
-  { containerPath }: WantedVolume,
+  { containerPath }: VolumeRequest,
   instance: Instance,
   principal: string | undefined,
 ): { readonly resource: Resource; readonly volume: LocalVolume } {

@@ -2,7 +2,7 @@
 // each only once.
 import type { Instance, Place } from "../model.ts";
 
-export interface Neighbours {
+export interface Peers {
   /** Excludes the instance being placed. The array must be append-only. */
   readonly instances: readonly Instance[];
   /** Instances older than this version are not counted, so their replacements can run on the same agents. */
@@ -15,18 +15,18 @@ export type Counts = ReadonlyMap<string | undefined, number>;
 interface Tally {
   readonly counts: Map<string | undefined, number>;
   /** Number of array elements counted so far. */
-  seen: number;
+  counted: number;
 }
 
-export class Whereabouts {
+export class PeerCounter {
   readonly #tallies = new WeakMap<readonly Instance[], Map<string, Tally>>();
 
-  counts({ instances, since }: Neighbours, field: string): Counts {
+  counts({ instances, since }: Peers, field: string): Counts {
     const tally = this.#tallyOf(instances, `${since} ${field}`);
-    for (; tally.seen < instances.length; tally.seen++) {
-      const { place, specVersion = "" } = instances[tally.seen] ?? {};
+    for (; tally.counted < instances.length; tally.counted++) {
+      const { place, specVersion = "" } = instances[tally.counted] ?? {};
       if (place === undefined || specVersion < since) continue;
-      const value = valueAt(place, field);
+      const value = fieldValueOf(place, field);
       tally.counts.set(value, (tally.counts.get(value) ?? 0) + 1);
     }
     return tally.counts;
@@ -35,14 +35,14 @@ export class Whereabouts {
   #tallyOf(instances: readonly Instance[], key: string): Tally {
     const tallies = this.#tallies.get(instances) ?? new Map<string, Tally>();
     this.#tallies.set(instances, tallies);
-    const tally = tallies.get(key) ?? { counts: new Map(), seen: 0 };
+    const tally = tallies.get(key) ?? { counts: new Map(), counted: 0 };
     tallies.set(key, tally);
     return tally;
   }
 }
 
 /** Returns the agent's value for a constraint field, or undefined if it has none. */
-export function valueAt({ host, region, zone, attributes }: Place, field: string): string | undefined {
+export function fieldValueOf({ host, region, zone, attributes }: Place, field: string): string | undefined {
   switch (field) {
     case "hostname":
     case "@hostname":

@@ -18,15 +18,15 @@ const http: HealthCheck = { type: "HTTP", http: { port: 80, path: "/health" }, d
 const command = (value: string): HealthCheck => ({ type: "COMMAND", command: { value }, delay_seconds: 0 });
 const every = (seconds: number) => ({ interval_seconds: seconds, grace_period_seconds: 0 });
 
-async function rigWith(more: Partial<TaskInfo>, script = "run") {
+async function rigWith(overrides: Partial<TaskInfo>, script = "run") {
   const rig = new Rig();
   const agent = await rig.startAgent();
-  await rig.run(runCommand("a", script, more));
+  await rig.run(runCommand("a", script, overrides));
   return { rig, agent };
 }
 
 /** Summarizes the check-related updates, without duplicates. */
-function told(rig: Rig, taskId = "a"): readonly string[] {
+function checkUpdates(rig: Rig, taskId = "a"): readonly string[] {
   const updates = new Map(rig.master.statuses(taskId).map((status) => [String(status.uuid), status]));
   return [...updates.values()].map(({ state, healthy, reason }) => {
     const why = reason === HEALTH ? "H" : reason === CHECK ? "C" : "";
@@ -38,7 +38,7 @@ function told(rig: Rig, taskId = "a"): readonly string[] {
 test("reports a healthy task once", async () => {
   const { rig } = await rigWith({ health_check: { ...http, ...every(10) } });
   await rig.clock.advance(60_000);
-  expect(told(rig)).toEqual(["STARTING", "RUNNING", "RUNNINGH+"]);
+  expect(checkUpdates(rig)).toEqual(["STARTING", "RUNNING", "RUNNINGH+"]);
 });
 
 test("reports each failure and kills the task after three in a row", async () => {
@@ -46,7 +46,7 @@ test("reports each failure and kills the task after three in a row", async () =>
   await rig.clock.advance(5_000);
   rig.probe = async () => 500;
   await rig.clock.advance(60_000);
-  expect(told(rig)).toEqual([
+  expect(checkUpdates(rig)).toEqual([
     "STARTING",
     "RUNNING",
     "RUNNINGH+",
@@ -67,12 +67,12 @@ test("does not report failures in the grace period", async () => {
   const health_check = { ...http, interval_seconds: 1, grace_period_seconds: 30, consecutive_failures: 2 };
   await rig.run(runCommand("a", "run", { health_check }));
   await rig.clock.advance(25_000);
-  expect(told(rig)).toEqual(["STARTING", "RUNNING"]);
+  expect(checkUpdates(rig)).toEqual(["STARTING", "RUNNING"]);
   rig.probe = async () => 200;
   await rig.clock.advance(2_000);
   rig.probe = async () => 404;
   await rig.clock.advance(1_000);
-  expect(told(rig).slice(2)).toEqual(["RUNNINGH+", "RUNNINGH-"]);
+  expect(checkUpdates(rig).slice(2)).toEqual(["RUNNINGH+", "RUNNINGH-"]);
 });
 
 test("runs a command check in the task's container and kills it on timeout", async () => {
@@ -91,17 +91,17 @@ test("runs a command check in the task's container and kills it on timeout", asy
     message: "Health check failed (1 of 2): no result after 5 s",
   });
   await rig.clock.advance(20_000);
-  expect(told(rig).slice(2)).toEqual(["RUNNINGH-", "RUNNINGH-", "KILLED-"]);
+  expect(checkUpdates(rig).slice(2)).toEqual(["RUNNINGH-", "RUNNINGH-", "KILLED-"]);
 });
 
 test("counts a missing program as a failure, but not an unavailable runtime", async () => {
   const failing = (code: string) => ({ health_check: { ...command(`fail:${code}`), ...every(10) } });
   const { rig } = await rigWith(failing("command-not-found"));
   await rig.clock.advance(5_000);
-  expect(told(rig).at(-1)).toBe("RUNNINGH-");
+  expect(checkUpdates(rig).at(-1)).toBe("RUNNINGH-");
   await rig.run(runCommand("b", "run", failing("unavailable")));
   await rig.clock.advance(100_000);
-  expect(told(rig, "b")).toEqual(["STARTING", "RUNNING"]);
+  expect(checkUpdates(rig, "b")).toEqual(["STARTING", "RUNNING"]);
 });
 
 test("reports a general check when its result changes, with the current health", async () => {
@@ -123,7 +123,7 @@ test("reports a general check when its result changes, with the current health",
   };
   await rig.clock.advance(3_000);
   expect(last()?.check_status).toEqual({ type: "HTTP", http: {} });
-  expect(told(rig).slice(2)).toEqual(["RUNNINGH+", "RUNNINGC+", "RUNNINGC+", "RUNNINGC+"]);
+  expect(checkUpdates(rig).slice(2)).toEqual(["RUNNINGH+", "RUNNINGC+", "RUNNINGC+", "RUNNINGC+"]);
 });
 
 test("reports no results for a task that is being killed", async () => {
@@ -133,23 +133,23 @@ test("reports no results for a task that is being killed", async () => {
   await rig.clock.advance(10);
   rig.probe = async () => 500;
   await rig.clock.advance(10_000);
-  expect(told(rig)).toEqual(["STARTING", "RUNNING", "RUNNINGH+", "KILLED"]);
+  expect(checkUpdates(rig)).toEqual(["STARTING", "RUNNING", "RUNNINGH+", "KILLED"]);
 });
 
 test("resumes checks after an agent restart, without duplicate reports or failures for the downtime", async () => {
   const check: CheckInfo = { type: "TCP", tcp: { port: 80 }, delay_seconds: 0, interval_seconds: 10 };
   const { rig } = await rigWith({ check, health_check: { ...http, ...every(10) } });
   await rig.clock.advance(5_000);
-  const before = told(rig);
+  const before = checkUpdates(rig);
   expect(before).toHaveLength(4);
   rig.kill();
   await rig.clock.advance(300_000);
   await rig.startAgent();
   await rig.clock.advance(60_000);
-  expect(told(rig)).toEqual(before);
+  expect(checkUpdates(rig)).toEqual(before);
   rig.probe = async () => 0;
   await rig.clock.advance(12_000);
-  expect([...told(rig).slice(before.length)].sort()).toEqual(["RUNNINGC-", "RUNNINGH-"]);
+  expect([...checkUpdates(rig).slice(before.length)].sort()).toEqual(["RUNNINGC-", "RUNNINGH-"]);
 });
 
 test("cleans up a check that was running when the agent crashed", async () => {
@@ -163,11 +163,11 @@ test("cleans up a check that was running when the agent crashed", async () => {
 });
 
 test("probes a task with its own network at its address, or from inside the namespace", async () => {
-  const asked: string[] = [];
+  const probes: string[] = [];
   const rig = new Rig();
   await rig.startAgent();
   rig.probe = async ({ kind, host, port }, namespace = "") => {
-    asked.push(`${kind} ${namespace}${host}:${port}`);
+    probes.push(`${kind} ${namespace}${host}:${port}`);
     return host === "10.1.0.3" ? 0 : 200;
   };
   const container = { type: "MESOS", network_infos: [{ name: "web" }] } as const;
@@ -178,7 +178,7 @@ test("probes a task with its own network at its address, or from inside the name
   await rig.run(runCommand("d", "run", { health_check: http, container }));
   await rig.clock.advance(100);
   const [, , , loopbackOnly] = rig.machine.launched;
-  expect(asked).toEqual([
+  expect(probes).toEqual([
     "http 127.0.0.1:80",
     "tcp ::1:81",
     "tcp 10.1.0.2:80",
@@ -186,7 +186,7 @@ test("probes a task with its own network at its address, or from inside the name
     "tcp 10.1.0.3:80",
     `http /networks/${loopbackOnly?.id}127.0.0.1:80`,
   ]);
-  expect(told(rig, "d").at(-1)).toBe("RUNNINGH+");
+  expect(checkUpdates(rig, "d").at(-1)).toBe("RUNNINGH+");
 });
 
 test("checks tasks in pods and kills the group of an unhealthy task", async () => {
@@ -197,8 +197,8 @@ test("checks tasks in pods and kills the group of an unhealthy task", async () =
   const tasks = [commandTask("a", "run", { health_check }), commandTask("b", "run")];
   rig.master.send({ kind: "run-group", framework, executor: pod, tasks });
   await rig.clock.advance(10_000);
-  expect(told(rig, "a").at(-1)).toBe("KILLED-");
-  expect(told(rig, "b").at(-1)).toBe("KILLED");
+  expect(checkUpdates(rig, "a").at(-1)).toBe("KILLED-");
+  expect(checkUpdates(rig, "b").at(-1)).toBe("KILLED");
 });
 
 test("leaves checks to a custom executor", async () => {
@@ -207,7 +207,7 @@ test("leaves checks to a custom executor", async () => {
   const frame = runInExecutor("a", executorInfo("e"));
   await rig.run({ ...frame, task: { ...frame.task, health_check: { type: "HTTP" } } });
   expect(rig.machine.running()).toHaveLength(1);
-  expect(told(rig)).toEqual([]);
+  expect(checkUpdates(rig)).toEqual([]);
 });
 
 test.each<readonly [string, Partial<TaskInfo>]>([
@@ -231,11 +231,11 @@ test.each<readonly [string, Partial<TaskInfo>]>([
     "check: Expecting 'interval_seconds' to be non-negative",
     { check: { type: "TCP", interval_seconds: Number.NaN } },
   ],
-])("rejects an invalid check: %s", async (fault, more) => {
-  const { rig } = await rigWith(more);
+])("rejects an invalid check: %s", async (error, overrides) => {
+  const { rig } = await rigWith(overrides);
   expect(rig.master.statuses("a")[0]).toMatchObject({
     state: "TASK_ERROR",
     reason: "REASON_TASK_INVALID",
-    message: `The task cannot be started: Task uses invalid ${fault}`,
+    message: `The task cannot be started: Task uses invalid ${error}`,
   });
 });

@@ -1,7 +1,7 @@
 // Compares the health state machine with a reference model that evaluates the whole history each time.
 
 import { expect, test } from "vitest";
-import { type Health, judge } from "../../../../src/agents/checks/health.ts";
+import { evaluateHealth, type Health } from "../../../../src/agents/checks/health.ts";
 import { fc } from "../../../support/seeded.ts";
 
 interface Check {
@@ -9,7 +9,7 @@ interface Check {
   readonly atMs: number;
 }
 
-const terms = fc.record({
+const configs = fc.record({
   graceMs: fc.nat(50),
   failuresMax: fc.integer({ min: 0, max: 4 }),
 });
@@ -25,27 +25,27 @@ const checks = fc
 
 /** Drops the failures in the grace period that precede the first success. */
 function counted(history: readonly Check[], graceMs: number): readonly Check[] {
-  const firstWell = history.findIndex(({ isWell }) => isWell);
+  const firstSuccess = history.findIndex(({ isWell }) => isWell);
   return history.filter(({ isWell, atMs }, at) => {
-    const wasWell = firstWell >= 0 && firstWell < at;
-    return isWell || wasWell || graceMs === 0 || atMs > graceMs;
+    const wasHealthy = firstSuccess >= 0 && firstSuccess < at;
+    return isWell || wasHealthy || graceMs === 0 || atMs > graceMs;
   });
 }
 
 test("reports each counted failure and each recovery, and kills the task after too many consecutive failures", () => {
   fc.assert(
-    fc.property(terms, checks, (given, history) => {
+    fc.property(configs, checks, (given, history) => {
       let health: Health = { failures: 0 };
       history.forEach((check, at) => {
-        const judgement = judge(health, check.isWell, check.atMs, given);
-        health = judgement.health;
-        const sofar = counted(history.slice(0, at + 1), given.graceMs);
-        const isCounted = sofar.at(-1) === check;
-        const inRow = sofar.length - 1 - sofar.findLastIndex(({ isWell }) => isWell);
-        const isTurn = check.isWell && sofar.at(-2)?.isWell !== true;
-        expect(judgement.isNews).toBe(isCounted && (!check.isWell || isTurn));
-        expect(judgement.mustEnd).toBe(isCounted && !check.isWell && inRow >= given.failuresMax);
-        expect(health.failures).toBe(inRow);
+        const evaluation = evaluateHealth(health, check.isWell, check.atMs, given);
+        health = evaluation.health;
+        const prefix = counted(history.slice(0, at + 1), given.graceMs);
+        const isCounted = prefix.at(-1) === check;
+        const consecutive = prefix.length - 1 - prefix.findLastIndex(({ isWell }) => isWell);
+        const isTransition = check.isWell && prefix.at(-2)?.isWell !== true;
+        expect(evaluation.shouldReport).toBe(isCounted && (!check.isWell || isTransition));
+        expect(evaluation.mustKill).toBe(isCounted && !check.isWell && consecutive >= given.failuresMax);
+        expect(health.failures).toBe(consecutive);
       });
     }),
   );

@@ -11,29 +11,29 @@ import { createFetcher, type FetcherOptions } from "../../../../src/agents/fetch
 import type { CommandInfoURI } from "../../../../src/contract/types.ts";
 import { type Entry, tarOf, zipOf } from "./archives.ts";
 
-type Answer = Buffer | string | ((request: IncomingMessage, response: ServerResponse) => void);
+type ServerReply = Buffer | string | ((request: IncomingMessage, response: ServerResponse) => void);
 
-let folder: string;
+let dir: string;
 let sandbox: string;
 let server: Server;
 let base: string;
 /** The server's responses by path, without the query. */
-let answers: Record<string, Answer>;
+let replies: Record<string, ServerReply>;
 let requests: IncomingMessage[];
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-fetcher-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-fetcher-"));
   // Other users read files from this directory.
-  await chmod(folder, 0o755);
-  sandbox = join(folder, "sandbox");
+  await chmod(dir, 0o755);
+  sandbox = join(dir, "sandbox");
   await mkdir(sandbox);
-  answers = {};
+  replies = {};
   requests = [];
   server = createServer((request, response) => {
     requests.push(request);
-    const answer = answers[new URL(request.url ?? "", base).pathname];
-    if (typeof answer === "function") answer(request, response);
-    else response.writeHead(answer === undefined ? 404 : 200).end(answer);
+    const reply = replies[new URL(request.url ?? "", base).pathname];
+    if (typeof reply === "function") reply(request, response);
+    else response.writeHead(reply === undefined ? 404 : 200).end(reply);
   }).listen(0, "127.0.0.1");
   await once(server, "listening");
   base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -42,11 +42,11 @@ beforeEach(async () => {
 afterEach(async () => {
   server.closeAllConnections();
   server.close();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 function fetcher(options: Partial<FetcherOptions> = {}) {
-  return createFetcher({ cacheFolder: join(folder, "cache"), environment: {}, ...options });
+  return createFetcher({ cacheDir: join(dir, "cache"), environment: {}, ...options });
 }
 
 async function fetchAll(
@@ -58,7 +58,7 @@ async function fetchAll(
   await fetcher(options).fetch({ sandbox, user, uris: messages }, new AbortController().signal);
 }
 
-const textOf = (name: string) => readFile(join(sandbox, name), "utf8");
+const readText = (name: string) => readFile(join(sandbox, name), "utf8");
 const modeOf = async (name: string) => (await lstat(join(sandbox, name))).mode & 0o7777;
 
 async function failure(uri: string | CommandInfoURI, options: Partial<FetcherOptions> = {}): Promise<string> {
@@ -67,41 +67,41 @@ async function failure(uri: string | CommandInfoURI, options: Partial<FetcherOpt
   // A failed fetch leaves only the log.
   expect(await readdir(sandbox)).toEqual(["stderr"]);
   const { message } = error as Error;
-  expect(await textOf("stderr")).toContain(message);
+  expect(await readText("stderr")).toContain(message);
   return message;
 }
 
 describe("sources", () => {
   test("follows redirects and sends credentials only to their own server", async () => {
     const other = base.replace("127.0.0.1", "localhost");
-    answers = {
+    replies = {
       "/a": (_, response) => response.writeHead(302, { location: "b" }).end(),
       "/b": (_, response) => response.writeHead(307, { location: `${other}/c` }).end(),
       "/c": "found",
     };
     await fetchAll([` ${base.replace("//", "//me:pass%20word@")}/a\n`]);
-    expect(await textOf("a")).toBe("found");
+    expect(await readText("a")).toBe("found");
     const basic = `Basic ${Buffer.from("me:pass word").toString("base64")}`;
     expect(requests.map(({ headers }) => headers.authorization)).toEqual([basic, basic, undefined]);
   });
 
   test("does not decode the response body", async () => {
     const packed = gzipSync("text");
-    answers = { "/a": (_, response) => response.writeHead(200, { "content-encoding": "gzip" }).end(packed) };
+    replies = { "/a": (_, response) => response.writeHead(200, { "content-encoding": "gzip" }).end(packed) };
     await fetchAll([`${base}/a`]);
     expect(await readFile(join(sandbox, "a"))).toEqual(packed);
   });
 
   test("uses the proxy from the environment", async () => {
-    answers = { "/a": "by proxy" };
+    replies = { "/a": "by proxy" };
     await fetchAll(["http://elsewhere.invalid/a"], { environment: { http_proxy: base } });
-    expect(await textOf("a")).toBe("by proxy");
+    expect(await readText("a")).toBe("by proxy");
   });
 
   test("reads a local path in each of its forms", async () => {
-    for (const name of ["a", "b", "c d%20?"]) await writeFile(join(folder, name), name);
-    await fetchAll([`${folder}/a`, `file://${folder}/b`, `file://localhost${folder}/c d%20?`]);
-    for (const name of ["a", "b", "c d%20?"]) expect(await textOf(name)).toBe(name);
+    for (const name of ["a", "b", "c d%20?"]) await writeFile(join(dir, name), name);
+    await fetchAll([`${dir}/a`, `file://${dir}/b`, `file://localhost${dir}/c d%20?`]);
+    for (const name of ["a", "b", "c d%20?"]) expect(await readText(name)).toBe(name);
   });
 
   test.each([
@@ -113,7 +113,7 @@ describe("sources", () => {
     ["/stuck", "no data received for 0.2 s"],
     ["/", "the URI has no file name"],
   ])("%s fails: %s", async (path, said) => {
-    answers = {
+    replies = {
       "/loop": (_, response) => response.writeHead(301, { location: "/loop" }).end(),
       "/to-file": (_, response) => response.writeHead(302, { location: "file:///etc/passwd" }).end(),
       "/short": (_, response) => {
@@ -140,18 +140,18 @@ describe("sources", () => {
   test("redacts a URL's secrets from messages", async () => {
     const uri = `${base.replace("//", "//me:hidden1@")}/none?key=hidden2`;
     expect(await failure(uri)).toContain(`'${base}/none?…'`);
-    answers = { "/a": "a" };
+    replies = { "/a": "a" };
     await fetchAll([{ value: `${uri.replace("none", "a")}`, output_file: "a" }]);
-    answers = { [`/${"x".repeat(300)}`]: "a" };
+    replies = { [`/${"x".repeat(300)}`]: "a" };
     await failure(uri.replace("none", "x".repeat(300)));
     await failure("http://me:hid/den@files/a?b=/c&key=hidden");
-    expect(await textOf("stderr")).not.toMatch(/hid/);
+    expect(await readText("stderr")).not.toMatch(/hid/);
   });
 });
 
 describe("output files", () => {
   test("honors executable and output_file", async () => {
-    answers = { "/run.zip": "#!/bin/sh" };
+    replies = { "/run.zip": "#!/bin/sh" };
     const value = `${base}/run.zip`;
     await fetchAll([
       { value, executable: true, output_file: "bin/tools/run.zip" },
@@ -176,24 +176,24 @@ describe("output files", () => {
   ];
 
   test.each(archives)("extracts %s beside the archive", async (ending, archive) => {
-    answers = { [`/a.${ending}`]: archive() };
+    replies = { [`/a.${ending}`]: archive() };
     await fetchAll([`${base}/a.${ending}`]);
     expect((await readdir(sandbox)).sort()).toEqual([`a.${ending}`, "d", "stderr", "top", "ünï"]);
-    expect(await textOf("d/run")).toBe("run");
+    expect(await readText("d/run")).toBe("run");
     expect(await modeOf("d/run")).toBe(0o755);
     expect(await readlink(join(sandbox, "d/link"))).toBe("../top");
-    expect(await textOf("d/link")).toBe("top");
+    expect(await readText("d/link")).toBe("top");
   });
 
   test("decompresses a .gz to a single file", async () => {
-    answers = { "/notes.txt.gz": gzipSync("notes") };
+    replies = { "/notes.txt.gz": gzipSync("notes") };
     await fetchAll([`${base}/notes.txt.gz`]);
-    expect(await textOf("notes.txt")).toBe("notes");
+    expect(await readText("notes.txt")).toBe("notes");
   });
 
   test("fails on a corrupt archive", async () => {
     const whole = gzipSync(tarOf([{ path: "a", text: "a".repeat(100_000) }]));
-    answers = {
+    replies = {
       "/a.tgz": whole.subarray(0, whole.length / 2),
       "/b.tar": "no archive",
       "/c.zip": "PK\x03\x04",
@@ -205,7 +205,7 @@ describe("output files", () => {
 });
 
 describe("sandbox confinement", () => {
-  const evil: readonly (readonly [string, readonly Entry[]])[] = [
+  const malicious: readonly (readonly [string, readonly Entry[]])[] = [
     ["../out", [{ path: "../out", text: "x" }]],
     ["a/../../out", [{ path: "a/../../out", text: "x" }]],
     ["/out", [{ path: "/out", text: "x" }]],
@@ -228,16 +228,16 @@ describe("sandbox confinement", () => {
     ],
   ];
 
-  test.each(evil)("rejects an archive with %s and names the entry", async (name, entries) => {
-    const before = await readdir(folder);
-    answers = { "/a.tar": tarOf([{ path: "good", text: "good" }, ...entries]), "/a.zip": zipOf(entries) };
+  test.each(malicious)("rejects an archive with %s and names the entry", async (name, entries) => {
+    const before = await readdir(dir);
+    replies = { "/a.tar": tarOf([{ path: "good", text: "good" }, ...entries]), "/a.zip": zipOf(entries) };
     expect(await failure(`${base}/a.tar`)).toContain(name);
     expect(await failure(`${base}/a.zip`)).toContain(name);
-    expect((await readdir(folder)).filter((each) => !before.includes(each) && each !== "cache")).toEqual([]);
+    expect((await readdir(dir)).filter((each) => !before.includes(each) && each !== "cache")).toEqual([]);
   });
 
   test("rejects devices and hard links that lead outside", async () => {
-    answers = {
+    replies = {
       "/a.tar": tarOf([{ path: "hard", type: "Link", target: "../../../etc/passwd" }]),
       "/b.tar": tarOf([{ path: "null", type: "CharacterDevice" }]),
     };
@@ -246,14 +246,14 @@ describe("sandbox confinement", () => {
   });
 
   test.each(["../out", "/out", "a/../../out", ".."])("output_file %s", async (output) => {
-    answers = { "/a": "a" };
+    replies = { "/a": "a" };
     expect(await failure({ value: `${base}/a`, output_file: output })).toContain(`"${output}" leads out`);
   });
 });
 
 describe("limits", () => {
   test("enforces the per-task size limit, also on extracted files", async () => {
-    answers = {
+    replies = {
       "/a": "a".repeat(20_000),
       "/a.tgz": gzipSync(tarOf([{ path: "a", text: "a".repeat(20_000) }])),
     };
@@ -262,7 +262,7 @@ describe("limits", () => {
   });
 
   test("does not fill the disk", async () => {
-    answers = { "/a": "a" };
+    replies = { "/a": "a" };
     expect(await failure(`${base}/a`, { freeBytes: async () => 1_000_000 })).toContain("no space left");
   });
 });
@@ -271,13 +271,13 @@ describe("the cache", () => {
   const cached = (path: string) => ({ value: `${base}${path}`, cache: true });
 
   async function sandboxes(count: number): Promise<readonly string[]> {
-    const paths = Array.from({ length: count }, (_, index) => join(folder, `sandbox-${index}`));
+    const paths = Array.from({ length: count }, (_, index) => join(dir, `sandbox-${index}`));
     await Promise.all(paths.map((path) => mkdir(path)));
     return paths;
   }
 
   test("downloads once for concurrent and later tasks, and does not copy an extracted archive", async () => {
-    answers = { "/a.tar": tarOf([{ path: "a", text: "a" }]), "/b": "b" };
+    replies = { "/a.tar": tarOf([{ path: "a", text: "a" }]), "/b": "b" };
     const shared = fetcher();
     const uris = [cached("/a.tar"), cached("/b")];
     const paths = await sandboxes(5);
@@ -290,14 +290,14 @@ describe("the cache", () => {
   });
 
   test("evicts the least recently used entry when full", async () => {
-    answers = { "/a": "a".repeat(600), "/b": "b".repeat(600) };
+    replies = { "/a": "a".repeat(600), "/b": "b".repeat(600) };
     const shared = fetcher({ cacheBytesMax: 1_000 });
     const signal = new AbortController().signal;
     for (const path of ["/a", "/b", "/b", "/a"]) {
       await shared.fetch({ sandbox, user: null, uris: [cached(path)] }, signal);
     }
     expect(requests.map(({ url }) => url)).toEqual(["/a", "/b", "/a"]);
-    expect(await readdir(join(folder, "cache"))).toHaveLength(1);
+    expect(await readdir(join(dir, "cache"))).toHaveLength(1);
   });
 
   test("never exceeds its size limit, and downloads a file that does not fit for each task", async () => {
@@ -306,7 +306,7 @@ describe("the cache", () => {
       response.write(large.slice(600));
       response.end(large.slice(600));
     };
-    answers = { "/small": "s".repeat(600), "/large": large, "/unannounced": unannounced };
+    replies = { "/small": "s".repeat(600), "/large": large, "/unannounced": unannounced };
     const shared = fetcher({ cacheBytesMax: 1_000 });
     const signal = new AbortController().signal;
     const uris = [cached("/small"), cached("/large"), cached("/small")];
@@ -317,18 +317,16 @@ describe("the cache", () => {
       shared.fetch({ sandbox: path, user: null, uris: [cached("/unannounced")] }, signal);
     await Promise.all(paths.map(fetchInto));
     for (const path of paths) expect(await readFile(join(path, "unannounced"), "utf8")).toBe(large);
-    const left = await readdir(join(folder, "cache"));
-    const sizes = await Promise.all(
-      left.map(async (name) => (await lstat(join(folder, "cache", name))).size),
-    );
+    const left = await readdir(join(dir, "cache"));
+    const sizes = await Promise.all(left.map(async (name) => (await lstat(join(dir, "cache", name))).size));
     expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThanOrEqual(1_000);
   });
 
   test("aborts a shared download only when its last waiter is killed", async () => {
-    const begun: ServerResponse[] = [];
+    const started: ServerResponse[] = [];
     const asked = () =>
       new Promise<ServerResponse>((resolve) => server.once("request", (_, each) => resolve(each)));
-    answers = { "/a": (_, response) => void (begun.push(response) && response.writeHead(200).write("a")) };
+    replies = { "/a": (_, response) => void (started.push(response) && response.writeHead(200).write("a")) };
     const shared = fetcher();
     const [one = "", two = ""] = await sandboxes(2);
     const stops = [new AbortController(), new AbortController()] as const;
@@ -343,6 +341,6 @@ describe("the cache", () => {
     (await response).end("b");
     await second;
     expect(await readFile(join(two, "a"), "utf8")).toBe("ab");
-    expect(begun).toHaveLength(1);
+    expect(started).toHaveLength(1);
   });
 });

@@ -37,7 +37,7 @@ test("reports IP addresses in statuses, also after an agent restart, and removes
 test("fails a task with the reason if its network cannot be set up", async () => {
   const rig = new Rig();
   await rig.startAgent();
-  rig.networks.fault = "there is no CNI network";
+  rig.networks.failure = "there is no CNI network";
   await rig.run(runCommand("t", "run", { container }));
   expect(rig.master.states("t")).toEqual(["TASK_FAILED"]);
   expect(rig.master.statuses("t")[0]?.message).toContain("there is no CNI network");

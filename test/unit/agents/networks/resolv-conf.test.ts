@@ -1,6 +1,6 @@
 // One DNS setting replaces only its own lines of resolv.conf.
 import { expect, test } from "vitest";
-import { dnsOfLines, overrideResolvConf } from "../../../../src/agents/networks/resolv-conf.ts";
+import { overrideResolvConf, parseResolvConfLines } from "../../../../src/agents/networks/resolv-conf.ts";
 
 const [SERVER, SEARCH, OPTIONS] = ["nameserver 10.0.0.1", "search host.example", "options ndots:2"];
 
@@ -14,5 +14,5 @@ test.each([
   [["options rotate"], [SERVER, SEARCH, "options rotate"]],
 ])("%j", (given, expected) => {
   const base = [SERVER, SEARCH, OPTIONS].join("\n");
-  expect(overrideResolvConf(base, dnsOfLines(given))).toBe(`${expected.join("\n")}\n`);
+  expect(overrideResolvConf(base, parseResolvConfLines(given))).toBe(`${expected.join("\n")}\n`);
 });

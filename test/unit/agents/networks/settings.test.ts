@@ -1,11 +1,11 @@
 // Parsing of CNI configurations and results, the bridge subnet and default DNS settings.
 import { describe, expect, test } from "vitest";
-import { readConfiguration } from "../../../../src/agents/networks/configurations.ts";
+import { parseConfiguration } from "../../../../src/agents/networks/configurations.ts";
 import { defaultDnsOf, parseDefaultDns } from "../../../../src/agents/networks/default-dns.ts";
-import { parseSubnet, readRoutes } from "../../../../src/agents/networks/own-bridge.ts";
+import { parseRoutes, parseSubnet } from "../../../../src/agents/networks/own-bridge.ts";
 import { addressesIn, dnsIn } from "../../../../src/agents/networks/results.ts";
 
-const read = (whole: object) => readConfiguration(JSON.stringify(whole));
+const read = (whole: object) => parseConfiguration(JSON.stringify(whole));
 
 describe("a network configuration", () => {
   test("accepts a single plugin or a list, and sorts its versions newest first", () => {
@@ -51,7 +51,7 @@ test("validates a subnet's prefix length and parses the kernel's routing table",
   }
   const table =
     "Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\ndocker0\t000011AC\t0\t1\t0\t0\t0\t0000FFFF\n";
-  expect(readRoutes(table)).toEqual([
+  expect(parseRoutes(table)).toEqual([
     { device: "docker0", address: 172 * 2 ** 24 + 17 * 2 ** 16, prefix: 16 },
   ]);
 });

@@ -1,6 +1,6 @@
 // Conversion of MESOS and DOCKER ContainerInfo to a network spec.
 import { describe, expect, test } from "vitest";
-import { networkAsked } from "../../../../src/agents/networks/wishes.ts";
+import { parseNetworkSpec } from "../../../../src/agents/networks/wishes.ts";
 import type { ContainerInfo, ContainerInfoDockerInfo, Resource } from "../../../../src/contract/types.ts";
 
 const ports: readonly Resource[] = [
@@ -8,7 +8,7 @@ const ports: readonly Resource[] = [
 ];
 const web = { host_port: 31_000, container_port: 80 };
 const names = (container: ContainerInfo) =>
-  networkAsked(container, ports).network?.networks.map(({ name }) => name);
+  parseNetworkSpec(container, ports).network?.networks.map(({ name }) => name);
 
 describe("Mesos containers", () => {
   const mesos = (...network_infos: NonNullable<ContainerInfo["network_infos"]>): ContainerInfo => ({
@@ -17,15 +17,15 @@ describe("Mesos containers", () => {
   });
 
   test("use the host network unless an entry has a name, and then ignore unnamed entries", () => {
-    expect(networkAsked(undefined, [])).toEqual({ faults: [] });
-    expect(networkAsked(mesos({}), [])).toEqual({ faults: [] });
+    expect(parseNetworkSpec(undefined, [])).toEqual({ unsupported: [] });
+    expect(parseNetworkSpec(mesos({}), [])).toEqual({ unsupported: [] });
     expect(names(mesos({ name: "a" }, {}, { name: "b" }))).toEqual(["a", "b"]);
     expect(names(mesos({ name: "none" }))).toEqual([]);
   });
 
   test("cannot have a duplicate network, port mappings without a network, or invalid ports", () => {
     const faults = (...infos: NonNullable<ContainerInfo["network_infos"]>) =>
-      networkAsked(mesos(...infos), []).faults.join();
+      parseNetworkSpec(mesos(...infos), []).unsupported.join();
     expect(faults({ name: "a" }, { name: "a" })).toContain('"a" twice');
     expect(faults({ port_mappings: [web] })).toContain("port mappings");
     expect(faults({ name: "a", port_mappings: [{ ...web, container_port: 70_000 }] })).toContain("70000");
@@ -53,21 +53,21 @@ describe("Docker containers", () => {
     expect(names(docker({ network: "USER" }, { network_infos }))).toEqual(["mine"]);
     expect(names(docker({ network: "BRIDGE", ...net("other") }))).toEqual(["other"]);
     expect(names(docker({ network: "BRIDGE", ...net("host") }))).toBeUndefined();
-    expect(networkAsked(docker({ network: "USER" }), []).faults).toHaveLength(1);
-    expect(networkAsked(docker(net("container:other")), []).faults).toHaveLength(1);
+    expect(parseNetworkSpec(docker({ network: "USER" }), []).unsupported).toHaveLength(1);
+    expect(parseNetworkSpec(docker(net("container:other")), []).unsupported).toHaveLength(1);
   });
 
   test("can map only ports in the task's resources, and only with their own network", () => {
     const asked = (network: "BRIDGE" | "HOST", host_port: number) =>
-      networkAsked(docker({ network, port_mappings: [{ ...web, host_port }] }), ports);
+      parseNetworkSpec(docker({ network, port_mappings: [{ ...web, host_port }] }), ports);
     expect(asked("BRIDGE", 31_001).network?.networks[0]?.info.port_mappings).toHaveLength(1);
-    expect(asked("BRIDGE", 31_002).faults.join()).toContain("31002");
-    expect(asked("HOST", 31_001).faults).toHaveLength(1);
+    expect(asked("BRIDGE", 31_002).unsupported.join()).toContain("31002");
+    expect(asked("HOST", 31_001).unsupported).toHaveLength(1);
   });
 
   test("a hostname applies only to a container with its own network", () => {
-    expect(networkAsked(docker({}, { hostname: "web-1" }), [])).toEqual({ faults: [] });
-    expect(networkAsked(docker({ network: "BRIDGE" }, { hostname: "web-1" }), []).network?.hostname).toBe(
+    expect(parseNetworkSpec(docker({}, { hostname: "web-1" }), [])).toEqual({ unsupported: [] });
+    expect(parseNetworkSpec(docker({ network: "BRIDGE" }, { hostname: "web-1" }), []).network?.hostname).toBe(
       "web-1",
     );
   });

@@ -1,14 +1,14 @@
 // An in-memory disk that loses unsynced data on power loss, which a test can trigger at any operation.
 import type { Disk, DiskFile } from "../../../../src/kernel/ports.ts";
 
-interface Stored {
+interface StoredFile {
   bytes: Uint8Array;
   durable: Uint8Array;
 }
 
 export class MemoryDisk {
-  #names = new Map<string, Stored>();
-  #durableNames = new Map<string, Stored>();
+  #names = new Map<string, StoredFile>();
+  #durableNames = new Map<string, StoredFile>();
   operations = 0;
   /** Called before every operation with its number, starting at 1. */
   beforeOperation: (operation: number) => void = () => undefined;
@@ -17,14 +17,14 @@ export class MemoryDisk {
   /** Capacity. Writes beyond it fail with ENOSPC. */
   bytesMax = Number.POSITIVE_INFINITY;
   /** Operations wait for this promise. */
-  isFree: Promise<void> = Promise.resolve();
+  gate: Promise<void> = Promise.resolve();
 
   /** Discards unsynced data, except for the fraction `keptFraction` (0 to 1) of each file's unsynced appends. */
-  losePower(kept: number): void {
+  losePower(keptFraction: number): void {
     this.#names = new Map(this.#durableNames);
     for (const file of this.#names.values()) {
       const extra = Math.max(0, file.bytes.length - file.durable.length);
-      file.bytes = file.bytes.slice(0, file.durable.length + Math.floor(extra * kept));
+      file.bytes = file.bytes.slice(0, file.durable.length + Math.floor(extra * keptFraction));
       file.bytes.set(file.durable.subarray(0, file.bytes.length));
     }
   }
@@ -65,7 +65,7 @@ export class MemoryDisk {
     if (isAlive()) this.beforeOperation(++this.operations);
     if (!isAlive()) return new Promise(() => undefined);
     if (this.broken) return Promise.reject(new Error("EIO"));
-    return this.isFree.then(work);
+    return this.gate.then(work);
   }
 
   #makeNamesDurable(): void {
@@ -87,8 +87,8 @@ export class MemoryDisk {
   }
 
   /** Writes as much as fits. */
-  #write(file: Stored, offset: number, bytes: Uint8Array): void {
-    const used = [...this.#names.values()].reduce((sum, each) => sum + each.bytes.length, 0);
+  #write(file: StoredFile, offset: number, bytes: Uint8Array): void {
+    const used = [...this.#names.values()].reduce((sum, stored) => sum + stored.bytes.length, 0);
     const end = Math.max(file.bytes.length, file.bytes.length + this.bytesMax - used);
     write(file, offset, bytes.subarray(0, end - offset));
     if (offset + bytes.length > end) throw Object.assign(new Error("disk full"), { code: "ENOSPC" });
@@ -108,7 +108,7 @@ export class MemoryDisk {
   }
 }
 
-function write(file: Stored, offset: number, bytes: Uint8Array): void {
+function write(file: StoredFile, offset: number, bytes: Uint8Array): void {
   if (offset + bytes.length > file.bytes.length) {
     const grown = new Uint8Array(offset + bytes.length);
     grown.set(file.bytes);
@@ -117,10 +117,10 @@ function write(file: Stored, offset: number, bytes: Uint8Array): void {
   file.bytes.set(bytes, offset);
 }
 
-function truncate(file: Stored, size: number): void {
+function truncate(file: StoredFile, size: number): void {
   file.bytes = file.bytes.slice(0, size);
 }
 
-function makeDurable(file: Stored): void {
+function makeDurable(file: StoredFile): void {
   file.durable = file.bytes.slice();
 }

@@ -1,26 +1,26 @@
 // In-memory networks.
-import type { JoinedNetwork, NetworkWishes } from "../../../../src/agents/networks/types.ts";
+import type { JoinedNetwork, NetworkSpec } from "../../../../src/agents/networks/types.ts";
 import type { Networks } from "../../../../src/agents/ports.ts";
 import type { ContainerId } from "../../../../src/kernel/ids.ts";
 
 export class MemoryNetworks implements Networks {
   readonly joined = new Map<ContainerId, JoinedNetwork>();
   /** If set, `join` rejects with this message. */
-  fault: string | null = null;
+  failure: string | null = null;
 
-  async join(owner: ContainerId, { networks }: NetworkWishes): Promise<JoinedNetwork> {
-    if (this.fault !== null) throw new Error(this.fault);
+  async join(owner: ContainerId, { networks }: NetworkSpec): Promise<JoinedNetwork> {
+    if (this.failure !== null) throw new Error(this.failure);
     const found = this.joined.get(owner);
     if (found !== undefined) return found;
     const address = { protocol: "IPv4", ip_address: `10.1.0.${this.joined.size + 2}` } as const;
-    const made = {
+    const network = {
       namespace: `/networks/${owner}`,
       hostname: owner,
       files: [],
       networks: networks.map(({ info }) => ({ ...info, ip_addresses: [address] })),
     };
-    this.joined.set(owner, made);
-    return made;
+    this.joined.set(owner, network);
+    return network;
   }
 
   async find(owner: ContainerId): Promise<JoinedNetwork | null> {

@@ -4,13 +4,13 @@ import type { MemoryDisk } from "./memory-disk.ts";
 
 export class MemoryVolumes {
   /** Files by directory. */
-  readonly folders = new Map<string, string[]>();
+  readonly dirs = new Map<string, string[]>();
   /** The operations performed, in order. */
-  readonly done: string[] = [];
+  readonly operations: string[] = [];
   /** If set, operations reject with this message. */
-  fault: string | null = null;
+  failure: string | null = null;
   /** Operations wait for this promise. */
-  isFree: Promise<void> = Promise.resolve();
+  gate: Promise<void> = Promise.resolve();
   readonly #disk: MemoryDisk;
 
   constructor(disk: MemoryDisk) {
@@ -20,27 +20,27 @@ export class MemoryVolumes {
   /** A crash can be injected before an operation, or after it but before its result is delivered. */
   mount(isAlive: () => boolean): Volumes {
     const operate = (work: () => void): Promise<void> =>
-      this.fault === null
-        ? this.isFree.then(() => this.#disk.operate(isAlive, work))
-        : Promise.reject(new Error(this.fault));
+      this.failure === null
+        ? this.gate.then(() => this.#disk.operate(isAlive, work))
+        : Promise.reject(new Error(this.failure));
     return {
       absolute: (path) => (path.startsWith("/") ? path : `/var/lib/agent/${path}`),
       make: ({ path }) =>
         operate(() => {
-          this.done.push(`make ${path}`);
-          if (!this.folders.has(path)) this.folders.set(path, []);
+          this.operations.push(`make ${path}`);
+          if (!this.dirs.has(path)) this.dirs.set(path, []);
         }),
       remove: ({ path, mounted }) =>
         operate(() => {
-          this.done.push(`remove ${path}`);
-          if (mounted) this.folders.set(path, []);
-          else this.folders.delete(path);
+          this.operations.push(`remove ${path}`);
+          if (mounted) this.dirs.set(path, []);
+          else this.dirs.delete(path);
         }),
     };
   }
 
   write(path: string, file: string): void {
-    const files = this.folders.get(path);
+    const files = this.dirs.get(path);
     if (files === undefined) throw new Error(`no volume at ${path}`);
     files.push(file);
   }

@@ -1,14 +1,14 @@
 // A test rig with one machine and one master, on which agent processes are started and killed.
 import { createAgent } from "../../../../src/agents/agent.ts";
 import type { Agent, AgentSettings } from "../../../../src/agents/agent-types.ts";
-import type { Outcome } from "../../../../src/agents/checks/outcome.ts";
-import type { ServerQuestion } from "../../../../src/agents/checks/question.ts";
+import type { CheckOutcome } from "../../../../src/agents/checks/outcome.ts";
+import type { ServerProbe } from "../../../../src/agents/checks/question.ts";
 import type { Fetcher, Sandboxes } from "../../../../src/agents/ports.ts";
 import type { RuntimeName } from "../../../../src/agents/runtime.ts";
 import type { RunTask } from "../../../../src/contract/agent-protocol.ts";
 import type { ExecutorInfo, FrameworkInfo, TaskInfo } from "../../../../src/contract/types.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
-import { silentTracer } from "../../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { MemoryDisk } from "./memory-disk.ts";
 import { MemoryNetworks } from "./memory-networks.ts";
@@ -53,13 +53,13 @@ export class Rig {
   readonly disk = new MemoryDisk();
   readonly volumes = new MemoryVolumes(this.disk);
   readonly networks = new MemoryNetworks();
-  readonly ends: { readonly reason: string; readonly failed: boolean }[] = [];
+  readonly exits: { readonly reason: string; readonly failed: boolean }[] = [];
   readonly sandboxes: string[] = [];
   readonly removedSandboxes: string[] = [];
   /** The fetcher's behavior. */
   fetch: Fetcher["fetch"] = async () => undefined;
   /** The result of a probe: an HTTP status, or 0 for a refused connection. */
-  probe: (question: ServerQuestion, namespace?: string) => Promise<number> = async () => 200;
+  probe: (probe: ServerProbe, namespace?: string) => Promise<number> = async () => 200;
   /** How far the machine's wall clock has been set ahead. */
   wallAheadMs = 0;
   #starts = 0;
@@ -89,22 +89,22 @@ export class Rig {
       runtime: this.machine.runtime(isAlive, this.#options.runtime),
       sandboxes: this.#sandboxes(),
       volumes: this.volumes.mount(isAlive),
-      fetcher: { fetch: (order, signal) => this.fetch(order, signal) },
+      fetcher: { fetch: (request, signal) => this.fetch(request, signal) },
       networks: this.networks,
       probes: {
-        ask: (question) => this.#answer(question),
-        askInside: (namespace, question) => this.#answer(question, namespace),
+        probe: (probe) => this.#probeOutcome(probe),
+        probeInNamespace: (namespace, probe) => this.#probeOutcome(probe, namespace),
       },
-      tracer: silentTracer,
+      logger: silentLogger,
       masters: this.#options.masters ?? ["m1:5050"],
       version: "0.1.0",
       settings: { ...settings, ...this.#options.settings },
-      onEnd: (end) => this.ends.push(end),
+      onExit: (exit) => this.exits.push(exit),
     });
   }
 
   /** Changes the settings for agents that are started later. */
-  moveTo(settings: Partial<AgentSettings>): void {
+  reconfigure(settings: Partial<AgentSettings>): void {
     this.#options = { ...this.#options, settings };
   }
 
@@ -127,11 +127,9 @@ export class Rig {
     await this.clock.advance(20);
   }
 
-  async #answer(question: ServerQuestion, namespace?: string): Promise<Outcome> {
-    const statusCode = await this.probe(question, namespace);
-    return question.kind === "http"
-      ? { kind: "http", statusCode }
-      : { kind: "tcp", succeeded: statusCode > 0 };
+  async #probeOutcome(probe: ServerProbe, namespace?: string): Promise<CheckOutcome> {
+    const statusCode = await this.probe(probe, namespace);
+    return probe.kind === "http" ? { kind: "http", statusCode } : { kind: "tcp", succeeded: statusCode > 0 };
   }
 
   #sandboxes(): Sandboxes {
@@ -146,7 +144,7 @@ export class Rig {
   }
 }
 
-export function commandTask(taskId: string, script: string, more: Partial<TaskInfo> = {}): TaskInfo {
+export function commandTask(taskId: string, script: string, overrides: Partial<TaskInfo> = {}): TaskInfo {
   return {
     name: taskId,
     task_id: { value: taskId },
@@ -156,16 +154,16 @@ export function commandTask(taskId: string, script: string, more: Partial<TaskIn
       { name: "mem", type: "SCALAR", scalar: { value: 64 }, allocation_info: { role: "dev" } },
     ],
     command: { value: script },
-    ...more,
+    ...overrides,
   };
 }
 
-export function runCommand(taskId: string, script: string, more: Partial<TaskInfo> = {}): RunTask {
-  return { kind: "run", framework, task: commandTask(taskId, script, more) };
+export function runCommand(taskId: string, script: string, overrides: Partial<TaskInfo> = {}): RunTask {
+  return { kind: "run", framework, task: commandTask(taskId, script, overrides) };
 }
 
-export function executorInfo(executorId: string, more: Partial<ExecutorInfo> = {}): ExecutorInfo {
-  return { executor_id: { value: executorId }, command: { value: "run" }, ...more };
+export function executorInfo(executorId: string, overrides: Partial<ExecutorInfo> = {}): ExecutorInfo {
+  return { executor_id: { value: executorId }, command: { value: "run" }, ...overrides };
 }
 
 export function runInExecutor(taskId: string, executor: ExecutorInfo): RunTask {

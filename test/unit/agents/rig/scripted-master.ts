@@ -101,7 +101,7 @@ export class ScriptedMaster {
     return {
       send: (bytes: Uint8Array) => {
         const frame = unpackFromAgent(bytes.slice());
-        if (!this.down) later(() => this.#take(frame, reply));
+        if (!this.down) later(() => this.#receive(frame, reply));
       },
       bufferedBytes: () => 0,
       close: () => {
@@ -110,7 +110,7 @@ export class ScriptedMaster {
     };
   }
 
-  #take(frame: FromAgent, reply: (frame: ToAgent) => void): void {
+  #receive(frame: FromAgent, reply: (frame: ToAgent) => void): void {
     this.frames.push(frame);
     if (frame.kind === "register") this.onRegister(frame, reply);
     if (frame.kind === "unregister") this.breakConnection();

@@ -9,7 +9,6 @@
 // - `undying:<ms>`: like `slow`, but ignores all signals, as in uninterruptible sleep
 
 import {
-  type Aside,
   type ContainerExit,
   type ContainerLimits,
   type ContainerSpec,
@@ -18,6 +17,7 @@ import {
   type RuntimeFailureCode,
   type RuntimeName,
   type VolumeMount,
+  type WithoutSlot,
 } from "../../../../src/agents/runtime.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
@@ -41,11 +41,11 @@ export class ScriptedMachine {
   readonly launched: ContainerSpec[] = [];
   readonly pods: ContainerSpec[] = [];
   /** The GPU updates applied to running executors, in order. */
-  readonly shownGpus: (readonly string[])[] = [];
+  readonly gpuUpdates: (readonly string[])[] = [];
   /** The volumes attached to running containers, in order. */
   readonly attached: VolumeMount[] = [];
   /** If set, attaching volumes fails with this message. */
-  attachFault: string | null = null;
+  attachFailure: string | null = null;
   readonly resized: (ContainerLimits & { readonly id: ContainerId })[] = [];
   readonly signals: { readonly id: ContainerId; readonly signal: string; readonly atMs: number }[] = [];
   /** How long recovering a container takes. */
@@ -68,21 +68,21 @@ export class ScriptedMachine {
       isAlive() ? Promise.resolve().then(work) : never;
     return {
       name,
-      start: (given) =>
+      start: (onExit) =>
         whileAlive(() => {
-          handler = given;
+          handler = onExit;
         }),
-      launch: (spec, aside = (work) => work()) =>
+      launch: (spec, withoutSlot = (work) => work()) =>
         whileAlive(async () => {
-          await this.#pull(spec, aside);
+          await this.#pull(spec, withoutSlot);
           return await this.#launch(spec, isAlive, report);
         }),
-      showGpus: (spec) => whileAlive(() => void this.shownGpus.push(spec.gpus?.devices ?? [])),
+      updateGpus: (spec) => whileAlive(() => void this.gpuUpdates.push(spec.gpus?.devices ?? [])),
       preparePod: (spec) => whileAlive(() => void this.pods.push(spec)),
       attach: (_spec, volumes) => whileAlive(() => this.#attach(volumes)),
       recover: (id) => whileAlive(() => this.#recover(id, report)),
       resize: (id, _pid, limits) => whileAlive(() => void this.resized.push({ id, ...limits })),
-      look: (id) => whileAlive(() => (this.containers.get(id)?.exit === null ? "running" : "ended")),
+      inspect: (id) => whileAlive(() => (this.containers.get(id)?.exit === null ? "running" : "ended")),
       statistics: (id) => whileAlive(() => (this.containers.get(id)?.exit === null ? USAGE : null)),
       signal: (id, signal) => whileAlive(() => this.#signal(id, signal)),
       diskUsage: () => whileAlive(() => this.diskBytes),
@@ -93,10 +93,10 @@ export class ScriptedMachine {
   }
 
   /** Makes a running container exit. */
-  end(id: ContainerId, waitStatus: number, more: Partial<ContainerExit> = {}): void {
+  end(id: ContainerId, waitStatus: number, overrides: Partial<ContainerExit> = {}): void {
     const container = this.containers.get(id);
     if (container === undefined || container.exit !== null) return;
-    container.exit = { id, waitStatus, outOfMemory: false, ...more };
+    container.exit = { id, waitStatus, outOfMemory: false, ...overrides };
     container.watcher?.(container.exit);
   }
 
@@ -106,7 +106,7 @@ export class ScriptedMachine {
   }
 
   #attach(volumes: readonly VolumeMount[]): void {
-    if (this.attachFault !== null) throw new RuntimeFailure("volume-unavailable", this.attachFault);
+    if (this.attachFailure !== null) throw new RuntimeFailure("volume-unavailable", this.attachFailure);
     this.attached.push(...volumes);
   }
 
@@ -114,10 +114,10 @@ export class ScriptedMachine {
     return [...this.containers].filter(([, { exit }]) => exit === null).map(([id]) => id);
   }
 
-  async #pull(spec: ContainerSpec, aside: Aside): Promise<void> {
+  async #pull(spec: ContainerSpec, withoutSlot: WithoutSlot): Promise<void> {
     const [verb, ms] = (spec.argv.at(-1) ?? "").split(":");
     if (verb !== "pull") return;
-    await aside(() => new Promise<void>((done) => this.clock.after(Number(ms), done)));
+    await withoutSlot(() => new Promise<void>((done) => this.clock.after(Number(ms), done)));
   }
 
   async #launch(spec: ContainerSpec, isAlive: () => boolean, report: (exit: ContainerExit) => void) {

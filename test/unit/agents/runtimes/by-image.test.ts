@@ -2,7 +2,7 @@
 // once.
 import { expect, test } from "vitest";
 import type { ContainerSpec, Runtime } from "../../../../src/agents/runtime.ts";
-import { runtimeByImage } from "../../../../src/agents/runtimes/by-image.ts";
+import { createCompositeRuntime } from "../../../../src/agents/runtimes/by-image.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 
 const specOf = (id: string, image?: string): ContainerSpec => ({
@@ -16,14 +16,14 @@ const specOf = (id: string, image?: string): ContainerSpec => ({
 });
 
 /** @param found the IDs that `recover` finds */
-function runtimeOf(name: "containerd" | "process", asked: string[], found: readonly string[]): Runtime {
-  const ask = (what: string) => async (id: ContainerId) => void asked.push(`${name} ${what} ${id}`);
+function runtimeOf(name: "containerd" | "process", calls: string[], found: readonly string[]): Runtime {
+  const ask = (what: string) => async (id: ContainerId) => void calls.push(`${name} ${what} ${id}`);
   return {
     name,
     start: async () => undefined,
     launch: async ({ id }) => ({ id, pid: 1 }),
     recover: async (id) => (found.includes(id) ? { id, pid: 1 } : "gone"),
-    look: async () => "ended",
+    inspect: async () => "ended",
     signal: ask("signal"),
     remove: ask("remove"),
     list: async () => [],
@@ -32,10 +32,10 @@ function runtimeOf(name: "containerd" | "process", asked: string[], found: reado
 }
 
 test("signals and removes a known container in its own runtime, and an unknown one in both", async () => {
-  const asked: string[] = [];
-  const runtime = runtimeByImage(
-    runtimeOf("containerd", asked, ["found-image"]),
-    runtimeOf("process", asked, ["found-plain"]),
+  const calls: string[] = [];
+  const runtime = createCompositeRuntime(
+    runtimeOf("containerd", calls, ["found-image"]),
+    runtimeOf("process", calls, ["found-plain"]),
   );
   await runtime.launch(specOf("plain"));
   await runtime.launch(specOf("image", "busybox"));
@@ -45,7 +45,7 @@ test("signals and removes a known container in its own runtime, and an unknown o
     await runtime.signal(asId(id), "SIGTERM");
     await runtime.remove(asId(id));
   }
-  expect(asked).toEqual([
+  expect(calls).toEqual([
     "process signal plain",
     "process remove plain",
     "containerd signal image",

@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type ProcessStat, ProcessTable, readStat } from "../../../../src/agents/runtimes/proc.ts";
-import { askToEnd, killTask } from "../../../../src/agents/runtimes/process/end-processes.ts";
+import { killTask, terminateTask } from "../../../../src/agents/runtimes/process/end-processes.ts";
 import { nodeClock } from "../../../../src/host/node-clock.ts";
-import { present } from "../../../../src/kernel/assert.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
 
 let cgroup: string;
 let child: ChildProcess;
@@ -19,7 +19,7 @@ beforeEach(async () => {
   cgroup = await mkdtemp(join(tmpdir(), "cgroup-"));
   child = spawn("sleep", ["600"], { detached: true, stdio: "ignore" });
   ending = once(child, "exit");
-  command = present(await readStat(child.pid ?? 0), "the child runs");
+  command = assertDefined(await readStat(child.pid ?? 0), "the child runs");
 });
 afterEach(async () => {
   child.kill("SIGKILL");
@@ -43,7 +43,7 @@ test("does not signal PIDs that are reused during the /proc scan", async () => {
 
 test("sends SIGTERM to a command that has moved to another cgroup", async () => {
   await writeFile(join(cgroup, "cgroup.procs"), "");
-  await askToEnd({ command, cgroups: [cgroup], table: new ProcessTable() });
+  await terminateTask({ command, cgroups: [cgroup], table: new ProcessTable() });
   child.kill("SIGKILL");
   expect(await ending, "the first signal that it got").toEqual([null, "SIGTERM"]);
 });

@@ -11,58 +11,58 @@ import {
 import { VirtualClock } from "../rig/virtual-clock.ts";
 
 const HOUR_MS = 3_600_000;
-let folder: string;
+let dir: string;
 let clock: VirtualClock;
 let watch: ExitWatch;
-let looks: number;
-let sight: Awaited<ReturnType<Watched["look"]>>;
+let inspections: number;
+let state: Awaited<ReturnType<Watched["inspect"]>>;
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "exit-watch-"));
+  dir = await mkdtemp(join(tmpdir(), "exit-watch-"));
   clock = new VirtualClock();
-  [looks, sight] = [0, "with-shim"];
+  [inspections, state] = [0, "with-shim"];
 });
 afterEach(async () => {
   watch.stop();
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
-function begin(hasShim: Watched["hasShim"]): void {
+function startWatch(hasShim: Watched["hasShim"]): void {
   const look = async () => {
-    looks += 1;
-    return sight;
+    inspections += 1;
+    return state;
   };
   const onError = (error: unknown) => expect.unreachable(String(error));
-  watch = watchExit({ folder, look, hasShim, onError }, clock);
+  watch = watchExit({ dir, inspect: look, hasShim, onError }, clock);
 }
 
 test("does not poll a task whose exit will be reported", async () => {
-  begin(null);
+  startWatch(null);
   await clock.advance(HOUR_MS);
-  expect(looks).toBe(1);
-  sight = "ended";
-  await writeFile(join(folder, "exit"), "0\n");
-  await expect.poll(() => looks).toBe(2);
-  watch.look();
-  expect(looks).toBe(2);
+  expect(inspections).toBe(1);
+  state = "ended";
+  await writeFile(join(dir, "exit"), "0\n");
+  await expect.poll(() => inspections).toBe(2);
+  watch.inspect();
+  expect(inspections).toBe(2);
 });
 
 test("inspects a recovered task when its shim exits, and once a minute in case the PID was reused", async () => {
   let there = true;
-  begin(() => there);
+  startWatch(() => there);
   await clock.advance(HOUR_MS);
-  expect(looks).toBeLessThanOrEqual(61);
-  expect(looks).toBeGreaterThan(50);
-  const before = looks;
+  expect(inspections).toBeLessThanOrEqual(61);
+  expect(inspections).toBeGreaterThan(50);
+  const before = inspections;
   there = false;
-  sight = "ended";
+  state = "ended";
   await clock.advance(1_000);
-  expect(looks).toBe(before + 1);
+  expect(inspections).toBe(before + 1);
 });
 
 test("polls a task without a shim continuously", async () => {
-  sight = "without-shim";
-  begin(null);
+  state = "without-shim";
+  startWatch(null);
   await clock.advance(10_000);
-  expect(looks).toBe(11);
+  expect(inspections).toBe(11);
 });

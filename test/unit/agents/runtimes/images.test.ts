@@ -6,15 +6,15 @@ import { afterAll, describe, expect, test, vi } from "vitest";
 import { layersOf } from "../../../../src/agents/runtimes/containerd/image-accounts.ts";
 import {
   chainIds,
-  choose,
   indexEntries,
+  selectPlatformEntry,
 } from "../../../../src/agents/runtimes/containerd/images/documents.ts";
 import { normalizeReference } from "../../../../src/agents/runtimes/containerd/images/reference.ts";
 import { indexTar } from "../../../../src/agents/runtimes/containerd/images/tar-index.ts";
 import { mergeEnvironment } from "../../../../src/agents/runtimes/containerd/oci-spec.ts";
 
-const folder = await mkdtemp(join(tmpdir(), "tepui-images-"));
-afterAll(() => rm(folder, { recursive: true }));
+const dir = await mkdtemp(join(tmpdir(), "tepui-images-"));
+afterAll(() => rm(dir, { recursive: true }));
 
 test.each([
   ["busybox", "docker.io/library/busybox:latest"],
@@ -48,7 +48,7 @@ describe("selectPlatformEntry", () => {
     ...(platform === undefined ? {} : { platform }),
   });
   const pick = (...manifests: object[]) =>
-    choose(indexEntries({ manifests }), { os: "linux", architecture: "arm64" }).digest;
+    selectPlatformEntry(indexEntries({ manifests }), { os: "linux", architecture: "arm64" }).digest;
   const amd = entry("1", { os: "linux", architecture: "amd64" });
   const arm = entry("2", { os: "linux", architecture: "arm64" });
   test("selects the platform's entry, falls back to an entry without a platform, or throws", () => {
@@ -96,7 +96,7 @@ describe("indexTar", () => {
     return Buffer.concat([header(name, bytes.length, type), bytes, padding]);
   };
   const index = async (bytes: Buffer) => {
-    const path = join(folder, "archive.tar");
+    const path = join(dir, "archive.tar");
     await writeFile(path, bytes);
     const file = await open(path);
     try {
@@ -140,7 +140,7 @@ describe("indexTar", () => {
     const long =
       format === "ustar" ? `${"d".repeat(90)}/${"f".repeat(90)}` : `${"d".repeat(200)}/${"ü".repeat(80)}`;
     const files = { [long]: "x".repeat(1_000_001), "index.json": "{}" };
-    const [root, path] = [join(folder, format), join(folder, `${format}.tar`)];
+    const [root, path] = [join(dir, format), join(dir, `${format}.tar`)];
     await mkdir(dirname(join(root, long)), { recursive: true });
     for (const [name, text] of Object.entries(files)) await writeFile(join(root, name), text);
     execFileSync("tar", [`--format=${format}`, "-cf", path, "-C", root, "."]);

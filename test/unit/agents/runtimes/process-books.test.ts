@@ -4,43 +4,43 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { readStat } from "../../../../src/agents/runtimes/proc.ts";
-import { openBookkeeping } from "../../../../src/agents/runtimes/process/bookkeeping.ts";
-import { present } from "../../../../src/kernel/assert.ts";
+import { openRecordStore } from "../../../../src/agents/runtimes/process/bookkeeping.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 
 test("creates a container's directory once, reads it back and removes it with all its contents", async () => {
   const directory = await mkdtemp(join(tmpdir(), "books-"));
-  const books = await openBookkeeping(directory);
+  const records = await openRecordStore(directory);
   const record = { version: 1, bootId: "b", cgroups: ["/c"] } as const;
   const ids = ["plain", "with-terminal"].map((id) => asId<ContainerId>(id));
   for (const id of ids) {
-    expect(await books.create(id, record, "true")).toBe(true);
-    expect(await books.create(id, record, "false")).toBe(false);
-    expect(await books.readLaunch(id)).toEqual(record);
-    expect(await books.readExit(id)).toBeUndefined();
-    await writeFile(join(books.folderOf(id), "exit"), "007\n");
-    expect(await books.readExit(id)).toBe(7);
+    expect(await records.create(id, record, "true")).toBe(true);
+    expect(await records.create(id, record, "false")).toBe(false);
+    expect(await records.readLaunch(id)).toEqual(record);
+    expect(await records.readExit(id)).toBeUndefined();
+    await writeFile(join(records.dirOf(id), "exit"), "007\n");
+    expect(await records.readExit(id)).toBe(7);
   }
-  await mkdir(join(books.folderOf(asId("with-terminal")), "more"));
-  for (const id of [...ids, asId<ContainerId>("unknown")]) await books.remove(id);
+  await mkdir(join(records.dirOf(asId("with-terminal")), "more"));
+  for (const id of [...ids, asId<ContainerId>("unknown")]) await records.remove(id);
   expect(await readdir(directory)).toEqual([]);
   await rm(directory, { recursive: true });
 });
 
 test("identifies the shim by its PID and a start time no later than the command's", async () => {
   const directory = await mkdtemp(join(tmpdir(), "books-"));
-  const books = await openBookkeeping(directory);
+  const records = await openRecordStore(directory);
   const id = asId<ContainerId>("c");
-  await books.create(id, { version: 1, bootId: "b", cgroups: [] }, "true");
-  const own = present(await readStat(process.pid), "this process runs");
+  await records.create(id, { version: 1, bootId: "b", cgroups: [] }, "true");
+  const own = assertDefined(await readStat(process.pid), "this process runs");
   for (const [lateTicks, startTicks] of [
     [0, own.startTicks],
     [5, own.startTicks],
     [-5, `${Number(own.startTicks) - 5}`],
   ] as const) {
     const line = (pid: number) => `${pid} (sh) S${" 0".repeat(18)} ${Number(own.startTicks) + lateTicks}\n`;
-    await writeFile(join(books.folderOf(id), "started"), line(1) + line(own.pid));
-    expect((await books.readStarted(id))?.shim).toEqual({ pid: own.pid, startTicks });
+    await writeFile(join(records.dirOf(id), "started"), line(1) + line(own.pid));
+    expect((await records.readStarted(id))?.shim).toEqual({ pid: own.pid, startTicks });
   }
   await rm(directory, { recursive: true });
 });

@@ -4,12 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import type { ContainerSpec } from "../../../../src/agents/runtime.ts";
-import { checkSpec } from "../../../../src/agents/runtimes/check-spec.ts";
+import { assertValidSpec } from "../../../../src/agents/runtimes/check-spec.ts";
 import { parseExit, parseStarted } from "../../../../src/agents/runtimes/process/bookkeeping.ts";
 import { startShim } from "../../../../src/agents/runtimes/process/shim-process.ts";
 import { quote, shimScript } from "../../../../src/agents/runtimes/process/shim-script.ts";
-import { Starter } from "../../../../src/agents/runtimes/process/starter.ts";
-import { Turnstile } from "../../../../src/agents/runtimes/turnstile.ts";
+import { ShimLauncher } from "../../../../src/agents/runtimes/process/starter.ts";
+import { SpawnThrottle } from "../../../../src/agents/runtimes/turnstile.ts";
 import { nodeClock } from "../../../../src/host/node-clock.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 import { fc } from "../../../support/seeded.ts";
@@ -17,7 +17,7 @@ import { fc } from "../../../support/seeded.ts";
 describe("shimScript", () => {
   const options = {
     id: "c1",
-    folder: "/books/it's",
+    dir: "/books/it's",
     cgroups: ["/sys/fs/cgroup/cpu/tepui/a"],
     setsid: "/usr/bin/setsid",
     env: "/usr/bin/env",
@@ -36,7 +36,7 @@ describe("shimScript", () => {
   });
   test("switches to another user with that user's groups", () => {
     const account = { uid: 7, gid: 8, groups: [8, 9] };
-    const script = shimScript({ ...options, environment: {}, become: { setpriv: "/sp", account } });
+    const script = shimScript({ ...options, environment: {}, runAs: { setpriv: "/sp", account } });
     expect(script).toContain("'/sp' '--reuid=7' '--regid=8' '--groups=8,9' '--' '/bin/echo'");
   });
   test("quote passes any string through the shell unchanged", () => {
@@ -54,9 +54,9 @@ describe("shimScript", () => {
 test("writes a task's output to its own files and does not follow symlinks", async () => {
   const sandbox = await mkdtemp(join(tmpdir(), "output-"));
   await symlink(join(sandbox, "other"), join(sandbox, "stdout"));
-  const starter = new Starter({ setsid: "setsid", clock: nodeClock, onEnded: () => undefined });
+  const starter = new ShimLauncher({ setsid: "setsid", clock: nodeClock, onEnded: () => undefined });
   const start = { id: asId<ContainerId>("c1"), script: "true", sandbox, owner: undefined };
-  const launcher = { clock: nodeClock, turnstile: new Turnstile(), starter };
+  const launcher = { clock: nodeClock, spawnThrottle: new SpawnThrottle(), shimLauncher: starter };
   await expect(startShim(start, launcher)).rejects.toThrow(`cannot write ${sandbox}/stdout`);
   expect(await readdir(sandbox)).toEqual(["stdout"]);
   await rm(sandbox, { recursive: true });
@@ -68,13 +68,13 @@ test("a launch succeeds even if the helper shell is killed while starting the sh
   // Except during the feature probe, its parent is the shell.
   const kill = `[ "$2" = true ] || { echo "$PPID" >shell; kill -s KILL "$PPID"; }`;
   await writeFile(setsid, `#!/bin/sh\n${kill}\nexec setsid "$@"\n`, { mode: 0o700 });
-  const starter = new Starter({ setsid, clock: nodeClock, onEnded: () => undefined });
+  const starter = new ShimLauncher({ setsid, clock: nodeClock, onEnded: () => undefined });
   for (const id of ["c1", "c2"]) {
     await writeFile(
       script,
       `read -r shell <shell; while kill -0 "$shell"; do :; done; echo ready ${id} >&3\n`,
     );
-    await starter.begin({ id: asId(id), script, sandbox });
+    await starter.launch({ id: asId(id), script, sandbox });
   }
   starter.stop();
   await rm(sandbox, { recursive: true });
@@ -108,7 +108,7 @@ describe("assertValidSpec", () => {
     limits: { cpuMillis: 0, cpuHard: false, memoryBytes: 0 },
   };
   test("accepts a valid spec", () => {
-    expect(() => checkSpec(good)).not.toThrow();
+    expect(() => assertValidSpec(good)).not.toThrow();
   });
   test.each<[string, Partial<ContainerSpec>]>([
     ["an id that leaves its folder", { id: asId("../x") }],
@@ -118,7 +118,7 @@ describe("assertValidSpec", () => {
     ["a NUL byte", { argv: ["a\0b"] }],
     ["an endless command", { argv: ["x".repeat(2_000_000)] }],
   ])("rejects %s", (_title, change) => {
-    expect(() => checkSpec({ ...good, ...change })).toThrow(
+    expect(() => assertValidSpec({ ...good, ...change })).toThrow(
       expect.objectContaining({ code: "launch-failed" }),
     );
   });

@@ -7,12 +7,12 @@ import {
   normalizeReference,
   parseReference,
 } from "../../../../src/agents/runtimes/containerd/images/reference.ts";
-import { readChallenge } from "../../../../src/agents/runtimes/containerd/images/registry/authorization.ts";
+import { parseChallenge } from "../../../../src/agents/runtimes/containerd/images/registry/authorization.ts";
 import { credentialsFor } from "../../../../src/agents/runtimes/containerd/images/registry/docker-config.ts";
 import { endpointsOf } from "../../../../src/agents/runtimes/containerd/images/registry/endpoints.ts";
 
-const folder = await mkdtemp(join(tmpdir(), "tepui-registries-"));
-afterAll(() => rm(folder, { recursive: true }));
+const dir = await mkdtemp(join(tmpdir(), "tepui-registries-"));
+afterAll(() => rm(dir, { recursive: true }));
 const DIGEST = `sha256:${"a".repeat(64)}`;
 
 describe("references", () => {
@@ -46,11 +46,11 @@ describe("references", () => {
 
 describe("hosts.toml", () => {
   const write = async (name: string, text: string) => {
-    await mkdir(join(folder, name), { recursive: true });
-    await writeFile(join(folder, name, "hosts.toml"), text);
+    await mkdir(join(dir, name), { recursive: true });
+    await writeFile(join(dir, name, "hosts.toml"), text);
   };
   const urls = async (registry: string) =>
-    (await endpointsOf(registry, folder)).map(({ url, resolves, pulls }) => [url, resolves, pulls]);
+    (await endpointsOf(registry, dir)).map(({ url, resolves, pulls }) => [url, resolves, pulls]);
 
   test("defaults to HTTPS, to HTTP for loopback addresses, and to Docker Hub's API host", async () => {
     expect(await urls("reg.example:5000")).toEqual([["https://reg.example:5000/v2", true, true]]);
@@ -59,7 +59,7 @@ describe("hosts.toml", () => {
   });
 
   test("lists mirrors in order and the server last, each with its own capabilities and settings", async () => {
-    await writeFile(join(folder, "ca.pem"), "authority");
+    await writeFile(join(dir, "ca.pem"), "authority");
     await write(
       "mirrored.example_5000_",
       `server = "http://origin.example"
@@ -80,7 +80,7 @@ describe("hosts.toml", () => {
       ["http://b.example/x", true, true],
       ["http://origin.example/v2", true, true],
     ]);
-    const [first, second, third] = await endpointsOf("mirrored.example:5000", folder);
+    const [first, second, third] = await endpointsOf("mirrored.example:5000", dir);
     expect(first?.tls).toEqual({ rejectUnauthorized: false });
     expect(second?.tls).toEqual({ ca: ["authority"], cert: ["authority"], key: ["authority"] });
     expect(third?.headers).toEqual({ "x-name": ["1", "2"] });
@@ -89,7 +89,7 @@ describe("hosts.toml", () => {
   test("defaults the server to the registry itself, and applies _default to other registries", async () => {
     await write("plain.example", `[host."http://mirror.example"]`);
     expect((await urls("plain.example")).at(-1)?.[0]).toBe("https://plain.example/v2");
-    const others = join(folder, "others");
+    const others = join(dir, "others");
     await mkdir(join(others, "_default"), { recursive: true });
     await writeFile(join(others, "_default", "hosts.toml"), 'server = "http://only.example"');
     expect((await endpointsOf("any.example", others)).map(({ url }) => url)).toEqual([
@@ -104,8 +104,8 @@ describe("hosts.toml", () => {
     ['ca = "missing.pem"', "missing.pem"],
   ])("rejects %s and names the file", async (text, reason) => {
     await write("bad.example", text);
-    await expect(endpointsOf("bad.example", folder)).rejects.toThrow(reason);
-    await expect(endpointsOf("bad.example", folder)).rejects.toThrow(join("bad.example", "hosts.toml"));
+    await expect(endpointsOf("bad.example", dir)).rejects.toThrow(reason);
+    await expect(endpointsOf("bad.example", dir)).rejects.toThrow(join("bad.example", "hosts.toml"));
   });
 });
 
@@ -130,26 +130,26 @@ describe("Docker's config.json", () => {
   });
 
   test("defaults to Docker's location, and must exist if set explicitly", async () => {
-    vi.stubEnv("DOCKER_CONFIG", folder);
+    vi.stubEnv("DOCKER_CONFIG", dir);
     expect(await credentialsFor("reg.example", null)).toBeNull();
-    await writeFile(join(folder, "config.json"), JSON.stringify({ auths: { "reg.example": { auth } } }));
+    await writeFile(join(dir, "config.json"), JSON.stringify({ auths: { "reg.example": { auth } } }));
     expect(await credentialsFor("reg.example", null)).toEqual(password);
     vi.unstubAllEnvs();
-    await expect(credentialsFor("reg.example", join(folder, "none.json"))).rejects.toThrow("none.json");
+    await expect(credentialsFor("reg.example", join(dir, "none.json"))).rejects.toThrow("none.json");
   });
 
   test("is named but not quoted in the error if it is invalid", async () => {
-    await writeFile(join(folder, "broken.json"), '{"auths": secret');
-    const asked = credentialsFor("reg.example", join(folder, "broken.json"));
+    await writeFile(join(dir, "broken.json"), '{"auths": secret');
+    const asked = credentialsFor("reg.example", join(dir, "broken.json"));
     await expect(asked).rejects.toThrow(/broken\.json is not valid JSON$/);
   });
 
   test("can name a credential helper", async () => {
-    const program = join(folder, "docker-credential-tepuitest");
+    const program = join(dir, "docker-credential-tepuitest");
     const answer = '{"ServerURL": "x", "Username": "me", "Secret": "pass:word"}';
     await writeFile(program, `#!/bin/sh\n[ "$1 $(cat)" = "get reg.example" ] && echo '${answer}'\n`);
     await chmod(program, 0o755);
-    vi.stubEnv("PATH", `${folder}${delimiter}${process.env.PATH}`);
+    vi.stubEnv("PATH", `${dir}${delimiter}${process.env.PATH}`);
     const config = (helper: string) => JSON.stringify({ credHelpers: { "reg.example": helper } });
     expect(await credentialsFor("reg.example", config("tepuitest"))).toEqual(password);
     await expect(credentialsFor("reg.example", config("none"))).rejects.toThrow("docker-credential-none");
@@ -168,4 +168,4 @@ test.each([
     },
   ],
   ["Negotiate", null],
-])("parses the challenge %s", (header, challenge) => expect(readChallenge(header)).toEqual(challenge));
+])("parses the challenge %s", (header, challenge) => expect(parseChallenge(header)).toEqual(challenge));

@@ -13,17 +13,17 @@ import {
   type Repository,
 } from "../../../../src/agents/runtimes/containerd/images/registry/repository.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES, REGISTRY_STALL_MS } from "../../../../src/agents/runtimes/limits.ts";
-import { createAuthority, issue } from "../../../../src/host/tls/authority.ts";
+import { createCa, issueCertificate } from "../../../../src/host/tls/authority.ts";
 
 type Serve = (request: IncomingMessage, response: ServerResponse) => void;
 
 const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 const never = new AbortController().signal;
-let folder: string;
+let dir: string;
 let servers: Server[];
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), "tepui-repository-"));
+  dir = await mkdtemp(join(tmpdir(), "tepui-repository-"));
   servers = [];
 });
 
@@ -32,12 +32,12 @@ afterEach(async () => {
     server.closeAllConnections();
     server.close();
   }
-  await rm(folder, { recursive: true });
+  await rm(dir, { recursive: true });
 });
 
 /** @returns its `host:port` */
-async function serve(answer: Serve, tls?: { readonly cert: string; readonly key: string }): Promise<string> {
-  const server = tls === undefined ? createServer(answer) : createTlsServer(tls, answer);
+async function serve(handler: Serve, tls?: { readonly cert: string; readonly key: string }): Promise<string> {
+  const server = tls === undefined ? createServer(handler) : createTlsServer(tls, handler);
   servers.push(server);
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
@@ -45,7 +45,7 @@ async function serve(answer: Serve, tls?: { readonly cert: string; readonly key:
 
 function open(registry: string, dockerConfig = "{}"): Promise<Repository> {
   const reference = { registry, repository: "a/b", tag: "1", digest: null };
-  return openRepository(reference, { hostsFolder: folder, dockerConfig }, never);
+  return openRepository(reference, { hostsDir: dir, dockerConfig }, never);
 }
 
 function blobOf(bytes: Uint8Array) {
@@ -143,9 +143,9 @@ test("tries mirrors first and falls back if their content is missing or wrong", 
     response.end("no such thing");
   });
   const origin = await serve((_request, response) => void response.end(manifest));
-  await mkdir(join(folder, "reg.example"));
+  await mkdir(join(dir, "reg.example"));
   const hosts = [empty, lying].map((host) => `[host."http://${host}"]`).join("\n");
-  await writeFile(join(folder, "reg.example", "hosts.toml"), `server = "http://${origin}"\n${hosts}`);
+  await writeFile(join(dir, "reg.example", "hosts.toml"), `server = "http://${origin}"\n${hosts}`);
   const repository = await open("reg.example");
   expect((await repository.resolve()).target.digest).toBe(blobOf(manifest).digest);
   expect(Buffer.from(await repository.read(blobOf(manifest)))).toEqual(manifest);
@@ -154,17 +154,21 @@ test("tries mirrors first and falls back if their content is missing or wrong", 
 });
 
 test("HTTPS: trusts the CA from hosts.toml and rejects other certificates unless skip_verify is set", async () => {
-  const authority = await createAuthority("authority", Date.now());
-  const { cert, key } = await issue(authority, { name: "localhost", hosts: ["localhost"] }, Date.now());
-  const caFile = join(folder, "ca.crt");
+  const authority = await createCa("authority", Date.now());
+  const { cert, key } = await issueCertificate(
+    authority,
+    { name: "localhost", hosts: ["localhost"] },
+    Date.now(),
+  );
+  const caFile = join(dir, "ca.crt");
   await writeFile(caFile, authority.cert);
   const host = (await serve((_request, response) => void response.end(manifest), { cert, key })).replace(
     "127.0.0.1",
     "localhost",
   );
-  await mkdir(join(folder, "_default"));
+  await mkdir(join(dir, "_default"));
   const resolveWith = async (setting: string) => {
-    await writeFile(join(folder, "_default", "hosts.toml"), `server = "https://${host}"\n${setting}`);
+    await writeFile(join(dir, "_default", "hosts.toml"), `server = "https://${host}"\n${setting}`);
     return (await (await open("reg.example")).resolve()).target.digest;
   };
   expect(await resolveWith(`ca = "${caFile}"`)).toBe(blobOf(manifest).digest);
@@ -205,8 +209,8 @@ test.each<[title: string, answer: Serve, reason: string]>([
     (_, response) => void response.writeHead(302, { location: "file:///x" }).end(),
     "invalid URL",
   ],
-])("%s: the error states the cause and the host", async (_title, answer, reason) => {
-  const registry = await serve(answer);
+])("%s: the error states the cause and the host", async (_title, handler, reason) => {
+  const registry = await serve(handler);
   const resolved = (await open(registry)).resolve();
   await expect(resolved).rejects.toThrow(reason);
   await expect(resolved).rejects.toThrow(registry);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { parseCgroupMounts } from "../../../../src/agents/runtimes/cgroup-mounts.ts";
 import { cgroupsIn } from "../../../../src/agents/runtimes/statistics.ts";
 
-const OLD = parseCgroupMounts(`
+const V1_MOUNTS = parseCgroupMounts(`
 25 24 0:22 / /sys/fs/cgroup/cpu,cpuacct rw - cgroup cgroup rw,cpu,cpuacct
 26 24 0:23 / /sys/fs/cgroup/memory rw - cgroup cgroup rw,memory
 27 24 0:24 / /sys/fs/cgroup/pids rw - cgroup cgroup rw,pids`);
@@ -11,7 +11,7 @@ const UNIFIED = parseCgroupMounts("25 24 0:22 / /sys/fs/cgroup rw - cgroup2 cgro
 
 test("finds a directory for each v1 controller and ignores the agent's own cgroups", () => {
   const text = "4:pids:/agent.service\n3:memory:/tepui/k/c1\n2:cpu,cpuacct:/tepui/k/c1\n";
-  expect([...cgroupsIn(text, OLD, "c1")]).toEqual([
+  expect([...cgroupsIn(text, V1_MOUNTS, "c1")]).toEqual([
     ["memory", "/sys/fs/cgroup/memory/tepui/k/c1"],
     ["cpu", "/sys/fs/cgroup/cpu,cpuacct/tepui/k/c1"],
     ["cpuacct", "/sys/fs/cgroup/cpu,cpuacct/tepui/k/c1"],

@@ -1,9 +1,9 @@
 // Spawns are spread over event-loop ticks.
 import { expect, test } from "vitest";
-import { Turnstile } from "../../../../src/agents/runtimes/turnstile.ts";
+import { SpawnThrottle } from "../../../../src/agents/runtimes/turnstile.ts";
 
 test("lets only one caller pass per event-loop tick", async () => {
-  const turnstile = new Turnstile();
+  const throttle = new SpawnThrottle();
   let turn = 0;
   let isDone = false;
   const count = () => {
@@ -11,7 +11,7 @@ test("lets only one caller pass per event-loop tick", async () => {
     if (!isDone) setImmediate(count);
   };
   setImmediate(count);
-  const passed = await Promise.all(Array.from({ length: 8 }, () => turnstile.pass().then(() => turn)));
+  const passed = await Promise.all(Array.from({ length: 8 }, () => throttle.pass().then(() => turn)));
   isDone = true;
   expect(new Set(passed).size).toBe(8);
 });

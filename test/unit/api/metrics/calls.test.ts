@@ -1,6 +1,6 @@
 // Calls, agent removals and terminal task states are counted under Mesos' metric names.
 import { expect, it } from "vitest";
-import { ask, call, type Json, type RecordStream, subscribe } from "../support/client.ts";
+import { call, type Json, type RecordStream, sendRequest, subscribe } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { type Fixture, startApi } from "../support/fixture.ts";
 
@@ -12,7 +12,7 @@ const INFO = {
 };
 
 async function snapshot({ port }: Fixture): Promise<Record<string, number>> {
-  return JSON.parse((await ask(port, { path: "/metrics/snapshot" })).text);
+  return JSON.parse((await sendRequest(port, { path: "/metrics/snapshot" })).text);
 }
 
 interface Running {
@@ -80,7 +80,7 @@ it("counts the calls of frameworks", async () => {
     "master/messages_decline_offers": 1,
     "master/messages_unregister_framework": 0,
   });
-  const timed = (await ask(fixture.port, { path: "/metrics" })).text;
+  const timed = (await sendRequest(fixture.port, { path: "/metrics" })).text;
   expect(timed).toContain('\ntepui_call_duration_seconds_count{api="scheduler",call="KILL"} 1\n');
   expect(timed).not.toContain('call="SUBSCRIBE"');
   await send({ type: "TEARDOWN" });
@@ -95,12 +95,12 @@ it("counts the calls of frameworks", async () => {
 
 it("counts an agent that is deactivated, reconnects in time, and is marked gone with its tasks", async () => {
   const { fixture, agent, agentId, stream } = await withTasks("t1", "t2");
-  const order = async (type: string) => {
+  const sendCall = async (type: string) => {
     const agent_id = { value: agentId };
-    const answer: Json = await call(fixture.port, "/api/v1", { type, [type.toLowerCase()]: { agent_id } });
-    expect([answer.status, answer.text]).toEqual([200, ""]);
+    const response: Json = await call(fixture.port, "/api/v1", { type, [type.toLowerCase()]: { agent_id } });
+    expect([response.status, response.text]).toEqual([200, ""]);
   };
-  await order("DEACTIVATE_AGENT");
+  await sendCall("DEACTIVATE_AGENT");
   expect(await snapshot(fixture)).toMatchObject({
     "master/slaves_active": 0,
     "master/slaves_connected": 1,
@@ -120,7 +120,7 @@ it("counts an agent that is deactivated, reconnects in time, and is marked gone 
     "master/slave_unreachable_canceled": 1,
     "master/slave_unreachable_completed": 0,
   });
-  await order("MARK_AGENT_GONE");
+  await sendCall("MARK_AGENT_GONE");
   expect(await snapshot(fixture)).toMatchObject({
     "master/slaves_connected": 0,
     "master/slave_removals": 1,

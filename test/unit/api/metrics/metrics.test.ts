@@ -1,7 +1,7 @@
 // Each metric is read before and after the action that should change it.
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
-import { ask, call, type Json, type RecordStream, subscribe } from "../support/client.ts";
+import { call, type Json, type RecordStream, sendRequest, subscribe } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { type Fixture, startApi } from "../support/fixture.ts";
 
@@ -15,16 +15,16 @@ const INFO = {
 const UUID = Uint8Array.from([1, 2, 3, 4, 5, 6, 0x47, 8, 0x89, 10, 11, 12, 13, 14, 15, 16]);
 
 async function snapshot({ port }: Fixture): Promise<Record<string, number>> {
-  return JSON.parse((await ask(port, { path: "/metrics/snapshot" })).text);
+  return JSON.parse((await sendRequest(port, { path: "/metrics/snapshot" })).text);
 }
 
 async function exposed({ port }: Fixture): Promise<string> {
-  const answer = await ask(port, { path: "/metrics" });
-  expect(answer.headers["content-type"]).toBe("text/plain; version=0.0.4; charset=utf-8");
-  return answer.text;
+  const response = await sendRequest(port, { path: "/metrics" });
+  expect(response.headers["content-type"]).toBe("text/plain; version=0.0.4; charset=utf-8");
+  return response.text;
 }
 
-function later(fixture: Fixture, stream: RecordStream, framework_id: Json, body: object): Promise<Json> {
+function sendCall(fixture: Fixture, stream: RecordStream, framework_id: Json, body: object): Promise<Json> {
   const headers = { "Mesos-Stream-Id": stream.streamId() };
   return call(fixture.port, "/api/v1/scheduler", { framework_id, ...body }, headers);
 }
@@ -73,7 +73,7 @@ it("tracks agents, offers, tasks and frameworks in both formats", async () => {
     [`${own}/roles/dev/suppressed`]: 0,
   });
 
-  await later(fixture, stream, framework_id, launch(offer, "t1"));
+  await sendCall(fixture, stream, framework_id, launch(offer, "t1"));
   expect(await snapshot(fixture)).toMatchObject({
     "master/tasks_staging": 1,
     "master/cpus_used": 0.5,
@@ -104,7 +104,7 @@ it("tracks agents, offers, tasks and frameworks in both formats", async () => {
     task_id: { value: "t1" },
     uuid: Buffer.from(UUID).toString("base64"),
   };
-  for (const _ of [1, 2]) await later(fixture, stream, framework_id, { type: "ACKNOWLEDGE", acknowledge });
+  for (const _ of [1, 2]) await sendCall(fixture, stream, framework_id, { type: "ACKNOWLEDGE", acknowledge });
   expect(await snapshot(fixture)).toMatchObject({
     "master/tasks_staging": 0,
     "master/tasks_failed": 1,
@@ -174,10 +174,10 @@ it("is served by a follower, with or without a leader", async () => {
 it("accepts any duration as the timeout and rejects other values", async () => {
   const { port } = await startApi();
   for (const timeout of ["5secs", "100ms", "1.5mins"]) {
-    expect((await ask(port, { path: `/metrics/snapshot?timeout=${timeout}` })).status).toBe(200);
+    expect((await sendRequest(port, { path: `/metrics/snapshot?timeout=${timeout}` })).status).toBe(200);
   }
-  const refused = await ask(port, { path: "/metrics/snapshot?timeout=soon" });
-  expect([refused.status, refused.text]).toEqual([
+  const rejected = await sendRequest(port, { path: "/metrics/snapshot?timeout=soon" });
+  expect([rejected.status, rejected.text]).toEqual([
     400,
     "Invalid timeout 'soon': expecting a number and a unit, such as 5secs.\n",
   ]);
@@ -185,8 +185,8 @@ it("accepts any duration as the timeout and rejects other values", async () => {
 
 it("returns the same values for GET_METRICS", async () => {
   const fixture = await startApi();
-  const answer = await call(fixture.port, "/api/v1", { type: "GET_METRICS", get_metrics: {} });
-  const { metrics } = JSON.parse(answer.text).get_metrics;
+  const response = await call(fixture.port, "/api/v1", { type: "GET_METRICS", get_metrics: {} });
+  const { metrics } = JSON.parse(response.text).get_metrics;
   expect(metrics).toContainEqual({ name: "master/elected", value: 1 });
   expect(metrics.map(({ name }: Json) => name)).toEqual(Object.keys(await snapshot(fixture)));
 });

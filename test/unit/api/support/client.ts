@@ -2,7 +2,7 @@
 import { type ClientRequest, type IncomingMessage, request } from "node:http";
 import { RecordDecoder } from "../../../../src/contract/record-io.ts";
 
-export interface Answer {
+export interface TestResponse {
   readonly status: number;
   /** The names as sent, in order. */
   readonly headerNames: readonly string[];
@@ -11,22 +11,22 @@ export interface Answer {
   readonly text: string;
 }
 
-export interface Asked {
+export interface TestRequest {
   readonly method?: string;
   readonly path?: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Uint8Array;
 }
 
-export function ask(port: number, asked: Asked): Promise<Answer> {
+export function sendRequest(port: number, testRequest: TestRequest): Promise<TestResponse> {
   return new Promise((resolve, reject) => {
-    const sent = open(port, asked);
+    const sent = open(port, testRequest);
     sent.on("error", reject);
     sent.on("response", (response) => {
       const chunks: Buffer[] = [];
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
       response.on("error", reject);
-      response.on("end", () => resolve(answerOf(response, Buffer.concat(chunks))));
+      response.on("end", () => resolve(toTestResponse(response, Buffer.concat(chunks))));
     });
   });
 }
@@ -34,23 +34,23 @@ export function ask(port: number, asked: Asked): Promise<Answer> {
 /**
  * Resolves when the response headers arrive, because the body may be an endless stream. Error bodies are read in full.
  */
-export function askForHead(
+export function requestHead(
   port: number,
-  asked: Asked,
-): Promise<{ readonly status: number; readonly said: string; close(): void }> {
+  testRequest: TestRequest,
+): Promise<{ readonly status: number; readonly text: string; close(): void }> {
   return new Promise((resolve, reject) => {
-    const sent = open(port, asked);
+    const sent = open(port, testRequest);
     sent.on("error", reject);
     sent.on("response", (response) => {
       const chunks: Buffer[] = [];
-      const answered = () => {
-        const said = Buffer.concat(chunks).toString("utf8");
-        resolve({ status: response.statusCode ?? 0, said, close: () => void sent.destroy() });
+      const finish = () => {
+        const text = Buffer.concat(chunks).toString("utf8");
+        resolve({ status: response.statusCode ?? 0, text, close: () => void sent.destroy() });
       };
       response.on("data", (chunk: Buffer) => chunks.push(chunk));
       response.on("error", () => undefined);
-      if ((response.statusCode ?? 0) < 400) answered();
-      else response.on("end", answered);
+      if ((response.statusCode ?? 0) < 400) finish();
+      else response.on("end", finish);
     });
   });
 }
@@ -62,7 +62,7 @@ export function call(
   body: unknown,
   headers: Readonly<Record<string, string>> = {},
 ) {
-  return ask(port, {
+  return sendRequest(port, {
     method: "POST",
     path,
     headers: { "Content-Type": "application/json", Accept: "application/json", ...headers },
@@ -70,7 +70,7 @@ export function call(
   });
 }
 
-function open(port: number, { method = "GET", path = "/", headers = {}, body }: Asked): ClientRequest {
+function open(port: number, { method = "GET", path = "/", headers = {}, body }: TestRequest): ClientRequest {
   const length = body === undefined ? {} : { "Content-Length": String(Buffer.byteLength(body)) };
   const sent = request({
     host: "127.0.0.1",
@@ -84,7 +84,7 @@ function open(port: number, { method = "GET", path = "/", headers = {}, body }: 
   return sent;
 }
 
-function answerOf(response: IncomingMessage, body: Buffer): Answer {
+function toTestResponse(response: IncomingMessage, body: Buffer): TestResponse {
   return {
     status: response.statusCode ?? 0,
     headerNames: response.rawHeaders.filter((_, index) => index % 2 === 0),
@@ -96,7 +96,7 @@ function answerOf(response: IncomingMessage, body: Buffer): Answer {
 
 /** A subscription's response headers and the records received so far. */
 export class RecordStream {
-  readonly answer: Answer;
+  readonly head: TestResponse;
   readonly chunkSizes: number[] = [];
   readonly records: Buffer[] = [];
   /** Set once the response has ended or the connection has broken. */
@@ -109,11 +109,11 @@ export class RecordStream {
   private constructor(sent: ClientRequest, response: IncomingMessage) {
     this.sent = sent;
     this.response = response;
-    this.answer = answerOf(response, Buffer.alloc(0));
+    this.head = toTestResponse(response, Buffer.alloc(0));
     const decoder = new RecordDecoder();
     response.on("data", (chunk: Buffer) => {
       this.chunkSizes.push(chunk.byteLength);
-      if (this.answer.status !== 200) return;
+      if (this.head.status !== 200) return;
       const decoded = decoder.push(chunk);
       if (!decoded.ok) throw new Error(decoded.error);
       this.records.push(...decoded.value.map((record) => Buffer.from(record)));
@@ -124,9 +124,9 @@ export class RecordStream {
     response.on("error", () => this.finish("broken"));
   }
 
-  static open(port: number, asked: Asked): Promise<RecordStream> {
+  static open(port: number, testRequest: TestRequest): Promise<RecordStream> {
     return new Promise((resolve, reject) => {
-      const sent = open(port, asked);
+      const sent = open(port, testRequest);
       sent.on("error", reject);
       sent.on("response", (response) => resolve(new RecordStream(sent, response)));
     });
@@ -160,7 +160,7 @@ export class RecordStream {
   }
 
   streamId(): string {
-    return this.answer.headers["mesos-stream-id"] ?? "";
+    return this.head.headers["mesos-stream-id"] ?? "";
   }
 
   /** Stops reading without closing. */
@@ -172,8 +172,8 @@ export class RecordStream {
     this.sent.destroy();
   }
 
-  private finish(how: "in order" | "broken"): void {
-    this.ended ??= how;
+  private finish(outcome: "in order" | "broken"): void {
+    this.ended ??= outcome;
     this.wake();
   }
 
@@ -190,14 +190,14 @@ export type Json = any;
 export function subscribe(
   port: number,
   frameworkInfo: unknown,
-  more: Readonly<Record<string, unknown>> = {},
+  extra: Readonly<Record<string, unknown>> = {},
   headers: Readonly<Record<string, string>> = {},
 ): Promise<RecordStream> {
   return RecordStream.open(port, {
     method: "POST",
     path: "/api/v1/scheduler",
     headers: { "Content-Type": "application/json", Accept: "application/json", ...headers },
-    body: JSON.stringify({ type: "SUBSCRIBE", subscribe: { framework_info: frameworkInfo }, ...more }),
+    body: JSON.stringify({ type: "SUBSCRIBE", subscribe: { framework_info: frameworkInfo }, ...extra }),
   });
 }
 

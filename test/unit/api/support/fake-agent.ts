@@ -24,8 +24,8 @@ export const AGENT_INFO: AgentInfo = {
 
 export class FakeAgent {
   readonly frames: ToAgent[] = [];
-  closedFor: string | null = null;
-  answersPings = true;
+  closeReason: string | null = null;
+  respondsToPings = true;
   onFrame: (frame: ToAgent) => void = () => undefined;
   private readonly connection: Connection;
   private waiters: (() => void)[] = [];
@@ -35,7 +35,7 @@ export class FakeAgent {
     this.connection = createUpgradeDialer().dial(`127.0.0.1:${port}`, {
       onFrame: (bytes) => this.receive(unpack(bytes) as ToAgent),
       onClose: (reason) => {
-        this.closedFor = reason;
+        this.closeReason = reason;
         this.wake();
       },
     });
@@ -54,7 +54,7 @@ export class FakeAgent {
   register(
     agentId?: string,
     info: AgentInfo = AGENT_INFO,
-    more: Pick<RegisterAgent, "takesVolumes" | "instance"> = {},
+    overrides: Pick<RegisterAgent, "takesVolumes" | "instance"> = {},
   ): void {
     this.send({
       kind: "register",
@@ -66,7 +66,7 @@ export class FakeAgent {
       takesGroups: true,
       tasks: [],
       executors: [],
-      ...more,
+      ...overrides,
     });
   }
 
@@ -79,7 +79,7 @@ export class FakeAgent {
     message?: string,
     reason?: TaskStatusReason,
     podId?: string,
-    more: Partial<TaskStatus> = {},
+    overrides: Partial<TaskStatus> = {},
   ): void {
     this.send({
       kind: "status",
@@ -100,17 +100,17 @@ export class FakeAgent {
           network_infos: [{ ip_addresses: [{ protocol: "IPv4", ip_address: "127.0.0.1" }] }],
           executor_pid: 7,
         },
-        ...more,
+        ...overrides,
       },
     });
   }
 
   async next(): Promise<ToAgent> {
-    while (this.taken >= this.frames.length && this.closedFor === null) {
+    while (this.taken >= this.frames.length && this.closeReason === null) {
       await new Promise<void>((resolve) => this.waiters.push(resolve));
     }
     const frame = this.frames[this.taken++];
-    if (frame === undefined) throw new Error(`the connection was closed: ${this.closedFor}`);
+    if (frame === undefined) throw new Error(`the connection was closed: ${this.closeReason}`);
     return frame;
   }
 
@@ -122,8 +122,8 @@ export class FakeAgent {
   }
 
   async untilClosed(): Promise<string> {
-    while (this.closedFor === null) await new Promise<void>((resolve) => this.waiters.push(resolve));
-    return this.closedFor;
+    while (this.closeReason === null) await new Promise<void>((resolve) => this.waiters.push(resolve));
+    return this.closeReason;
   }
 
   close(): void {
@@ -131,7 +131,7 @@ export class FakeAgent {
   }
 
   private receive(frame: ToAgent): void {
-    if (frame.kind === "ping" && this.answersPings) this.send({ kind: "pong" });
+    if (frame.kind === "ping" && this.respondsToPings) this.send({ kind: "pong" });
     this.frames.push(frame);
     this.onFrame(frame);
     this.wake();

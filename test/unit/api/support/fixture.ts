@@ -2,7 +2,7 @@
 import { afterEach } from "vitest";
 import { type Api, type ApiLimits, createApi } from "../../../../src/api/index.ts";
 import type { ApiOptions } from "../../../../src/api/types.ts";
-import type { Tracer } from "../../../../src/kernel/ports.ts";
+import type { Logger } from "../../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { DOMAIN, LocalMaster, OTHER, SELF } from "./local-master.ts";
 import { ManualClock } from "./manual-clock.ts";
@@ -26,7 +26,7 @@ afterEach(async () => {
 export async function startApi(
   limits: Partial<ApiLimits> = {},
   clock: ManualClock = new ManualClock(),
-  more: Partial<
+  options: Partial<
     Pick<
       ApiOptions,
       "allowedHosts" | "allowJsonp" | "flags" | "gate" | "lists" | "memberApiAddress" | "secrets" | "watch"
@@ -34,12 +34,12 @@ export async function startApi(
   > = {},
 ): Promise<Fixture> {
   const master = new LocalMaster(clock);
-  const traced: Fixture["traced"] = [];
+  const logs: Fixture["traced"] = [];
   const api = createApi({
     master,
     clock,
     random: seededRandom("api"),
-    tracer: recordingTracer(traced),
+    logger: recordingLogger(logs),
     advertised: {
       id: "99999999-2222-4333-8444-555555555555",
       host: "127.0.0.1",
@@ -51,18 +51,18 @@ export async function startApi(
     memberApiAddress: (id) => ({ [SELF]: "127.0.0.1:1", [OTHER]: "127.0.0.2:5050" })[id] ?? null,
     flags: { port: "5050" },
     limits,
-    ...more,
+    ...options,
   });
   master.attach(api);
   const { port } = await api.listen("127.0.0.1", 0);
   await master.start();
-  const fixture = { master, clock, api, port, traced };
+  const fixture = { master, clock, api, port, traced: logs };
   running.push(fixture);
   return fixture;
 }
 
-function recordingTracer(traced: Fixture["traced"]): Tracer {
-  const note = (event: string, facts: Readonly<Record<string, unknown>> = {}) =>
-    void traced.push({ event, facts });
-  return { debug: note, info: note, warn: note, error: note };
+function recordingLogger(logs: Fixture["traced"]): Logger {
+  const record = (event: string, fields: Readonly<Record<string, unknown>> = {}) =>
+    void logs.push({ event, facts: fields });
+  return { debug: record, info: record, warn: record, error: record };
 }

@@ -1,60 +1,66 @@
 // An in-process read replica. Data is copied between the two sides as it would be between threads.
-import { HandingOver, TakingOver } from "../../../../src/api/answers/handed-over.ts";
+import { PageReceiver, PageSender } from "../../../../src/api/answers/handed-over.ts";
 import { Lists } from "../../../../src/api/answers/lists.ts";
-import { type ListQuestion, seriesOf } from "../../../../src/api/answers/questions.ts";
-import { seenWith } from "../../../../src/api/answers/seen.ts";
+import { type ListQuery, seriesOf } from "../../../../src/api/answers/questions.ts";
+import { filterList } from "../../../../src/api/answers/seen.ts";
 import type { Feed, ListReader } from "../../../../src/api/types.ts";
-import { FeedDesk } from "../../../../src/host/feed-desk.ts";
+import { EventStreamHandler } from "../../../../src/host/feed-desk.ts";
 import type { Clock } from "../../../../src/kernel/ports.ts";
 import type { LocalMaster } from "./local-master.ts";
 
 export interface TestListReader extends ListReader {
   /** Each query, with the log index that its response had to include. */
-  readonly asked: (readonly [ListQuestion["kind"], number])[];
+  readonly queries: (readonly [ListQuery["kind"], number])[];
   /** The feeds of all subscribers. */
   readonly feeds: Feed[];
   /** Whether the replica responds. */
-  isThere: boolean;
+  isAvailable: boolean;
 }
 
-export function listReader(master: () => LocalMaster, clock: Clock): TestListReader {
-  const [handing, taking] = [new HandingOver(), new TakingOver()];
+export function createListReader(master: () => LocalMaster, clock: Clock): TestListReader {
+  const [sender, receiver] = [new PageSender(), new PageReceiver()];
   let lists: Lists | null = null;
-  let desk: FeedDesk | null = null;
+  let handler: EventStreamHandler | null = null;
   return {
-    asked: [],
+    queries: [],
     feeds: [],
-    isThere: true,
-    async list(given, feed) {
-      if (!this.isThere) return null;
-      const { question, asOf, own, eyes, leader } = structuredClone(given);
-      this.asked.push([question.kind, asOf]);
+    isAvailable: true,
+    async list(request, feed) {
+      if (!this.isAvailable) return null;
+      const { query, asOf, self: ownInfo, filter, leader } = structuredClone(request);
+      this.queries.push([query.kind, asOf]);
       if (feed !== undefined) {
         const id = this.feeds.push(feed) - 1;
-        desk ??= feedDesk(master(), this.feeds);
-        desk.open(id, given);
-        feed.over.addEventListener("abort", () => desk?.close(id));
+        handler ??= feedHandler(master(), this.feeds);
+        handler.subscribe(id, request);
+        feed.signal.addEventListener("abort", () => handler?.unsubscribe(id));
       }
-      const leads = () => leader;
-      lists ??= new Lists({ ...own, advertised: () => own.advertised, master: master(), clock, leads });
-      const whole = (await lists.ask(question))?.made;
-      if (whole === undefined) return null;
-      const shown = eyes === null ? whole : seenWith(eyes, master().state(), question, whole);
-      const series = eyes === null ? seriesOf(question) : null;
-      return taking.unpack(series, structuredClone(handing.pack(series, shown)));
+      const leaderInfo = () => leader;
+      lists ??= new Lists({
+        ...ownInfo,
+        advertised: () => ownInfo.advertised,
+        master: master(),
+        clock,
+        leaderInfo,
+      });
+      const unfiltered = (await lists.query(query))?.value;
+      if (unfiltered === undefined) return null;
+      const filtered = filter === null ? unfiltered : filterList(filter, master().state(), query, unfiltered);
+      const series = filter === null ? seriesOf(query) : null;
+      return receiver.unpack(series, structuredClone(sender.pack(series, filtered)));
     },
   };
 }
 
-function feedDesk(master: LocalMaster, feeds: readonly Feed[]): FeedDesk {
-  const watchAfter = (after: LocalMaster["afterwards"]) => {
-    master.afterwards = (event) => {
+function feedHandler(master: LocalMaster, feeds: readonly Feed[]): EventStreamHandler {
+  const watchAfter = (after: LocalMaster["afterEvent"]) => {
+    master.afterEvent = (event) => {
       after(event);
-      desk.release();
+      handler.flush();
     };
   };
-  const desk = new FeedDesk({ state: master.state(), watchAfter }, (message) => {
+  const handler = new EventStreamHandler({ state: master.state(), watchAfter }, (message) => {
     if (message.kind === "events") for (const id of message.ids) feeds[id]?.send(message.chunks);
   });
-  return desk;
+  return handler;
 }

@@ -14,7 +14,7 @@ import {
 import type { Clock } from "../../../../src/kernel/ports.ts";
 import { ClusterCounts } from "../../../../src/master/counts/cluster-counts.ts";
 import { CycleTimes } from "../../../../src/master/counts/cycle-times.ts";
-import type { MasterMeasures } from "../../../../src/master/counts/measures.ts";
+import type { MasterMetrics } from "../../../../src/master/counts/measures.ts";
 import type {
   MembershipChange,
   MembersOutcome,
@@ -74,7 +74,7 @@ export class LocalMaster implements Master {
   private readonly watchers = new Set<(event: Event) => void>();
   private sink: EffectSink | null = null;
   /** Called after each event is applied. */
-  afterwards: (event: Event) => void = () => undefined;
+  afterEvent: (event: Event) => void = () => undefined;
   private leader: MemberId | null = null;
   private recovering = false;
   private term = 0;
@@ -100,8 +100,8 @@ export class LocalMaster implements Master {
     this.leader = SELF;
     this.recovering = false;
     this.term += 1;
-    this.carryOut({ kind: "lead", memberId: SELF, term: asTerm(this.term) });
-    this.carryOut({ kind: "raise-format", format: FORMAT_VERSION });
+    this.execute({ kind: "lead", memberId: SELF, term: asTerm(this.term) });
+    this.execute({ kind: "raise-format", format: FORMAT_VERSION });
     this.sink?.onLeading(asTerm(this.term));
   }
 
@@ -123,7 +123,7 @@ export class LocalMaster implements Master {
     this.nextOutcome = null;
     if (forced !== null) return forced;
     if (this.leader !== SELF || this.recovering) return { kind: "not-leader", leader: this.leader };
-    const outcome = this.carryOut(command);
+    const outcome = this.execute(command);
     if (this.allocates && TRIGGERS.has(command.kind)) setImmediate(() => this.allocate());
     return outcome;
   }
@@ -133,11 +133,11 @@ export class LocalMaster implements Master {
   }
 
   allocate(): void {
-    if (this.leader === SELF) this.carryOut({ kind: "allocate" });
+    if (this.leader === SELF) this.execute({ kind: "allocate" });
   }
 
   expire(): void {
-    if (this.leader === SELF) this.carryOut({ kind: "expire" });
+    if (this.leader === SELF) this.execute({ kind: "expire" });
   }
 
   /** Delivers an effect as if an event had caused it. */
@@ -147,13 +147,13 @@ export class LocalMaster implements Master {
 
   status(): MasterStatus {
     const index = asIndex(this.index);
-    const leads = this.leader === SELF;
+    const isLeader = this.leader === SELF;
     return {
       self: SELF,
-      role: leads ? "leader" : "follower",
+      role: isLeader ? "leader" : "follower",
       term: asTerm(this.term),
       leader: this.leader,
-      ready: leads && !this.recovering,
+      ready: isLeader && !this.recovering,
       commitIndex: index,
       appliedIndex: index,
       lastIndex: index,
@@ -192,8 +192,8 @@ export class LocalMaster implements Master {
     return this.counted;
   }
 
-  async measure(): Promise<MasterMeasures> {
-    return { member: null, queued: 0, inFlight: 0, cycles: new CycleTimes().measured() };
+  async collectMetrics(): Promise<MasterMetrics> {
+    return { member: null, queued: 0, inFlight: 0, cycles: new CycleTimes().snapshot() };
   }
 
   watch(before: (event: Event) => void): () => void {
@@ -220,10 +220,10 @@ export class LocalMaster implements Master {
     return asMillis(Math.max(this.cluster.time, this.clock.wallMs()));
   }
 
-  private carryOut(command: Command): Outcome {
+  private execute(command: Command): Outcome {
     const decision = decide(this.cluster, command, this.context());
     if (decision.kind === "rejected" || decision.next === undefined) {
-      this.counted.commands.decided(command, decision);
+      this.counted.commands.recordDecision(command, decision);
     }
     if (decision.kind === "rejected") return decision;
     const effects: Effect[] = [];
@@ -233,14 +233,14 @@ export class LocalMaster implements Master {
       evolve(this.cluster, event, this.now(), this.clock.wallMs());
       this.counted.after(this.cluster, event, null);
       this.index += 1;
-      this.afterwards(event);
+      this.afterEvent(event);
       effects.push(...effectsOf(event, this.cluster));
     }
     effects.push(...(decision.effects ?? []));
     for (const effect of effects) this.sink?.deliver(effect);
     return decision.next === undefined
       ? { kind: "done", reply: decision.reply }
-      : this.carryOut(decision.next);
+      : this.execute(decision.next);
   }
 
   private context(): Context {

@@ -12,17 +12,17 @@ import type {
   TaskStatus,
   TaskStatusReason,
 } from "../../../../src/contract/types.ts";
-import { silentTracer } from "../../../../src/kernel/ports.ts";
-import { seededRandom, uuidFrom } from "../../../../src/kernel/random.ts";
+import { silentLogger } from "../../../../src/kernel/ports.ts";
+import { randomUuid, seededRandom } from "../../../../src/kernel/random.ts";
 import { registeredAgent, type Target } from "../../../conformance/recorded/target.ts";
 import { FakeAgent } from "./fake-agent.ts";
-import { listReader } from "./list-reader.ts";
+import { createListReader } from "./list-reader.ts";
 import { LocalMaster } from "./local-master.ts";
 import { ManualClock } from "./manual-clock.ts";
 
 /** The interval at which the manual clock advances, and its speed relative to real time. */
 const TICK_MS = 10;
-const HASTE = 10;
+const SPEEDUP = 10;
 
 export async function startLocalTarget(): Promise<Target> {
   const clock = new ManualClock();
@@ -32,12 +32,12 @@ export async function startLocalTarget(): Promise<Target> {
     master,
     clock,
     random,
-    tracer: silentTracer,
-    advertised: { id: uuidFrom(random), host: "127.0.0.1", port: 0, version: "0.1.0" },
+    logger: silentLogger,
+    advertised: { id: randomUuid(random), host: "127.0.0.1", port: 0, version: "0.1.0" },
     memberApiAddress: () => null,
     flags: { port: "5050" },
     // Serves all lists from the read replica, as in a large cluster.
-    lists: listReader(() => master, clock),
+    lists: createListReader(() => master, clock),
     limits: { listsElsewhereObjectsMin: 0 },
     // Any file will do.
     logFile: import.meta.filename,
@@ -45,9 +45,9 @@ export async function startLocalTarget(): Promise<Target> {
   master.attach(api);
   const { port } = await api.listen("127.0.0.1", 0);
   await master.start();
-  let agent = new PlayedAgent(port);
+  let agent = new ScriptedAgent(port);
   const running = setInterval(() => {
-    clock.advance(TICK_MS * HASTE);
+    clock.advance(TICK_MS * SPEEDUP);
     master.expire();
     master.allocate();
   }, TICK_MS);
@@ -59,7 +59,7 @@ export async function startLocalTarget(): Promise<Target> {
       await agent.untilClosed();
     },
     async startAgent() {
-      agent = new PlayedAgent(port);
+      agent = new ScriptedAgent(port);
       await registeredAgent(port);
     },
     async stop() {
@@ -88,7 +88,7 @@ const CHECKED: Update = {
 };
 
 /** Runs no tasks, but sends the status updates that a real agent would, one at a time. */
-class PlayedAgent extends FakeAgent {
+class ScriptedAgent extends FakeAgent {
   private readonly random = seededRandom("played");
   private readonly pending = new Map<string, Update[]>();
   private readonly frameworks = new Map<string, string>();
@@ -101,7 +101,7 @@ class PlayedAgent extends FakeAgent {
   constructor(port: number) {
     super(port);
     this.register();
-    this.onFrame = (frame) => this.play(frame);
+    this.onFrame = (frame) => this.handle(frame);
   }
 
   /** Reports all tasks as killed and unregisters. */
@@ -113,7 +113,7 @@ class PlayedAgent extends FakeAgent {
     this.send({ kind: "unregister" });
   }
 
-  private play(frame: ToAgent): void {
+  private handle(frame: ToAgent): void {
     if (frame.kind === "registered") this.ownId = frame.agentId;
     if (frame.kind === "run") this.run(frame.framework, frame.task);
     if (frame.kind === "run-group") {
@@ -170,7 +170,7 @@ class PlayedAgent extends FakeAgent {
   private report(taskId: string): void {
     const next = this.pending.get(taskId)?.shift();
     if (next === undefined) return;
-    const uuid = Uint8Array.from(Buffer.from(uuidFrom(this.random).replaceAll("-", ""), "hex"));
+    const uuid = Uint8Array.from(Buffer.from(randomUuid(this.random).replaceAll("-", ""), "hex"));
     const { state, message, reason } = next;
     const podId = this.pods.get(taskId);
     const frameworkId = this.frameworks.get(taskId) ?? "";

@@ -3,19 +3,19 @@
 
 import type { Random } from "../../../../src/kernel/ports.ts";
 import { below, pick } from "../../../../src/kernel/random.ts";
-import type { Asked } from "./client.ts";
+import type { TestRequest } from "./client.ts";
 
 /** Start and end offsets, in characters. */
 type Span = readonly [number, number];
 
-const PLACES = [
+const ADDRESS_PATTERNS = [
   // A field with an address-like name, and its value.
   /"[^"]*(host|addr|ip|port|url|uri|pid|domain|server|master|socket|begin|end|number)[^"]*"\s*:\s*("(\\.|[^"\\])*"|[-+.\w]+)/gi,
   // An address-like value in any position.
   /[\w.+-]*:\/\/[^\s"]*|\d+(\.\d+){3}(:\d+)?|[\w.-]+:\d{2,5}\b/g,
 ];
 
-const PIECES = [
+const FRAGMENTS = [
   ...["null", "-1", "1e999", "0.0000001", "99999999999999999999", "true", '""', "{}", "[]", "[[[[[[[["],
   ...[
     '"\\u0000"',
@@ -35,24 +35,24 @@ const PIECES = [
   ],
 ];
 
-function placesIn(text: string): readonly Span[] {
-  return PLACES.flatMap((place) =>
-    [...text.matchAll(place)].map(({ index, 0: found }): Span => [index, index + found.length]),
+function addressSpans(text: string): readonly Span[] {
+  return ADDRESS_PATTERNS.flatMap((pattern) =>
+    [...text.matchAll(pattern)].map(({ index, 0: found }): Span => [index, index + found.length]),
   );
 }
 
 /** Applies one to three mutations. */
-function mutated(random: Random, text: string): string {
+function mutateText(random: Random, text: string): string {
   let changed = text;
-  for (let left = 1 + below(random, 3); left > 0; left--) changed = changedOnce(random, changed);
+  for (let left = 1 + below(random, 3); left > 0; left--) changed = mutateOnce(random, changed);
   return changed;
 }
 
-function changedOnce(random: Random, text: string): string {
+function mutateOnce(random: Random, text: string): string {
   const from = below(random, text.length + 1);
   const until = Math.min(text.length, from + pick(random, [0, 1, 1, 2, 5, 20, 100]));
   // Adjacent characters are protected too, because they delimit the address.
-  if (placesIn(text).some(([start, end]) => from <= end && until >= start)) return text;
+  if (addressSpans(text).some(([start, end]) => from <= end && until >= start)) return text;
   const [before, piece, after] = [text.slice(0, from), text.slice(from, until), text.slice(until)];
   switch (below(random, 5)) {
     case 0:
@@ -60,7 +60,7 @@ function changedOnce(random: Random, text: string): string {
     case 1:
       return before + piece + piece + after;
     case 2:
-      return before + pick(random, PIECES) + after;
+      return before + pick(random, FRAGMENTS) + after;
     case 3:
       return before + String.fromCharCode(32 + below(random, 95)) + after;
     default:
@@ -69,11 +69,11 @@ function changedOnce(random: Random, text: string): string {
 }
 
 /** Whether a protobuf message might contain an address. Its numeric fields cannot be recognized by name. */
-export function holdsPlaces(message: Uint8Array): boolean {
+export function mayContainAddress(message: Uint8Array): boolean {
   return /\d\.\d|:\/\/|host|port|SUBSCRIBE|framework_info/i.test(Buffer.from(message).toString("latin1"));
 }
 
-function mutatedBytes(random: Random, bytes: Uint8Array): Uint8Array {
+function mutateBytes(random: Random, bytes: Uint8Array): Uint8Array {
   const changed = Buffer.from(bytes);
   const at = below(random, changed.length);
   if (below(random, 3) === 0) return changed.subarray(0, at);
@@ -83,19 +83,25 @@ function mutatedBytes(random: Random, bytes: Uint8Array): Uint8Array {
 }
 
 /** Returns the request with a mutated body, query, header or method. */
-export function mutant(random: Random, asked: Asked): Asked {
-  const { method = "GET", path = "/", headers = {}, body } = asked;
+export function mutateRequest(random: Random, request: TestRequest): TestRequest {
+  const { method = "GET", path = "/", headers = {}, body } = request;
   const query = path.indexOf("?");
-  const what = below(random, 10);
-  if (what === 0) {
+  const choice = below(random, 10);
+  if (choice === 0) {
     const name = pick(random, Object.keys({ Accept: "", "Content-Type": "", ...headers }));
-    return { ...asked, headers: { ...headers, [name]: printable(mutated(random, headers[name] ?? "a/b")) } };
+    return {
+      ...request,
+      headers: { ...headers, [name]: printable(mutateText(random, headers[name] ?? "a/b")) },
+    };
   }
-  if (what === 1) return { ...asked, method: pick(random, ["GET", "PUT", "DELETE", "PATCH", method]) };
-  if (body instanceof Uint8Array && body.length > 0) return { ...asked, body: mutatedBytes(random, body) };
-  if (typeof body === "string" && body !== "") return { ...asked, body: mutated(random, body) };
-  const [route, own] = query < 0 ? [path, ""] : [path.slice(0, query), path.slice(query + 1)];
-  return { ...asked, path: `${route}?${printable(mutated(random, own === "" ? "limit=1&x=y" : own))}` };
+  if (choice === 1) return { ...request, method: pick(random, ["GET", "PUT", "DELETE", "PATCH", method]) };
+  if (body instanceof Uint8Array && body.length > 0) return { ...request, body: mutateBytes(random, body) };
+  if (typeof body === "string" && body !== "") return { ...request, body: mutateText(random, body) };
+  const [route, search] = query < 0 ? [path, ""] : [path.slice(0, query), path.slice(query + 1)];
+  return {
+    ...request,
+    path: `${route}?${printable(mutateText(random, search === "" ? "limit=1&x=y" : search))}`,
+  };
 }
 
 /** Replaces the characters that a header or path cannot contain. */

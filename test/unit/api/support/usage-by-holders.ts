@@ -6,18 +6,18 @@ import type { Usage } from "../../../../src/api/operator/usage.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../../src/kernel/ids.ts";
 import type { ClusterState, Executor, Framework } from "../../../../src/state/model.ts";
 
-export interface UsageByHolders {
+export interface ReferenceUsage {
   readonly agents: ReadonlyMap<AgentId, Usage>;
   readonly frameworks: ReadonlyMap<FrameworkId, Usage>;
 }
 
 type Sums<Id> = Map<Id, { allocated: Map<RoleName, Resources>; offered: Map<RoleName, Resources> }>;
 
-export function usageByHolders(state: ClusterState): UsageByHolders {
+export function referenceUsage(state: ClusterState): ReferenceUsage {
   const agents: Sums<AgentId> = new Map();
   const frameworks: Sums<FrameworkId> = new Map();
-  const copies = new Copies();
-  const offered = new Copies();
+  const copies = new SharedCopies();
+  const offered = new SharedCopies();
   for (const framework of state.frameworks.values()) {
     const own = sumsOf(frameworks, framework.id).allocated;
     for (const { agentId, role, resources } of holders(framework)) {
@@ -60,7 +60,7 @@ function addTo(byRole: Map<RoleName, Resources>, role: RoleName, resources: Reso
 }
 
 /** Counts each shared resource on an agent only once per sum. */
-class Copies {
+class SharedCopies {
   readonly #seen: Set<string> = new Set();
 
   first(sum: readonly string[], resources: Resources): Resources {

@@ -36,14 +36,14 @@ async function call(method: string, url: string, body?: unknown) {
   const request = {
     method,
     path,
-    named: row.named,
+    params: row.named,
     query: new URLSearchParams(query),
     body: bytes,
     clientIp: "",
     origin: "http://",
   };
   const reply = row.route.handle({ jobs }, request);
-  await world.pass(1);
+  await world.advance(1);
   const { status, content } = await reply;
   if (content?.kind === "text") return { status, body: content.text };
   return { status, body: content?.kind === "json" ? JSON.parse(JSON.stringify(content.value)) : undefined };
@@ -108,7 +108,7 @@ it("starts, returns and stops runs", async () => {
   const path = `/v1/jobs/${METRONOME.id}`;
   const started = await call("POST", `${path}/runs`);
   expect(started.status).toBe(201);
-  await world.pass(2);
+  await world.advance(2);
   expect((await call("GET", `${path}/runs`)).body).toMatchObject([{ id: started.body.id, status: "ACTIVE" }]);
   expect((await call("DELETE", path)).status).toBe(409);
   expect((await call("POST", `${path}/runs/${started.body.id}/actions/stop`)).status).toBe(200);
@@ -146,7 +146,7 @@ it("creates and returns Chronos jobs", async () => {
     "2026-03-01T08:10:00.000+0000",
   );
   expect((await call("PUT", "/v1/scheduler/job/SAMPLE_JOB1")).status).toBe(204);
-  await world.pass(13);
+  await world.advance(13);
   expect((await call("GET", "/v1/scheduler/jobs/search?name=sample")).body).toMatchObject([
     { successCount: 1 },
   ]);

@@ -2,7 +2,15 @@
 import { describe, expect, it } from "vitest";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/types.ts";
-import { AGAIN, BEGIN, JobsWorld, job, ONCE, schedule, type WorldOptions } from "./world.ts";
+import {
+  JobsWorld,
+  job,
+  NO_RESTART,
+  RESTART_ON_FAILURE,
+  START_MS,
+  schedule,
+  type WorldOptions,
+} from "./world.ts";
 
 async function worldWith(
   definitions: readonly JobDefinition[],
@@ -10,7 +18,7 @@ async function worldWith(
 ): Promise<JobsWorld> {
   const world = new JobsWorld(options);
   for (const definition of definitions) void world.jobs?.define(definition, "create");
-  await world.pass(1);
+  await world.advance(1);
   return world;
 }
 
@@ -28,7 +36,7 @@ function attempts({ launches }: JobsWorld, jobId: string): number {
 
 /** In minutes since the start. */
 function scheduledAt(world: JobsWorld, jobId: string) {
-  return runsOf(world, jobId).map(({ cause }) => cause.kind === "schedule" && (cause.at - BEGIN) / 60_000);
+  return runsOf(world, jobId).map(({ cause }) => cause.kind === "schedule" && (cause.at - START_MS) / 60_000);
 }
 
 describe("a run", () => {
@@ -36,9 +44,9 @@ describe("a run", () => {
     const behave = () => ({ seconds: 5 });
     const world = await worldWith([job("a", { run: { instances: 20, parallel: 2 } })], { behave });
     void world.jobs?.start("a");
-    await world.pass(4);
+    await world.advance(4);
     expect(world.started.size).toBe(2);
-    await world.pass(100);
+    await world.advance(100);
     expect([...world.started.values()]).toEqual(Array(20).fill(1));
     expect(outcomes(world, "a")).toEqual(["succeeded"]);
   });
@@ -51,25 +59,25 @@ describe("a run", () => {
     ]);
     void world.jobs?.start("a");
     void world.jobs?.start("b");
-    await world.pass(0.5);
-    world.die();
+    await world.advance(0.5);
+    world.crash();
     world.roles = ["*"];
     world.start();
-    await world.pass(60);
+    await world.advance(60);
     const used = [...world.tasks.values()].map(({ request, role }) => `${request.jobId} ${role}`);
     expect(new Set(used)).toEqual(new Set(["a eng", "b *"]));
     expect([...outcomes(world, "a"), ...outcomes(world, "b")]).toEqual(["succeeded", "succeeded"]);
   });
 
   it("retries a failed task with backoff, up to the retry limit", async () => {
-    const restart = { ...AGAIN, retries: 2, backoffSeconds: 10 };
+    const restart = { ...RESTART_ON_FAILURE, retries: 2, backoffSeconds: 10 };
     const behave = () => ({ seconds: 0, fails: true });
     const world = await worldWith([job("a", { run: { restart } }), job("b")], { behave });
     void world.jobs?.start("a");
     void world.jobs?.start("b");
-    await world.pass(25);
+    await world.advance(25);
     expect([attempts(world, "a"), attempts(world, "b")]).toEqual([2, 1]);
-    await world.pass(25);
+    await world.advance(25);
     expect([attempts(world, "a"), attempts(world, "b")]).toEqual([3, 1]);
     expect(outcomes(world, "a")).toEqual(["failed"]);
     expect(outcomes(world, "b")).toEqual(["failed"]);
@@ -78,9 +86,9 @@ describe("a run", () => {
   it("fails if no task is launched before the deadline", async () => {
     const world = await worldWith([job("a", { run: { cpus: 64, maxLaunchDelay: 60 } })]);
     void world.jobs?.start("a");
-    await world.pass(59);
+    await world.advance(59);
     expect(outcomes(world, "a")).toEqual([undefined]);
-    await world.pass(2);
+    await world.advance(2);
     expect(runsOf(world, "a")[0]?.end?.message).toBe("no task could be launched within 60 s");
   });
 
@@ -93,32 +101,35 @@ describe("a run", () => {
     const behave = () => ({ seconds: 5 });
     const world = await worldWith(definitions, { agents: 1, behave });
     void world.jobs?.start("long");
-    await world.pass(3);
+    await world.advance(3);
     for (const id of ["low", "low", "low", "low", "high"]) void world.jobs?.start(id);
-    await world.pass(20);
+    await world.advance(20);
     expect(world.launches.slice(4)).toEqual(["high", "low", "low", "low", "low"]);
   });
 
   it("kills its tasks when stopped", async () => {
     const world = await worldWith([job("a")], { behave: () => ({ seconds: 1_000 }) });
     const started = world.jobs?.start("a");
-    await world.pass(3);
+    await world.advance(3);
     const run = await started;
     if (run?.ok) void world.jobs?.stopRun("a", run.value.id);
-    await world.pass(3);
+    await world.advance(3);
     expect([...world.tasks.values()].map(({ state }) => state)).toEqual(["TASK_KILLED"]);
     expect(outcomes(world, "a")).toEqual(["stopped"]);
   });
 
   it("is relaunched elsewhere when its agent is lost, unless the restart policy is NEVER", async () => {
-    const jobs = [job("again", { run: { restart: AGAIN } }), job("once", { run: { restart: ONCE } })];
+    const jobs = [
+      job("again", { run: { restart: RESTART_ON_FAILURE } }),
+      job("once", { run: { restart: NO_RESTART } }),
+    ];
     const world = await worldWith(jobs, { agents: 2, behave: () => ({ seconds: 30 }) });
     void world.jobs?.start("again");
     void world.jobs?.start("once");
-    await world.pass(5);
+    await world.advance(5);
     world.destroyAgent("a0");
     world.destroyAgent("a1");
-    await world.pass(60);
+    await world.advance(60);
     expect(outcomes(world, "again")).toEqual(["succeeded"]);
     expect(outcomes(world, "once")).toEqual(["failed"]);
     expect([attempts(world, "again"), attempts(world, "once")]).toEqual([2, 1]);
@@ -131,7 +142,7 @@ describe("dependencies", () => {
     const world = await worldWith([job("a"), job("b"), c]);
     const startAndWait = async (id: string) => {
       void world.jobs?.start(id);
-      await world.pass(5);
+      await world.advance(5);
       return runsOf(world, "c").length;
     };
     expect([await startAndWait("a"), await startAndWait("a"), await startAndWait("b")]).toEqual([0, 0, 1]);
@@ -146,7 +157,7 @@ describe("dependencies", () => {
       define(job("c", { dependencies: [{ id: "x" }] })),
       world.jobs?.remove("a"),
     ]);
-    await world.pass(1);
+    await world.advance(1);
     expect((await answers).map((answer) => answer?.ok === false && answer.error.kind)).toEqual([
       "cycle",
       "unknown-dependencies",
@@ -158,7 +169,7 @@ describe("dependencies", () => {
 describe("a schedule", () => {
   it("creates one run per occurrence", async () => {
     const world = await worldWith([job("a", { schedules: [schedule("*/10 * * * *")] })]);
-    await world.pass(3_600);
+    await world.advance(3_600);
     expect(scheduledAt(world, "a")).toEqual([10, 20, 30, 40, 50, 60]);
   });
 
@@ -171,11 +182,11 @@ describe("a schedule", () => {
     async (missedRuns, startingDeadlineSeconds, expected) => {
       const missed = schedule("*/10 * * * *", { missedRuns, startingDeadlineSeconds });
       const world = await worldWith([job("a", { schedules: [missed] })]);
-      await world.pass(11 * 60);
-      world.die();
-      await world.pass(42 * 60);
+      await world.advance(11 * 60);
+      world.crash();
+      await world.advance(42 * 60);
       world.start();
-      await world.pass(9 * 60);
+      await world.advance(9 * 60);
       expect(scheduledAt(world, "a")).toEqual(expected);
     },
   );
@@ -193,7 +204,7 @@ describe("a schedule", () => {
           behave: () => ({ seconds: 10_000 }),
         },
       );
-      await world.pass(6 * 60 + 5);
+      await world.advance(6 * 60 + 5);
       expect(runsOf(world, "a")).toHaveLength(count);
       expect(outcomes(world, "a")).toEqual(ends);
     },
@@ -201,14 +212,14 @@ describe("a schedule", () => {
 
   it("repeats no occurrence when the clock is set back, and resumes after a clock that was far ahead", async () => {
     const world = await worldWith([job("a", { schedules: [schedule("*/10 * * * *")] })]);
-    await world.pass(21 * 60);
+    await world.advance(21 * 60);
     world.wallOffsetMs -= 15 * 60_000;
-    await world.pass(30 * 60);
+    await world.advance(30 * 60);
     expect(scheduledAt(world, "a")).toEqual([10, 20, 30]);
     world.wallOffsetMs += 1_000 * 86_400_000;
-    await world.pass(60);
+    await world.advance(60);
     world.wallOffsetMs -= 1_000 * 86_400_000;
-    await world.pass(10 * 60);
+    await world.advance(10 * 60);
     expect(scheduledAt(world, "a").slice(-1)).toEqual([40]);
   });
 });

@@ -1,10 +1,10 @@
 // Cron expressions follow Metronome's rules in the API and crontab's for --cron. Stored schedules keep their meaning.
 import { describe, expect, it } from "vitest";
 import { nextRunLines } from "../../../../src/cli/job-next-runs.ts";
-import { showSchedule } from "../../../../src/frameworks/jobs/api/show.ts";
+import { renderSchedule } from "../../../../src/frameworks/jobs/api/show.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
 import { fromCrontab } from "../../../../src/frameworks/jobs/cron.ts";
-import { readSchedule } from "../../../../src/frameworks/jobs/definitions/read.ts";
+import { parseSchedule } from "../../../../src/frameworks/jobs/definitions/read.ts";
 import type { Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { fc } from "../../../support/seeded.ts";
 import { schedule } from "./world.ts";
@@ -21,7 +21,7 @@ function nextThree(of: Schedule): string {
 }
 
 function posted(fields: object): Schedule {
-  const read = readSchedule({ id: "default", ...fields });
+  const read = parseSchedule({ id: "default", ...fields });
   if (!read.ok) throw new Error(JSON.stringify(read.error.body.details));
   return read.value;
 }
@@ -47,7 +47,7 @@ describe("on Metronome's API", () => {
   ])("%s runs when Metronome runs it, and is returned as written", (cron, times) => {
     const stored = posted({ cron });
     expect(nextThree(stored)).toBe(times);
-    expect(showSchedule(stored)).toEqual({ ...schedule(cron), missedRuns: undefined });
+    expect(renderSchedule(stored)).toEqual({ ...schedule(cron), missedRuns: undefined });
   });
 
   it.each([
@@ -86,7 +86,7 @@ it("a schedule that an earlier release stored keeps its times when it is read an
   fc.assert(
     fc.property(days, fc.constantFrom("*", "2", "jan-mar"), weekdays, (day, month, weekday) => {
       const stored = schedule(`0 4  ${day} ${month} ${weekday}`);
-      expect(posted(showSchedule(stored))).toEqual(stored);
+      expect(posted(renderSchedule(stored))).toEqual(stored);
     }),
     { numRuns: 300 },
   );

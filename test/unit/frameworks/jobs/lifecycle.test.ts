@@ -2,24 +2,24 @@
 import { describe, expect, it } from "vitest";
 import type { TaskState, TaskStatus } from "../../../../src/contract/types.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
-import { type Kept, keyOf } from "../../../../src/frameworks/jobs/core/kept.ts";
+import { type JobsStoreEntry, storeKeyOf } from "../../../../src/frameworks/jobs/core/kept.ts";
 import {
-  ASK_AGAIN_MS,
   DECLINE_SECONDS,
-  ENDED_RUNS_MAX,
-  LAUNCHES_PER_TURN_MAX,
-  LEFTOVERS_PER_TURN_MAX,
+  FINISHED_RUNS_MAX,
+  LAUNCHES_PER_STEP_MAX,
   LOST_LAUNCHES_MAX,
-  REVIVE_AGAIN_MS,
+  ORPHAN_DELETES_PER_STEP_MAX,
+  RECONCILE_INTERVAL_MS,
+  REVIVE_INTERVAL_MS,
   UNREACHABLE_MS_MAX,
 } from "../../../../src/frameworks/jobs/core/limits.ts";
 import type { RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
-import type { JobDefinition, Schedule, Work } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
-import { AGAIN, job, schedule } from "./world.ts";
+import { job, RESTART_ON_FAILURE, schedule } from "./world.ts";
 
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
@@ -27,7 +27,7 @@ const MINUTE = 60 * SECOND;
 /** The core with an in-memory store. Every task fits every offer, and the test sends all inputs itself. */
 class Harness {
   readonly clock = new VirtualClock();
-  readonly store = new Map<string, Kept>();
+  readonly store = new Map<string, JobsStoreEntry>();
   readonly calls: SchedulerAction[] = [];
   private readonly random = seededRandom(1);
   private readonly placed: TaskToPlace[] = [];
@@ -80,8 +80,8 @@ class Harness {
         },
         persist: async (groups) => {
           for (const entry of groups.flat()) {
-            if (entry.value === undefined) this.store.delete(keyOf(entry));
-            else this.store.set(keyOf(entry), entry);
+            if (entry.value === undefined) this.store.delete(storeKeyOf(entry));
+            else this.store.set(storeKeyOf(entry), entry);
           }
         },
         send: (action) => void this.calls.push(action),
@@ -97,7 +97,7 @@ async function defined(...definitions: readonly JobDefinition[]): Promise<Harnes
   return core;
 }
 
-async function started(run: Partial<Work> = {}) {
+async function started(run: Partial<RunSpec> = {}) {
   const core = await defined(job("a", { run }));
   await core.jobs.start("a");
   const tasks = await core.launch();
@@ -114,7 +114,7 @@ describe("a retry", () => {
     ["TASK_KILLED", { reason: "REASON_AGENT_DRAINING" }, true, true],
     ["TASK_FAILED", {}, false, false],
   ])("after %s %j counts only the task's own failures", async (state, more, hadStarted, isRetried) => {
-    const { core, taskId } = await started({ restart: { ...AGAIN, retries: 0 } });
+    const { core, taskId } = await started({ restart: { ...RESTART_ON_FAILURE, retries: 0 } });
     if (hadStarted) await core.status(taskId, "TASK_RUNNING");
     await core.status(taskId, state, more);
     expect(await core.launch()).toHaveLength(isRetried ? 1 : 0);
@@ -149,7 +149,7 @@ describe("a retry", () => {
 
   it("backs off up to the maximum, also across failovers, until the active deadline", async () => {
     const restart = {
-      ...AGAIN,
+      ...RESTART_ON_FAILURE,
       backoffSeconds: 2,
       backoffFactor: 3,
       maxBackoffSeconds: 10,
@@ -170,7 +170,7 @@ describe("a retry", () => {
   });
 
   it("ignores and kills the earlier attempt", async () => {
-    const { core, taskId } = await started({ restart: AGAIN });
+    const { core, taskId } = await started({ restart: RESTART_ON_FAILURE });
     await core.status(taskId, "TASK_GONE");
     await core.launch();
     for (const state of ["TASK_FINISHED", "TASK_UNREACHABLE", "TASK_UNKNOWN"] as const)
@@ -211,7 +211,7 @@ describe("an unreachable task", () => {
 });
 
 describe("a run", () => {
-  it.each<[Partial<Work>, Partial<TaskStatus>, RegExp]>([
+  it.each<[Partial<RunSpec>, Partial<TaskStatus>, RegExp]>([
     [{}, { message: "exit 3" }, /^exit 3$/],
     [{}, { message: "" }, /^TASK_FAILED$/],
     [{ timeLimitSeconds: 7 }, { reason: "REASON_MAX_COMPLETION_TIME_REACHED" }, /limit of 7 s/],
@@ -224,7 +224,7 @@ describe("a run", () => {
   });
 
   it("that is stopping kills its live tasks until they exit, also after a failover", async () => {
-    const { core, tasks, runId } = await started({ instances: 2, restart: AGAIN });
+    const { core, tasks, runId } = await started({ instances: 2, restart: RESTART_ON_FAILURE });
     const [done, taskId] = tasks;
     await core.status(done, "TASK_FINISHED");
     await core.jobs.stopRun("a", runId);
@@ -259,7 +259,7 @@ describe("a run", () => {
   it("stays in the history until enough newer runs had the same outcome", async () => {
     const core = await defined(job("a"));
     const ids = [];
-    for (const state of ["TASK_FAILED", ...Array(ENDED_RUNS_MAX + 1).fill("TASK_FINISHED")]) {
+    for (const state of ["TASK_FAILED", ...Array(FINISHED_RUNS_MAX + 1).fill("TASK_FINISHED")]) {
       await core.jobs.start("a");
       ids.push(core.runs().at(-1)?.id);
       await core.status((await core.launch())[0], state);
@@ -267,9 +267,11 @@ describe("a run", () => {
     }
     core.failOver();
     expect(core.runs().map(({ id }) => id)).toEqual(ids.toSpliced(1, 1));
-    expect([...core.store.values()].filter(({ kind }) => kind === "task")).toHaveLength(ENDED_RUNS_MAX + 1);
+    expect([...core.store.values()].filter(({ kind }) => kind === "task")).toHaveLength(
+      FINISHED_RUNS_MAX + 1,
+    );
     expect(core.jobs.state().jobs.get("a")?.progress).toMatchObject({
-      successCount: ENDED_RUNS_MAX + 1,
+      successCount: FINISHED_RUNS_MAX + 1,
       failureCount: 1,
     });
   });
@@ -299,9 +301,9 @@ describe("offers", () => {
   });
 
   it("are not filtered while a large run is launched in batches", async () => {
-    const core = await defined(job("a", { run: { instances: LAUNCHES_PER_TURN_MAX + 1 } }));
+    const core = await defined(job("a", { run: { instances: LAUNCHES_PER_STEP_MAX + 1 } }));
     await core.jobs.start("a");
-    expect(await core.launch()).toHaveLength(LAUNCHES_PER_TURN_MAX);
+    expect(await core.launch()).toHaveLength(LAUNCHES_PER_STEP_MAX);
     expect(core.calls).toMatchObject([{ kind: "revive" }, { kind: "accept", refuseSeconds: 0 }]);
   });
 
@@ -309,10 +311,10 @@ describe("offers", () => {
     const core = await defined(job("a"));
     await core.jobs.start("a");
     await core.jobs.start("a");
-    await core.clock.advance(2 * REVIVE_AGAIN_MS);
+    await core.clock.advance(2 * REVIVE_INTERVAL_MS);
     expect(core.sent("revive")).toHaveLength(4);
     for (const taskId of await core.launch()) await core.status(taskId, "TASK_RUNNING");
-    await core.clock.advance(REVIVE_AGAIN_MS);
+    await core.clock.advance(REVIVE_INTERVAL_MS);
     expect(core.sent("revive")).toEqual([]);
   });
 });
@@ -322,11 +324,11 @@ describe("reconciliation", () => {
     const { core, tasks } = await started({ instances: 2 });
     const [silent, confirmed] = tasks;
     await core.status(confirmed, "TASK_STARTING");
-    await core.clock.advance(2 * ASK_AGAIN_MS);
+    await core.clock.advance(2 * RECONCILE_INTERVAL_MS);
     const call = { kind: "reconcile", tasks: [{ taskId: silent, agentId: "a0" }] };
     expect(core.sent("reconcile")).toEqual([call, call]);
     await core.status(silent, "TASK_RUNNING");
-    await core.clock.advance(2 * ASK_AGAIN_MS);
+    await core.clock.advance(2 * RECONCILE_INTERVAL_MS);
     expect(core.sent("reconcile")).toEqual([]);
   });
 
@@ -375,7 +377,7 @@ describe("a job", () => {
   });
 
   it("leaves nothing in the store after it is removed with its runs", async () => {
-    const { core, tasks } = await started({ instances: LEFTOVERS_PER_TURN_MAX + 1 });
+    const { core, tasks } = await started({ instances: ORPHAN_DELETES_PER_STEP_MAX + 1 });
     const all = [...tasks, ...(await core.launch())];
     await core.jobs.start("a");
     await core.jobs.remove("a", { stopRuns: true });

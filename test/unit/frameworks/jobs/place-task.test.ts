@@ -1,7 +1,7 @@
 // Building and placing a job's tasks.
 import { expect, it } from "vitest";
 import type { Offer, TaskInfo } from "../../../../src/contract/types.ts";
-import type { Work } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
 import { job } from "./world.ts";
 
@@ -30,13 +30,13 @@ const request = {
   attempt: 1,
 };
 
-function placed(run: Partial<Work>, scheduledAt?: number) {
+function placed(run: Partial<RunSpec>, scheduledAt?: number) {
   const work = job("a", { run }).run;
   const scheduled = scheduledAt === undefined ? {} : { scheduledAt };
-  return place({ offer, left: offer.resources }, { ...request, work, ...scheduled });
+  return place({ offer, resources: offer.resources }, { ...request, work, ...scheduled });
 }
 
-function taskOf(run: Partial<Work>, scheduledAt?: number): TaskInfo | undefined {
+function taskOf(run: Partial<RunSpec>, scheduledAt?: number): TaskInfo | undefined {
   const placement = placed(run, scheduledAt);
   return placement.kind === "placed" ? placement.operations[0]?.launch?.task_infos?.[0] : undefined;
 }
@@ -44,7 +44,10 @@ function taskOf(run: Partial<Work>, scheduledAt?: number): TaskInfo | undefined 
 it("uses the role's reserved resources first", () => {
   const reserved = { ...scalar("cpus", 0.4), reservations: [{ type: "STATIC", role: "eng" }] } as const;
   const left = [...(offer.resources ?? []), reserved];
-  const placement = place({ offer, left }, { ...request, work: job("a", { run: { role: "eng" } }).run });
+  const placement = place(
+    { offer, resources: left },
+    { ...request, work: job("a", { run: { role: "eng" } }).run },
+  );
   const task = placement.kind === "placed" ? placement.operations[0]?.launch?.task_infos?.[0] : undefined;
   expect(task?.resources).toEqual([reserved, scalar("cpus", 0.6), scalar("mem", 32)]);
 });

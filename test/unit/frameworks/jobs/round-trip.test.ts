@@ -1,9 +1,9 @@
 // Metronome's and Chronos' APIs accept their own responses with the same meaning, and never silently ignore input.
 import { expect, it } from "vitest";
-import { showDefinition } from "../../../../src/frameworks/jobs/api/show.ts";
+import { renderDefinition } from "../../../../src/frameworks/jobs/api/show.ts";
 import { NO_PROGRESS } from "../../../../src/frameworks/jobs/core/turn.ts";
-import { readChronosJob, showChronosJob } from "../../../../src/frameworks/jobs/definitions/chronos.ts";
-import { readJob } from "../../../../src/frameworks/jobs/definitions/read.ts";
+import { parseChronosJob, renderChronosJob } from "../../../../src/frameworks/jobs/definitions/chronos.ts";
+import { parseJob } from "../../../../src/frameworks/jobs/definitions/read.ts";
 import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
 import { fc } from "../../../support/seeded.ts";
@@ -19,7 +19,7 @@ function accepted<Value>(result: Result<Value, unknown>): Value {
 }
 
 function asChronos(definition: JobDefinition): object {
-  return JSON.parse(JSON.stringify(showChronosJob({ definition, progress: NO_PROGRESS })));
+  return JSON.parse(JSON.stringify(renderChronosJob({ definition, progress: NO_PROGRESS })));
 }
 
 const chronosJobs = joined(
@@ -55,7 +55,7 @@ const chronosJobs = joined(
       { type: "MESOS", image: "i", networkInfos: [{ name: "n", labels: [{ key: "k", value: "v" }] }] },
     ),
   }),
-).map((json) => accepted(readChronosJob(json)));
+).map((json) => accepted(parseChronosJob(json)));
 
 const metronomeJobs = joined(
   fc.record({
@@ -96,13 +96,13 @@ const metronomeJobs = joined(
       ],
     },
   ),
-).map((json) => accepted(readJob(json)));
+).map((json) => accepted(parseJob(json)));
 
 it("a job that either API returns is accepted back unchanged, whichever API defined it", () => {
   fc.assert(
     fc.property(fc.oneof(chronosJobs, metronomeJobs), (job) => {
-      expect(accepted(readJob(JSON.parse(JSON.stringify(showDefinition(job)))))).toEqual(job);
-      expect(accepted(readChronosJob(asChronos(job), () => job))).toEqual(job);
+      expect(accepted(parseJob(JSON.parse(JSON.stringify(renderDefinition(job)))))).toEqual(job);
+      expect(accepted(parseChronosJob(asChronos(job), () => job))).toEqual(job);
     }),
     { numRuns: 400 },
   );
@@ -111,7 +111,7 @@ it("a job that either API returns is accepted back unchanged, whichever API defi
 it("a Chronos job is the same when it is posted to another cluster", () => {
   fc.assert(
     fc.property(chronosJobs, (job) => {
-      const copy = accepted(readChronosJob(asChronos(job)));
+      const copy = accepted(parseChronosJob(asChronos(job)));
       expect(copy.run).toEqual(job.run);
       expect(asChronos(copy)).toEqual(asChronos(job));
     }),
@@ -120,10 +120,10 @@ it("a Chronos job is the same when it is posted to another cluster", () => {
 
 it("an update through Chronos' API preserves settings that its format cannot express", () => {
   const job = accepted(
-    readJob({ id: "a", run: { cmd: "x", gpus: 1 }, schedules: [{ id: "s", cron: "0 4 * * *" }] }),
+    parseJob({ id: "a", run: { cmd: "x", gpus: 1 }, schedules: [{ id: "s", cron: "0 4 * * *" }] }),
   );
   expect(
-    accepted(readChronosJob({ ...asChronos(job), disabled: true, retries: 3 }, () => job)),
+    accepted(parseChronosJob({ ...asChronos(job), disabled: true, retries: 3 }, () => job)),
   ).toMatchObject({
     run: { gpus: 1, restart: { policy: "ON_FAILURE", retries: 3 } },
     schedules: [{ cron: "0 4 * * *", enabled: false }],
@@ -140,7 +140,7 @@ it.each([
   [{ constraints: [["rack", "GROUP_BY", "2"]] }, "constraints(0) must be"],
   [{ schedule: "R//P1D", parents: ["p"] }, "cannot have both schedule and parents"],
 ])("Chronos' API rejects %j and names the field", (fields, reason) => {
-  expect(() => accepted(readChronosJob({ name: "a", command: "x", ...fields }))).toThrow(reason);
+  expect(() => accepted(parseChronosJob({ name: "a", command: "x", ...fields }))).toThrow(reason);
 });
 
 it.each([
@@ -149,5 +149,5 @@ it.each([
   [{ ucr: { image: { id: "i", kind: "appc" } } }, "/run/ucr/image/kind"],
   [{ ucr: { image: { id: "i" }, privileged: true } }, "/run/ucr/privileged"],
 ])("Metronome's API rejects %j and names the field", (run, path) => {
-  expect(() => accepted(readJob({ id: "a", run: { cmd: "x", ...run } }))).toThrow(path);
+  expect(() => accepted(parseJob({ id: "a", run: { cmd: "x", ...run } }))).toThrow(path);
 });

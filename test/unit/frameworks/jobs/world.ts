@@ -3,18 +3,22 @@
 
 import type { Offer, TaskStatus } from "../../../../src/contract/types.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
-import { entryOf, type Kept, keyOf } from "../../../../src/frameworks/jobs/core/kept.ts";
+import {
+  type JobsStoreEntry,
+  parseStoreEntry,
+  storeKeyOf,
+} from "../../../../src/frameworks/jobs/core/kept.ts";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { PlaceTask, RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
-import type { JobDefinition, Schedule, Work } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
 import { isTerminal } from "../../../../src/kernel/task-states.ts";
-import { EventLoop, type Life } from "../../../../src/simulation/virtual/event-loop.ts";
+import { EventLoop, type Incarnation } from "../../../../src/simulation/virtual/event-loop.ts";
 
-export const BEGIN = Date.parse("2026-03-01T00:00:00Z");
+export const START_MS = Date.parse("2026-03-01T00:00:00Z");
 const SECOND_MS = 1_000;
 
 interface ClusterTask {
@@ -28,11 +32,11 @@ interface ClusterTask {
 }
 
 /** Determines how long a task runs and whether it fails. */
-export type Behaviour = (request: TaskToPlace) => { readonly seconds: number; readonly fails?: boolean };
+export type TaskBehavior = (request: TaskToPlace) => { readonly seconds: number; readonly fails?: boolean };
 
 export interface WorldOptions {
   readonly seed?: number;
-  readonly behave?: Behaviour;
+  readonly behave?: TaskBehavior;
   /** The number of agents. Each fits four tasks. */
   readonly agents?: number;
   /** The probability that a scheduler call is lost. */
@@ -44,7 +48,7 @@ export class JobsWorld {
   /** The number of attempts that ran, by run and index. */
   readonly started = new Map<string, number>();
   /** The tasks of which two attempts ran concurrently. */
-  readonly doubled: string[] = [];
+  readonly duplicates: string[] = [];
   readonly tasks = new Map<string, ClusterTask>();
   readonly launches: string[] = [];
   /** The framework's roles. Offers rotate through them. */
@@ -53,12 +57,12 @@ export class JobsWorld {
   jobs: RunningJobs | undefined;
 
   private readonly loop = new EventLoop();
-  private readonly world: Life = { name: "cluster", alive: true };
-  private life: Life = { name: "process", alive: false };
+  private readonly world: Incarnation = { name: "cluster", alive: true };
+  private life: Incarnation = { name: "process", alive: false };
   private readonly store = new Map<string, string>();
   private readonly random;
   private readonly options: Required<WorldOptions>;
-  private readonly awayAgents = new Set<string>();
+  private readonly unreachableAgents = new Set<string>();
   private readonly openOffers = new Map<string, string>();
   private readonly offerRoles = new Map<string, string>();
   private wantsOffers = false;
@@ -71,7 +75,7 @@ export class JobsWorld {
   }
 
   /** Advances virtual time. */
-  async pass(seconds: number): Promise<void> {
+  async advance(seconds: number): Promise<void> {
     const failures: unknown[] = [];
     const watcher = { before: noop, after: noop, failed: (error: unknown) => failures.push(error) };
     await this.loop.run(this.loop.now + seconds * 1_000_000, watcher);
@@ -79,17 +83,17 @@ export class JobsWorld {
   }
 
   nowMs(): number {
-    return BEGIN + this.loop.now / 1_000 + this.wallOffsetMs;
+    return START_MS + this.loop.now / 1_000 + this.wallOffsetMs;
   }
 
   /** Crashes the process. Calls that it has already sent stay in flight. */
-  die(): void {
+  crash(): void {
     this.life.alive = false;
     this.jobs = undefined;
   }
 
   start(): void {
-    const life: Life = { name: "process", alive: true };
+    const life: Incarnation = { name: "process", alive: true };
     this.life = life;
     const clock = {
       wallMs: () => asMillis(Math.floor(this.nowMs())),
@@ -99,13 +103,13 @@ export class JobsWorld {
         return { cancel: () => this.loop.cancel(event) };
       },
     };
-    const entries = [...this.store].flatMap(([key, text]) => entryOf(key, JSON.parse(text)) ?? []);
+    const entries = [...this.store].flatMap(([key, text]) => parseStoreEntry(key, JSON.parse(text)) ?? []);
     const ports = {
       clock,
       random: this.random,
       calendar: createCalendar(),
       place,
-      persist: (turns: readonly (readonly Kept[])[]) => this.keep(turns, life),
+      persist: (batches: readonly (readonly JobsStoreEntry[])[]) => this.persist(batches, life),
       send: (action: SchedulerAction) => this.receive(action, life),
     };
     const jobs = startJobs(ports, entries);
@@ -117,54 +121,54 @@ export class JobsWorld {
   }
 
   /** Makes the agent unreachable for a while. Its tasks keep running, but their updates are not delivered. */
-  loseAgent(agent: string, seconds: number): void {
-    this.awayAgents.add(agent);
+  partitionAgent(agent: string, seconds: number): void {
+    this.unreachableAgents.add(agent);
     for (const [id, task] of this.tasks)
-      if (task.agent === agent && !isTerminal(task.state)) this.tell(id, task, "TASK_UNREACHABLE");
+      if (task.agent === agent && !isTerminal(task.state)) this.sendStatus(id, task, "TASK_UNREACHABLE");
     this.later(seconds * SECOND_MS, this.world, () => {
-      this.awayAgents.delete(agent);
+      this.unreachableAgents.delete(agent);
       for (const [id, task] of this.tasks)
-        if (task.agent === agent && !task.isAcknowledged) this.tell(id, task);
+        if (task.agent === agent && !task.isAcknowledged) this.sendStatus(id, task);
     });
   }
 
   /** Removes the agent permanently and reports its tasks as TASK_GONE. */
   destroyAgent(agent: string): void {
     for (const [id, task] of this.tasks) {
-      if (task.agent === agent && !isTerminal(task.state)) this.change(id, task, "TASK_GONE");
+      if (task.agent === agent && !isTerminal(task.state)) this.setTaskState(id, task, "TASK_GONE");
     }
   }
 
-  private later(ms: number, life: Life, action: () => void): void {
+  private later(ms: number, life: Incarnation, action: () => void): void {
     this.loop.schedule(ms * 1_000, life, action);
   }
 
   /** A process that crashes during a write does not learn whether the write succeeded. */
-  private keep(turns: readonly (readonly Kept[])[], life: Life): Promise<void> {
+  private persist(batches: readonly (readonly JobsStoreEntry[])[], life: Incarnation): Promise<void> {
     return new Promise((resolve) => {
       this.later(below(this.random, 20), this.world, () => {
         if (life !== this.life) return;
-        for (const entry of turns.flat()) this.write(entry);
+        for (const entry of batches.flat()) this.write(entry);
         this.later(below(this.random, 20), life, resolve);
       });
     });
   }
 
-  private write(entry: Kept): void {
-    if (entry.value === undefined) this.store.delete(keyOf(entry));
-    else this.store.set(keyOf(entry), JSON.stringify(entry.value));
+  private write(entry: JobsStoreEntry): void {
+    if (entry.value === undefined) this.store.delete(storeKeyOf(entry));
+    else this.store.set(storeKeyOf(entry), JSON.stringify(entry.value));
     if (entry.kind === "run" && entry.value !== undefined) this.runs.set(entry.id, entry.value);
   }
 
-  private receive(action: SchedulerAction, life: Life): void {
+  private receive(action: SchedulerAction, life: Incarnation): void {
     if (chance(this.random, this.options.lossRate)) return;
     this.later(below(this.random, 20), this.world, () => {
       // The master ignores calls from an earlier subscription.
-      if (life === this.life) this.act(action);
+      if (life === this.life) this.handleCall(action);
     });
   }
 
-  private act(action: SchedulerAction): void {
+  private handleCall(action: SchedulerAction): void {
     if (action.kind === "roles") this.roles = action.roles;
     if (action.kind === "revive") this.wantsOffers = true;
     else if (action.kind === "suppress") this.wantsOffers = false;
@@ -172,7 +176,8 @@ export class JobsWorld {
     else if (action.kind === "accept") this.accept(action);
     else if (action.kind === "kill") {
       const task = this.tasks.get(action.taskId);
-      if (task !== undefined && !isTerminal(task.state)) this.change(action.taskId, task, "TASK_KILLED");
+      if (task !== undefined && !isTerminal(task.state))
+        this.setTaskState(action.taskId, task, "TASK_KILLED");
     } else if (action.kind === "reconcile") this.reconcile(action.tasks.map(({ taskId }) => taskId));
   }
 
@@ -190,7 +195,8 @@ export class JobsWorld {
           isAcknowledged: true,
         };
         this.tasks.set(request.taskId, task);
-        if (agent === undefined) this.change(request.taskId, task, "TASK_LOST", "REASON_INVALID_OFFERS");
+        if (agent === undefined)
+          this.setTaskState(request.taskId, task, "TASK_LOST", "REASON_INVALID_OFFERS");
         else this.later(100, this.world, () => this.run(request.taskId, task));
       }
     }
@@ -200,26 +206,26 @@ export class JobsWorld {
     if (isTerminal(task.state)) return;
     const { runId, index } = task.request;
     const name = `${runId}/${index}`;
-    const isTwin = ([other, { request, state }]: [string, ClusterTask]): boolean =>
+    const isDuplicate = ([other, { request, state }]: [string, ClusterTask]): boolean =>
       other !== id && request.runId === runId && request.index === index && state === "TASK_RUNNING";
-    if ([...this.tasks].some(isTwin)) this.doubled.push(name);
+    if ([...this.tasks].some(isDuplicate)) this.duplicates.push(name);
     this.started.set(name, (this.started.get(name) ?? 0) + 1);
     this.launches.push(task.request.jobId);
-    this.change(id, task, "TASK_RUNNING");
+    this.setTaskState(id, task, "TASK_RUNNING");
     const { seconds, fails = false } = this.options.behave(task.request);
     this.later(seconds * SECOND_MS, this.world, () => {
-      if (!isTerminal(task.state)) this.change(id, task, fails ? "TASK_FAILED" : "TASK_FINISHED");
+      if (!isTerminal(task.state)) this.setTaskState(id, task, fails ? "TASK_FAILED" : "TASK_FINISHED");
     });
   }
 
-  private change(id: string, task: ClusterTask, state: TaskStatus["state"], reason?: string): void {
+  private setTaskState(id: string, task: ClusterTask, state: TaskStatus["state"], reason?: string): void {
     task.state = state;
     task.isAcknowledged = false;
-    this.tell(id, task, state, reason);
+    this.sendStatus(id, task, state, reason);
   }
 
-  private tell(id: string, task: ClusterTask, state = task.state, reason?: string): void {
-    if (this.awayAgents.has(task.agent) && state !== "TASK_UNREACHABLE") return;
+  private sendStatus(id: string, task: ClusterTask, state = task.state, reason?: string): void {
+    if (this.unreachableAgents.has(task.agent) && state !== "TASK_UNREACHABLE") return;
     const status = {
       task_id: { value: id },
       state,
@@ -243,14 +249,14 @@ export class JobsWorld {
       if (task === undefined) {
         const status = { task_id: { value: id }, state: "TASK_UNKNOWN" } as const;
         void this.jobs?.take({ kind: "status", status }).catch(noop);
-      } else if (this.awayAgents.has(task.agent)) this.tell(id, task, "TASK_UNREACHABLE");
-      else this.tell(id, task);
+      } else if (this.unreachableAgents.has(task.agent)) this.sendStatus(id, task, "TASK_UNREACHABLE");
+      else this.sendStatus(id, task);
     }
   }
 
   /** Sends offers and resends unacknowledged status updates. */
-  private tick(life: Life, jobs: RunningJobs): void {
-    for (const [id, task] of this.tasks) if (!task.isAcknowledged) this.tell(id, task);
+  private tick(life: Incarnation, jobs: RunningJobs): void {
+    for (const [id, task] of this.tasks) if (!task.isAcknowledged) this.sendStatus(id, task);
     if (this.wantsOffers) void jobs.take({ kind: "offers", offers: this.offers() }).catch(noop);
     this.later(SECOND_MS, life, () => this.tick(life, jobs));
   }
@@ -260,7 +266,7 @@ export class JobsWorld {
     const offered = new Set(this.openOffers.values());
     return Array.from({ length: this.options.agents }, (_, at) => `a${at}`).flatMap((agent) => {
       const free = 4 - busy.filter((task) => task.agent === agent).length;
-      if (free <= 0 || this.awayAgents.has(agent) || offered.has(agent)) return [];
+      if (free <= 0 || this.unreachableAgents.has(agent) || offered.has(agent)) return [];
       const role = this.roles[this.offerCount % this.roles.length] ?? "*";
       const id = `O${this.offerCount++}`;
       this.offerRoles.set(id, role);
@@ -279,7 +285,7 @@ export class JobsWorld {
 }
 
 /** Places tasks by CPU only, and encodes the request in the task name for the simulated cluster. */
-const place: PlaceTask = ({ offer, left = [] }, request) => {
+const place: PlaceTask = ({ offer, resources: left = [] }, request) => {
   const free = left[0]?.scalar?.value ?? 0;
   if (free < request.work.cpus) return { kind: "refused" };
   const info = {
@@ -291,7 +297,7 @@ const place: PlaceTask = ({ offer, left = [] }, request) => {
   return {
     kind: "placed",
     operations: [{ type: "LAUNCH", launch: { task_infos: [info] } }],
-    rest: { offer, left: rest },
+    rest: { offer, resources: rest },
   };
 };
 
@@ -301,12 +307,12 @@ function noop(): void {
 
 export function job(
   id: string,
-  { run = {}, ...fields }: { run?: Partial<Work> } & Partial<Omit<JobDefinition, "run">> = {},
+  { run = {}, ...fields }: { run?: Partial<RunSpec> } & Partial<Omit<JobDefinition, "run">> = {},
 ): JobDefinition {
-  return { id, labels: {}, dependencies: [], schedules: [], run: work(run), ...fields };
+  return { id, labels: {}, dependencies: [], schedules: [], run: runSpec(run), ...fields };
 }
 
-function work(fields: Partial<Work>): Work {
+function runSpec(fields: Partial<RunSpec>): RunSpec {
   return {
     cmd: "true",
     cpus: 1,
@@ -322,18 +328,18 @@ function work(fields: Partial<Work>): Work {
     maxLaunchDelay: 3_600,
     instances: 1,
     priority: 0,
-    restart: ONCE,
+    restart: NO_RESTART,
     ...fields,
   };
 }
 
-export const ONCE: Work["restart"] = {
+export const NO_RESTART: RunSpec["restart"] = {
   policy: "NEVER",
   backoffSeconds: 1,
   backoffFactor: 2,
   maxBackoffSeconds: 300,
 };
-export const AGAIN: Work["restart"] = { ...ONCE, policy: "ON_FAILURE" };
+export const RESTART_ON_FAILURE: RunSpec["restart"] = { ...NO_RESTART, policy: "ON_FAILURE" };
 
 export function schedule(cron: string, fields: Partial<Schedule> = {}): Schedule {
   return {

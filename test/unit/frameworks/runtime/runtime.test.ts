@@ -35,7 +35,7 @@ async function toyFramework(name: string) {
       return {
         core: { count: () => count, kill },
         roles: ["toys"],
-        async take(input) {
+        async handle(input) {
           if (input.kind !== "subscribed") return;
           await outbox.add({ entries: [["framework", JSON.stringify(input.frameworkId)]], actions: [] });
         },
@@ -164,7 +164,7 @@ it.each([
 ] as const)("resubscribes the %s framework after '%s' with the id %s", async (which, message, id) => {
   const cluster = await setUpLeader();
   const { master } = cluster[which];
-  master.say({ type: "ERROR", error: { message } });
+  master.sendEvent({ type: "ERROR", error: { message } });
   await vi.waitUntil(() => cluster.logger.error.mock.calls.length > 0, { timeout: 10_000, interval: 5 });
   await cluster.clock.advance(1_000);
   await master.until(() => master.subscribedAs.length === 2);

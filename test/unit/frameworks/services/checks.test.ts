@@ -3,9 +3,9 @@
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { type Answer, newAsk } from "../../../../src/frameworks/services/checks/ask.ts";
+import { createProber, type ProbeResult } from "../../../../src/frameworks/services/checks/ask.ts";
 import { Checker } from "../../../../src/frameworks/services/checks/checker.ts";
-import type { Question } from "../../../../src/frameworks/services/checks/questions.ts";
+import type { Probe } from "../../../../src/frameworks/services/checks/questions.ts";
 import type { Input } from "../../../../src/frameworks/services/core/inputs.ts";
 import type { App, AppDefinition } from "../../../../src/frameworks/services/definitions/types.ts";
 import type { Instance, InstanceTask, ServicesState } from "../../../../src/frameworks/services/model.ts";
@@ -36,7 +36,7 @@ test("an HTTP probe requests the path and returns the status", async () => {
     response.writeHead(request.url === "/good" ? 204 : 503).end("x".repeat(10_000));
   });
   const port = await listening(server);
-  const ask = newAsk();
+  const ask = createProber();
   const question = { ...local, port, protocol: "HTTP" } as const;
   expect(await ask({ ...question, path: "/good" })).toEqual({ kind: "status", status: 204 });
   expect(await ask({ ...question, path: "é a\r\nX: y" })).toEqual({ kind: "status", status: 503 });
@@ -47,24 +47,24 @@ test("a TCP probe succeeds if the port accepts a connection", async () => {
   const server = createTcpServer((socket) => void socket.on("error", () => undefined));
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
-  const ask = newAsk();
+  const ask = createProber();
   expect(await ask({ ...local, port, protocol: "TCP" })).toEqual({ kind: "listens" });
   await new Promise((resolve) => void server.close(resolve));
   expect(await ask({ ...local, port, protocol: "TCP" })).toMatchObject({ kind: "none" });
 });
 
-const [up, down]: readonly Answer[] = [
+const [up, down]: readonly ProbeResult[] = [
   { kind: "status", status: 200 },
-  { kind: "none", why: "connection refused" },
+  { kind: "none", error: "connection refused" },
 ];
 
 /** A checker for one app instance, with scripted probe results and a record of its reports. */
-class Checked {
+class CheckerHarness {
   readonly clock = new VirtualClock();
-  readonly asked: Question[] = [];
+  readonly asked: Probe[] = [];
   readonly told: Input[] = [];
   readonly logged: object[] = [];
-  answer: Answer | undefined = up;
+  answer: ProbeResult | undefined = up;
   #state: ServicesState;
   #listener: (event: MarathonEvent) => void = () => undefined;
   readonly checker: Checker;
@@ -81,12 +81,12 @@ class Checked {
       },
       clock: this.clock,
       random: { uint32: () => 2 ** 31 },
-      ask: (question) => {
+      prober: (question) => {
         this.asked.push(question);
-        return Promise.resolve(this.answer ?? { kind: "none", why: "?" });
+        return Promise.resolve(this.answer ?? { kind: "none", error: "?" });
       },
       logger: { warn: (event, fields) => void this.logged.push({ event, ...fields }) },
-      tell: (input) => void this.told.push(input),
+      report: (input) => void this.told.push(input),
     });
   }
 
@@ -114,7 +114,7 @@ function stateOf(app: Partial<App>, task: Partial<InstanceTask>): ServicesState 
   };
   const none = new Map();
   return {
-    wanted: { groups: none, specs: new Map([["/web", spec]]) },
+    desired: { groups: none, specs: new Map([["/web", spec]]) },
     versions: new Map([["/web", new Map([["v", spec]])]]),
     instances: new Map([[instance.id, instance]]),
     instancesOf: none,
@@ -133,7 +133,7 @@ const http = {
 } as const;
 
 test("probes a starting task frequently until it passes, and then once per interval", async () => {
-  const checked = new Checked({ healthChecks: [http] });
+  const checked = new CheckerHarness({ healthChecks: [http] });
   checked.answer = down;
   await checked.clock.advance(1_000);
   expect(checked.told).toEqual([]);
@@ -147,12 +147,12 @@ test("probes a starting task frequently until it passes, and then once per inter
 });
 
 test("counts failures after the grace period, and kills the task at maxConsecutiveFailures", async () => {
-  const checked = new Checked({ healthChecks: [http] });
+  const checked = new CheckerHarness({ healthChecks: [http] });
   checked.answer = down;
   await checked.clock.advance(60_000);
   expect(checked.told).toEqual([]);
   await checked.clock.advance(30_000);
-  expect(checked.told.map((input) => input.kind === "health" && input.isGivenUp)).toEqual([
+  expect(checked.told.map((input) => input.kind === "health" && input.shouldKill)).toEqual([
     false,
     false,
     true,
@@ -162,20 +162,20 @@ test("counts failures after the grace period, and kills the task at maxConsecuti
 
 test("the grace period ends with the first success, even across a failover, and a success resets the failure count", async () => {
   const health = { isHealthy: true, consecutiveFailures: 0, firstSuccess: 1 };
-  const checked = new Checked({ healthChecks: [http] }, { health });
+  const checked = new CheckerHarness({ healthChecks: [http] }, { health });
   checked.answer = down;
   await checked.clock.advance(16_000);
   checked.answer = up;
   await checked.clock.advance(10_000);
   checked.answer = down;
   await checked.clock.advance(20_000);
-  const told = checked.told.map((input) => input.kind === "health" && (input.isGivenUp ?? input.isHealthy));
+  const told = checked.told.map((input) => input.kind === "health" && (input.shouldKill ?? input.isHealthy));
   expect(told).toEqual([false, false, true, false, false]);
 });
 
 test("probes move to the agent's address once it is known, and failures are logged once a minute", async () => {
   const healthChecks = [{ ...http, gracePeriodSeconds: 0, maxConsecutiveFailures: 0 }];
-  const checked = new Checked({ healthChecks, networks: [{ mode: "container/bridge" }] });
+  const checked = new CheckerHarness({ healthChecks, networks: [{ mode: "container/bridge" }] });
   checked.change({
     place: { agentId: "a", host: "agent", address: "192.0.2.7", attributes: [], volumes: [] },
   });
@@ -190,20 +190,22 @@ test("probes move to the agent's address once it is known, and failures are logg
 });
 
 test("ignores 1xx responses with ignoreHttp1xx", async () => {
-  const checked = new Checked({ healthChecks: [{ ...http, ignoreHttp1xx: true, gracePeriodSeconds: 0 }] });
+  const checked = new CheckerHarness({
+    healthChecks: [{ ...http, ignoreHttp1xx: true, gracePeriodSeconds: 0 }],
+  });
   checked.answer = { kind: "status", status: 100 };
   await checked.clock.advance(60_000);
   expect(checked.told).toEqual([]);
 });
 
 test("leaves Mesos health checks to the agent", async () => {
-  const checked = new Checked({ healthChecks: [{ ...http, protocol: "MESOS_HTTP" }] });
+  const checked = new CheckerHarness({ healthChecks: [{ ...http, protocol: "MESOS_HTTP" }] });
   await checked.clock.advance(60_000);
   expect(checked.asked).toEqual([]);
 });
 
 test("stops probing a terminated task and starts over for its replacement", async () => {
-  const checked = new Checked({ healthChecks: [http] });
+  const checked = new CheckerHarness({ healthChecks: [http] });
   await checked.clock.advance(1_000);
   checked.change({ condition: "Killing" });
   await checked.clock.advance(1_000);
@@ -220,7 +222,7 @@ test("stops probing a terminated task and starts over for its replacement", asyn
 test("probes the named port for readiness until the check passes", async () => {
   const portDefinitions = [{ port: 1 }, { port: 2, name: "api" }];
   const readinessChecks = [{ portName: "api", intervalSeconds: 5, httpStatusCodesForReady: [202] }];
-  const checked = new Checked({ portDefinitions, readinessChecks }, { hostPorts: [31_000, 31_005] });
+  const checked = new CheckerHarness({ portDefinitions, readinessChecks }, { hostPorts: [31_000, 31_005] });
   await checked.clock.advance(20_000);
   expect(checked.told).toEqual([{ kind: "readiness", taskId: "t", isReady: false }]);
   checked.answer = { kind: "status", status: 202 };

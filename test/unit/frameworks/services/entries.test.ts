@@ -2,14 +2,14 @@
 import { expect, test } from "vitest";
 import { CHANGE_KEYS_MAX } from "../../../../src/frameworks/runtime/limits.ts";
 import { StoreWriter } from "../../../../src/frameworks/runtime/store-writer.ts";
-import { type Kept, keyOf } from "../../../../src/frameworks/services/core/kept.ts";
-import { readEntries, textOf } from "../../../../src/frameworks/services/keeper/entries.ts";
+import { keyOf, type StateEntry } from "../../../../src/frameworks/services/core/kept.ts";
+import { decodeEntries, encodeValue } from "../../../../src/frameworks/services/keeper/entries.ts";
 import type { Deployment, Instance, RunSpec } from "../../../../src/frameworks/services/model.ts";
 import { STORE_VALUE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 
-function write(store: MemoryStore, leaseVersion: number, entries: readonly Kept[]): Promise<void> {
-  const groups = entries.map((entry) => [[keyOf(entry), textOf(entry)] as const]);
+function write(store: MemoryStore, leaseVersion: number, entries: readonly StateEntry[]): Promise<void> {
+  const groups = entries.map((entry) => [[keyOf(entry), encodeValue(entry)] as const]);
   return StoreWriter.forLeaseStore(store, leaseVersion).write(groups);
 }
 
@@ -47,7 +47,7 @@ const instance: Instance = {
   tasks: {},
 };
 
-const all: readonly Kept[] = [
+const all: readonly StateEntry[] = [
   { kind: "framework", value: "f" },
   { kind: "group", id: "/a", value: { id: "/a", dependencies: [], version: "v" } },
   { kind: "spec", id: "/a/web@1", version: old.definition.version, value: old },
@@ -63,14 +63,15 @@ test("reads back every kind of entry, and ignores other keys", async () => {
   await store.change({ put: { lease: "{}", "secret/x": "no JSON" } });
   const { version = 0 } = (await store.get("lease")) ?? {};
   await write(store, version, all);
-  const read = readEntries((await store.list()).entries);
-  const sorted = (entries: readonly Kept[]) => entries.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
+  const read = decodeEntries((await store.list()).entries);
+  const sorted = (entries: readonly StateEntry[]) =>
+    entries.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
   expect(sorted(read)).toEqual(sorted(all));
 });
 
 test("does not mistake a pruned version for a deleted run spec", () => {
-  const entry: Kept = { kind: "deployment", id: "d", value: deployment };
-  const [read] = readEntries([{ key: "deployment/d", value: textOf(entry) ?? "", version: 1 }]);
+  const entry: StateEntry = { kind: "deployment", id: "d", value: deployment };
+  const [read] = decodeEntries([{ key: "deployment/d", value: encodeValue(entry) ?? "", version: 1 }]);
   expect(read?.kind === "deployment" && [...(read.value?.before.keys() ?? [])]).toEqual(["/new"]);
 });
 
@@ -82,21 +83,21 @@ test("a deployment of ten thousand apps fits into one store value", () => {
     before: new Map(ids.map((id) => [id, undefined])),
     after: new Map(ids.map((id) => [id, undefined])),
   };
-  const value = textOf({ kind: "deployment", id: "d", value: large }) ?? "";
+  const value = encodeValue({ kind: "deployment", id: "d", value: large }) ?? "";
   expect(value.length).toBeLessThan(STORE_VALUE_CHARACTERS_MAX / 2);
-  expect(readEntries([{ key: "deployment/d", value, version: 1 }])).toEqual([
+  expect(decodeEntries([{ key: "deployment/d", value, version: 1 }])).toEqual([
     { kind: "deployment", id: "d", value: large },
   ]);
 });
 
 test("names the key of a corrupt entry", () => {
-  expect(() => readEntries([{ key: "instance/x", value: "{", version: 1 }])).toThrow('"instance/x"');
+  expect(() => decodeEntries([{ key: "instance/x", value: "{", version: 1 }])).toThrow('"instance/x"');
 });
 
 test("many entries are several changes, in their order", async () => {
   const store = new MemoryStore();
   await store.change({ put: { lease: "{}" } });
-  const entries = Array.from({ length: CHANGE_KEYS_MAX + 1 }, (_, i): Kept => {
+  const entries = Array.from({ length: CHANGE_KEYS_MAX + 1 }, (_, i): StateEntry => {
     return { kind: "wanted", id: `/${i}`, value: "v" };
   });
   await write(store, 1, entries);

@@ -3,18 +3,18 @@ import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Duplex } from "node:stream";
 import { afterEach, expect, test } from "vitest";
-import { Ingress, join } from "../../../../src/frameworks/services/ingress/ingress.ts";
+import { Ingress, pipeSocket } from "../../../../src/frameworks/services/ingress/ingress.ts";
 import {
   type IngressApp,
   type Target,
   targetsOf,
 } from "../../../../src/frameworks/services/ingress/targets.ts";
-import { silentTracer } from "../../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../../src/kernel/ports.ts";
 
 const HOST = "127.0.0.1";
-const ends: (() => void)[] = [];
+const cleanups: (() => void)[] = [];
 afterEach(() => {
-  for (const end of ends.splice(0)) end();
+  for (const end of cleanups.splice(0)) end();
 });
 
 /** Starts a server that responds with its name and the request body. */
@@ -29,7 +29,7 @@ async function instance(name: string): Promise<Target> {
 
 async function listening(server: Server): Promise<number> {
   await new Promise<void>((resolve) => void server.listen(0, HOST, resolve));
-  ends.push(() => void server.close().closeAllConnections());
+  cleanups.push(() => void server.close().closeAllConnections());
   return (server.address() as AddressInfo).port;
 }
 
@@ -40,7 +40,7 @@ async function freePort(): Promise<number> {
   return port;
 }
 
-async function answer(port: number, body = ""): Promise<string> {
+async function sendRequest(port: number, body = ""): Promise<string> {
   const request = { method: "POST", body, headers: { Connection: "close" } };
   for (;;) {
     const response = await fetch(`http://${HOST}:${port}`, request).catch(() => null);
@@ -51,25 +51,30 @@ async function answer(port: number, body = ""): Promise<string> {
 test("balances round-robin, skips dead instances and logs them once", async () => {
   const logged: object[] = [];
   const warn = (event: string, fields?: object) => void logged.push({ event, ...fields });
-  const ingress = new Ingress(HOST, { ...silentTracer, warn });
-  ends.push(() => ingress.close());
+  const ingress = new Ingress(HOST, { ...silentLogger, warn });
+  cleanups.push(() => ingress.close());
   const [port, gone] = [await freePort(), { host: HOST, port: await freePort() }];
-  ingress.lead(new Map([[port, [await instance("a"), gone, await instance("b")]]]));
-  const answers = new Set([await answer(port), await answer(port), await answer(port), await answer(port)]);
+  ingress.setTargets(new Map([[port, [await instance("a"), gone, await instance("b")]]]));
+  const answers = new Set([
+    await sendRequest(port),
+    await sendRequest(port),
+    await sendRequest(port),
+    await sendRequest(port),
+  ]);
   expect(answers).toEqual(new Set(["a", "b"]));
   const long = "x".repeat(1_000_000);
-  expect((await answer(port, long)).slice(1)).toBe(long);
+  expect((await sendRequest(port, long)).slice(1)).toBe(long);
   const error = expect.stringContaining("ECONNREFUSED");
   expect(logged).toEqual([{ event: "ingress.connect-failed", port, address: `${HOST}:${gone.port}`, error }]);
 });
 
 test("holds a connection until an instance is available", async () => {
-  const ingress = new Ingress(HOST, silentTracer);
-  ends.push(() => ingress.close());
+  const ingress = new Ingress(HOST, silentLogger);
+  cleanups.push(() => ingress.close());
   const port = await freePort();
-  ingress.lead(new Map([[port, []]]));
-  const waiting = answer(port);
-  ingress.lead(new Map([[port, [await instance("a")]]]));
+  ingress.setTargets(new Map([[port, []]]));
+  const waiting = sendRequest(port);
+  ingress.setTargets(new Map([[port, [await instance("a")]]]));
   expect(await waiting).toBe("a");
 });
 
@@ -84,7 +89,7 @@ test("a slow client receives the entire response after the instance has closed",
     },
   });
   const instance = new Duplex({ read: () => undefined, write: (_part, _encoding, done) => done() });
-  join(instance, client);
+  pipeSocket(instance, client);
   instance.push("first");
   instance.push("last");
   instance.push(null);

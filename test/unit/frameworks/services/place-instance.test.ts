@@ -1,7 +1,7 @@
 // Offer matching: the order of reject reasons, and the resources that remain.
 import { expect, test } from "vitest";
 import type { RejectReason } from "../../../../src/frameworks/services/model.ts";
-import type { OfferRest } from "../../../../src/frameworks/services/parts.ts";
+import type { RemainingOffer } from "../../../../src/frameworks/services/parts.ts";
 import {
   app,
   instance,
@@ -20,7 +20,7 @@ import {
 const reserved = { reservations: [{ type: "STATIC", role: "prod" }] } as const;
 const toProd = { allocation_info: { role: "prod" } };
 
-const refusals: readonly (readonly [RejectReason, Parameters<typeof place>])[] = [
+const rejections: readonly (readonly [RejectReason, Parameters<typeof place>])[] = [
   ["UnfulfilledRole", [app({ role: "prod" })]],
   ["UnfulfilledRole", [app({ role: "prod", acceptedResourceRoles: ["prod"] }), offered(PLAIN, toProd)]],
   ["UnfulfilledRole", [app(), offered(PLAIN.map((each) => ({ ...each, ...reserved })))]],
@@ -51,13 +51,16 @@ const refusals: readonly (readonly [RejectReason, Parameters<typeof place>])[] =
   ["InsufficientCpus", [pod({ executorResources: { cpus: 3.95, mem: 32, disk: 10 } })]],
 ];
 
-test.each(refusals)("rejects an offer with %s", (reason, args) => {
+test.each(rejections)("rejects an offer with %s", (reason, args) => {
   expect(place(...args)).toEqual({ kind: "refused", reason });
 });
 
 test("takes exactly the requested amounts and leaves the rest of the offer unchanged", () => {
-  const { rest } = placed(app({ cpus: 0.1, mem: 32.5 }), offered([...PLAIN, scalar("bandwidth", 7)]));
-  expect(rest.left).toEqual([
+  const { remaining: rest } = placed(
+    app({ cpus: 0.1, mem: 32.5 }),
+    offered([...PLAIN, scalar("bandwidth", 7)]),
+  );
+  expect(rest.resources).toEqual([
     scalar("cpus", 3.9),
     scalar("mem", 4_063.5),
     scalar("disk", 10_000),
@@ -67,12 +70,12 @@ test("takes exactly the requested amounts and leaves the rest of the offer uncha
 });
 
 test("fills an offer until one resource is exhausted, without accumulating rounding errors", () => {
-  let rest: OfferRest = offered([scalar("cpus", 1), scalar("mem", 999), ports(1, 100)]);
+  let rest: RemainingOffer = offered([scalar("cpus", 1), scalar("mem", 999), ports(1, 100)]);
   const used: number[] = [];
   for (let count = 0; count < 10; count++) {
     const next = placed(app({ cpus: 0.1, portDefinitions: [{}] }), rest);
     used.push(...(next.tasks._app?.hostPorts ?? []));
-    rest = next.rest;
+    rest = next.remaining;
   }
   expect(place(app({ cpus: 0.001 }), rest)).toEqual({ kind: "refused", reason: "InsufficientCpus" });
   expect(new Set(used).size).toBe(10);

@@ -2,18 +2,22 @@
 import type { Attribute, Offer, Resource, TaskInfo } from "../../../../src/contract/types.ts";
 import type { AppDefinition, PodDefinition } from "../../../../src/frameworks/services/definitions/types.ts";
 import type { Instance, Place, RunSpec } from "../../../../src/frameworks/services/model.ts";
-import type { OfferRest, Placement, PlacementRequest } from "../../../../src/frameworks/services/parts.ts";
+import type {
+  Placement,
+  PlacementRequest,
+  RemainingOffer,
+} from "../../../../src/frameworks/services/parts.ts";
 import { newPlacement } from "../../../../src/frameworks/services/placement/place-instance.ts";
 
 export const VERSION = "2026-12-21T10:00:00.000Z";
 const UUID = "af604032-fcef-11f1-88ce-02fc00000001";
 
-export function scalar(name: string, value: number, more: Partial<Resource> = {}): Resource {
-  return { name, type: "SCALAR", scalar: { value }, ...more };
+export function scalar(name: string, value: number, overrides: Partial<Resource> = {}): Resource {
+  return { name, type: "SCALAR", scalar: { value }, ...overrides };
 }
 
-export function ports(begin: number, end: number, more: Partial<Resource> = {}): Resource {
-  return { name: "ports", type: "RANGES", ranges: { range: [{ begin, end }] }, ...more };
+export function ports(begin: number, end: number, overrides: Partial<Resource> = {}): Resource {
+  return { name: "ports", type: "RANGES", ranges: { range: [{ begin, end }] }, ...overrides };
 }
 
 export function text(name: string, value: string): Attribute {
@@ -22,7 +26,10 @@ export function text(name: string, value: string): Attribute {
 
 export const PLAIN = [scalar("cpus", 4), scalar("mem", 4096), scalar("disk", 10_000), ports(31_000, 32_000)];
 
-export function offered(resources: readonly Resource[] = PLAIN, more: Partial<Offer> = {}): OfferRest {
+export function offered(
+  resources: readonly Resource[] = PLAIN,
+  overrides: Partial<Offer> = {},
+): RemainingOffer {
   const offer = {
     id: { value: "o" },
     framework_id: { value: "f" },
@@ -30,12 +37,12 @@ export function offered(resources: readonly Resource[] = PLAIN, more: Partial<Of
     hostname: "host1",
     allocation_info: { role: "*" },
     resources,
-    ...more,
+    ...overrides,
   };
-  return { offer, left: resources };
+  return { offer, resources: resources };
 }
 
-export function app(more: Partial<AppDefinition> = {}): RunSpec {
+export function app(overrides: Partial<AppDefinition> = {}): RunSpec {
   const definition: AppDefinition = {
     id: "/shop/web",
     cmd: "./serve",
@@ -57,12 +64,12 @@ export function app(more: Partial<AppDefinition> = {}): RunSpec {
     upgradeStrategy: { maximumOverCapacity: 1, minimumHealthCapacity: 1 },
     version: VERSION,
     versionInfo: { lastScalingAt: VERSION, lastConfigChangeAt: VERSION },
-    ...more,
+    ...overrides,
   };
   return { kind: "app", definition };
 }
 
-export function pod(more: Partial<PodDefinition> = {}): RunSpec {
+export function pod(overrides: Partial<PodDefinition> = {}): RunSpec {
   const definition: PodDefinition = {
     id: "/pod",
     containers: [{ name: "one", exec: { command: { shell: "./serve" } }, resources: { cpus: 0.1, mem: 32 } }],
@@ -72,12 +79,12 @@ export function pod(more: Partial<PodDefinition> = {}): RunSpec {
     scaling: { kind: "fixed", instances: 1 },
     scheduling: {},
     version: VERSION,
-    ...more,
+    ...overrides,
   };
   return { kind: "pod", definition };
 }
 
-export function instance(more: Partial<Instance> = {}): Instance {
+export function instance(overrides: Partial<Instance> = {}): Instance {
   return {
     id: `shop_web.instance-${UUID}`,
     specId: "/shop/web",
@@ -87,28 +94,28 @@ export function instance(more: Partial<Instance> = {}): Instance {
     goal: "Running",
     since: 0,
     tasks: {},
-    ...more,
+    ...overrides,
   };
 }
 
-export function placeAt(host: string, more: Partial<Place> = {}): Place {
-  return { agentId: host, host, attributes: [], volumes: [], ...more };
+export function placeAt(host: string, overrides: Partial<Place> = {}): Place {
+  return { agentId: host, host, attributes: [], volumes: [], ...overrides };
 }
 
-export function request(spec: RunSpec, more: Partial<PlacementRequest> = {}): PlacementRequest {
+export function request(spec: RunSpec, overrides: Partial<PlacementRequest> = {}): PlacementRequest {
   return {
     spec,
     instance: instance(),
-    neighbours: [],
+    peers: [],
     random: () => 0,
     nowMs: 1_000,
     secret: () => undefined,
-    ...more,
+    ...overrides,
   };
 }
 
-export function place(spec: RunSpec, rest = offered(), more: Partial<PlacementRequest> = {}): Placement {
-  return newPlacement()(rest, request(spec, more));
+export function place(spec: RunSpec, rest = offered(), overrides: Partial<PlacementRequest> = {}): Placement {
+  return newPlacement()(rest, request(spec, overrides));
 }
 
 /** @throws if the offer is rejected */

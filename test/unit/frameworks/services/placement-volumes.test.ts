@@ -136,7 +136,7 @@ test("a pod's volumes belong to its executor, and its containers mount them from
 test("releases only the reservations of removed instances", () => {
   const others = { reservations: [{ type: "DYNAMIC", role: "db" }] } as const;
   const rest = offered([...PLAIN, scalar("cpus", 1, mine), volume, scalar("cpus", 2, others)]);
-  expect(release(rest, (id) => id === ID)).toEqual({ operations: [], rest });
+  expect(release(rest, (id) => id === ID)).toEqual({ operations: [], remaining: rest });
   const given = release(rest, () => false);
   expect(given.operations).toEqual([
     { type: "DESTROY", destroy: { volumes: [volume] } },
@@ -145,5 +145,5 @@ test("releases only the reservations of removed instances", () => {
       unreserve: { resources: [scalar("cpus", 1, mine), scalar("disk", 100, mine)] },
     },
   ]);
-  expect(given.rest.left).toEqual([...PLAIN, scalar("cpus", 2, others)]);
+  expect(given.remaining.resources).toEqual([...PLAIN, scalar("cpus", 2, others)]);
 });

@@ -1,11 +1,11 @@
 // Secret lookups follow the current contents of the store.
 import { afterEach, expect, test } from "vitest";
-import { Secrets } from "../../../../src/frameworks/services/keeper/secrets.ts";
+import { SecretCache } from "../../../../src/frameworks/services/keeper/secrets.ts";
 import { nodeClock } from "../../../../src/host/node-clock.ts";
-import { silentTracer } from "../../../../src/kernel/ports.ts";
+import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 
-let secrets: Secrets | undefined;
+let secrets: SecretCache | undefined;
 
 afterEach(() => secrets?.stop());
 
@@ -13,13 +13,13 @@ test("finds a secret with or without a leading slash, and tracks changes", async
   const store = new MemoryStore();
   let isUpgraded = false;
   await store.change({ put: { "secret/shop/token": { value: "old", secret: true }, other: "x" } });
-  secrets = new Secrets({
+  secrets = new SecretCache({
     store,
     clock: nodeClock,
-    tracer: silentTracer,
+    logger: silentLogger,
     resolvesReferences: async () => isUpgraded,
   });
-  await secrets.known;
+  await secrets.ready;
   const sources = ["/shop/token", "shop/token", "new", "other"];
   const find = () =>
     sources
@@ -42,12 +42,12 @@ test("can be stopped while it waits for an unavailable master", async () => {
     yield* [];
     await new Promise(() => undefined);
   };
-  secrets = new Secrets({
+  secrets = new SecretCache({
     store,
     clock: nodeClock,
-    tracer: silentTracer,
+    logger: silentLogger,
     resolvesReferences: async () => true,
   });
   secrets.stop();
-  await secrets.known;
+  await secrets.ready;
 });

@@ -25,13 +25,13 @@ it("matches a full scan after each entry and after the state is replaced", () =>
           counts.after(state, event, null);
           seen.add(event.kind);
         }
-        expect(shownBy(counts)).toEqual(foundIn(state));
+        expect(fromCounts(counts)).toEqual(fromScan(state));
       }
       const anew = new ClusterCounts(asIndex(0));
-      anew.begin(state);
-      expect(shownBy(anew)).toEqual(foundIn(state));
-      counts.begin(createClusterState());
-      expect(shownBy(counts)).toEqual(foundIn(createClusterState()));
+      anew.reset(state);
+      expect(fromCounts(anew)).toEqual(fromScan(state));
+      counts.reset(createClusterState());
+      expect(fromCounts(counts)).toEqual(fromScan(createClusterState()));
     }),
     { numRuns: 12, seed: 3, endOnFailure: true },
   );
@@ -57,7 +57,7 @@ it("counts each event once, and none from before the process started", () => {
     let ends = ended;
     for (const counts of [whole, half, whole]) {
       const state = createClusterState();
-      counts.begin(state);
+      counts.reset(state);
       for (const [at, { time, events }] of entries.entries()) {
         for (const event of events) {
           const before = liveTasks(state).filter(({ state: was }) => !isTerminal(was));
@@ -80,21 +80,23 @@ it("counts each event once, and none from before the process started", () => {
   expect(Math.max(...counted)).toBeGreaterThan(4);
 });
 
-function shownBy({ tasks, agents, offers }: ClusterCounts) {
+function fromCounts({ tasks, agents, offers }: ClusterCounts) {
   return {
-    live: present(tasks.live),
+    live: formatCounts(tasks.live),
     unreachable: tasks.unreachable,
     oldest: tasks.oldestStartingSince,
     frameworks: Object.fromEntries(
-      [...tasks.byFramework].map(([id, { live }]) => [id, present(live)]).filter(([, live]) => live !== "{}"),
+      [...tasks.byFramework]
+        .map(([id, { live }]) => [id, formatCounts(live)])
+        .filter(([, live]) => live !== "{}"),
     ),
     agents: agents.kinds,
-    totals: agents.totals.lasting,
-    held: offers.held.lasting,
+    totals: agents.totals.nonRevocable,
+    held: offers.held.nonRevocable,
   };
 }
 
-function foundIn(state: ClusterState): ReturnType<typeof shownBy> {
+function fromScan(state: ClusterState): ReturnType<typeof fromCounts> {
   const tasks = liveTasks(state).filter(({ id, frameworkId }) =>
     state.frameworks.get(frameworkId)?.tasks.has(id),
   );
@@ -149,11 +151,11 @@ function liveTasks(state: ClusterState): readonly Task[] {
 function statesOf(tasks: readonly Task[]): string {
   const counts: Record<string, number> = {};
   for (const { state } of tasks) counts[state] = (counts[state] ?? 0) + 1;
-  return present(counts);
+  return formatCounts(counts);
 }
 
 /** Formats the nonzero counts, sorted by name. */
-function present(counts: Readonly<Record<string, number>>): string {
+function formatCounts(counts: Readonly<Record<string, number>>): string {
   return JSON.stringify(
     Object.fromEntries(
       Object.entries(counts)

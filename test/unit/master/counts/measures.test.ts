@@ -1,12 +1,12 @@
 // A master's internal metrics, from both threads.
 import { expect, test } from "vitest";
-import type { Measured } from "../../../../src/kernel/durations.ts";
-import { Durations } from "../../../../src/kernel/durations.ts";
+import type { HistogramSnapshot } from "../../../../src/kernel/durations.ts";
+import { DurationHistogram } from "../../../../src/kernel/durations.ts";
 import { CycleTimes } from "../../../../src/master/counts/cycle-times.ts";
 import { MasterCluster } from "../cluster.ts";
 import { subscribe } from "../pipeline-rig.ts";
 
-const countOf = ({ buckets }: Measured) => buckets.reduce((sum, count) => sum + count, 0);
+const countOf = ({ buckets }: HistogramSnapshot) => buckets.reduce((sum, count) => sum + count, 0);
 
 test("all masters report log metrics, and the leader also reports cycles and followers", async () => {
   const cluster = new MasterCluster(3);
@@ -14,7 +14,7 @@ test("all masters report log metrics, and the leader also reports cycles and fol
   await cluster.submit(subscribe("one"));
   await cluster.clock.advance(2_000);
   const leader = cluster.leader();
-  const all = cluster.members.map(({ master }) => cluster.within(master.measure()));
+  const all = cluster.members.map(({ master }) => cluster.within(master.collectMetrics()));
   for (const [at, { member, cycles, queued, inFlight }] of (await Promise.all(all)).entries()) {
     const isLeader = cluster.members[at] === leader;
     expect([queued, inFlight]).toEqual([0, 0]);
@@ -32,13 +32,13 @@ test("all masters report log metrics, and the leader also reports cycles and fol
 
 test("sums a cycle's slices, and measures its wait from the first request", () => {
   const times = new CycleTimes();
-  times.asked(100);
-  times.asked(110);
-  times.slice(120, 123, true);
-  times.asked(125);
-  times.slice(130, 131, false);
-  times.slice(140, 142, false);
-  const { work, waits } = times.measured();
+  times.recordRequest(100);
+  times.recordRequest(110);
+  times.recordSlice(120, 123, true);
+  times.recordRequest(125);
+  times.recordSlice(130, 131, false);
+  times.recordSlice(140, 142, false);
+  const { work, waits } = times.snapshot();
   expect([work.recent, waits.recent]).toEqual([
     [4, 2],
     [20, 15],
@@ -46,9 +46,9 @@ test("sums a cycle's slices, and measures its wait from the first request", () =
 });
 
 test("puts each duration in its bucket, and the longest in the overflow bucket", () => {
-  const durations = new Durations();
+  const durations = new DurationHistogram();
   for (const ms of [0.5, 0.6, 10_000, 10_001]) durations.add(ms);
-  const { buckets, sumMs, lastMs } = durations.measured();
+  const { buckets, sumMs, lastMs } = durations.snapshot();
   expect(buckets.flatMap((count, at) => (count > 0 ? [[at, count]] : []))).toEqual([
     [0, 1],
     [1, 1],

@@ -21,7 +21,7 @@ import { continuesSnapshot, createState, type LostEnd, type RaftState } from "..
 import {
   type Entry,
   type HardState,
-  isOwn,
+  isInternalEntry,
   type Membership,
   type SnapshotMeta,
 } from "../../../../src/raft/types.ts";
@@ -32,7 +32,7 @@ export const TEST_TUNING: CoreTuning = {
   electionMinTicks: 10,
   electionMaxTicks: 20,
   electionCeilingTicks: 100,
-  calmTicks: 300,
+  delayHalfLifeTicks: 300,
   storageStallTicks: 100,
   snapshotRetryTicks: 10,
 };
@@ -106,7 +106,7 @@ export class CoreCluster {
   }
 
   /** Restarts the member with its log truncated at this index, as after corruption. */
-  damage(number: number, from: number, knowsEnd = false): void {
+  corrupt(number: number, from: number, knowsEnd = false): void {
     const { id, disk } = this.member(number);
     const isKnown = knowsEnd && (!disk.hardState.healing || disk.lostEnd !== undefined);
     disk.lostEnd = isKnown ? furtherEnd(disk) : undefined;
@@ -116,7 +116,7 @@ export class CoreCluster {
   }
 
   /** Restarts the member with the tail of its log silently lost. */
-  loseEnd(number: number, from: number): void {
+  loseTail(number: number, from: number): void {
     const { id, disk } = this.member(number);
     disk.entries = disk.entries.filter(({ index }) => index < from);
     disk.commit = asIndex(Math.min(disk.commit, from - 1));
@@ -206,7 +206,7 @@ export class CoreCluster {
   elect(number: number): void {
     for (const member of this.members.values()) {
       if (member.up && member.core.role.kind !== "leader")
-        member.core.leaderHeardAt = Number.NEGATIVE_INFINITY;
+        member.core.lastLeaderContact = Number.NEGATIVE_INFINITY;
     }
     this.campaign(number);
     this.settle();
@@ -339,20 +339,20 @@ export function text(payload: Uint8Array): string {
 
 /** The log of a core as `term:payload`, `.` for a no-op. */
 export function logOf(core: RaftState): string[] {
-  return core.log.entries.map(show);
+  return core.log.entries.map(formatEntry);
 }
 
-export function show(entry: Entry): string {
-  return `${entry.term}:${isOwn(entry) ? showOwn(entry) : text(entry.payload)}`;
+export function formatEntry(entry: Entry): string {
+  return `${entry.term}:${isInternalEntry(entry) ? formatInternalEntry(entry) : text(entry.payload)}`;
 }
 
-function showOwn(entry: Entry): string {
+function formatInternalEntry(entry: Entry): string {
   const membership = decodeMembershipEntry(entry.payload);
-  return membership === null ? "." : showMembership(membership);
+  return membership === null ? "." : formatMembership(membership);
 }
 
 /** Formats voters in braces, then `<` outgoing voters, `+` learners and `#` the prefix of the group id. */
-export function showMembership({ voters, outgoing, learners, groupId }: Membership): string {
+export function formatMembership({ voters, outgoing, learners, groupId }: Membership): string {
   const id = groupId === undefined || groupId === GROUP ? "" : `#${groupId.slice(0, 4)}`;
   const from = outgoing.length > 0 ? `<${outgoing.join(",")}` : "";
   const plus = learners.length > 0 ? `+${learners.join(",")}` : "";

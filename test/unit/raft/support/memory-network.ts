@@ -66,7 +66,7 @@ export class MemoryNetwork {
   }
 
   /** Kills the process at the address. Its peers see their connections close. */
-  vanish(address: string): void {
+  killProcess(address: string): void {
     this.listeners.delete(address);
     for (const pair of [...this.pairs]) {
       if (pair.from === address || pair.to === address) pair.breakUp("reset");
@@ -74,7 +74,7 @@ export class MemoryNetwork {
   }
 
   /** Cuts the host's power without notifying its peers. It is back when it listens again. */
-  goDark(address: string): void {
+  powerOff(address: string): void {
     this.listeners.delete(address);
     this.darkHosts.add(address);
     for (const pair of this.pairs) if (pair.from === address || pair.to === address) pair.frozen = true;

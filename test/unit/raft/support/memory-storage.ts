@@ -42,7 +42,7 @@ export class MemoryStorage implements RaftStorage {
     return { hardState, snapshot: this.saved?.meta, entries: [...this.entries], groupId };
   }
 
-  rememberGroup(groupId: GroupId): Promise<void> {
+  saveGroupId(groupId: GroupId): Promise<void> {
     return this.durable(() => {
       this.groupId = groupId;
     });
@@ -102,7 +102,7 @@ export class MemoryStorage implements RaftStorage {
     return found && `${found.bytes.length}-${crc32c(found.bytes, 0, found.bytes.length)}`;
   }
 
-  async keepSnapshots(indexes: readonly LogIndex[]): Promise<void> {
+  async pinSnapshots(indexes: readonly LogIndex[]): Promise<void> {
     const known = [...this.kept, ...(this.saved === undefined ? [] : [this.saved])];
     this.kept = known.filter(({ meta }) => indexes.includes(meta.index));
   }

@@ -1,11 +1,11 @@
 // Complete nodes on an in-memory network and disks, with a virtual clock. The state machine is a list of strings.
 import { asIndex, asTerm, type LogIndex, type MemberId } from "../../../../src/kernel/ids.ts";
-import { silentTracer, type Tracer } from "../../../../src/kernel/ports.ts";
+import { type Logger, silentLogger } from "../../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import {
   createRaftNode,
   type Entry,
-  isOwn,
+  isInternalEntry,
   type RaftNode,
   type RaftNodeOptions,
   type RaftTuning,
@@ -28,7 +28,7 @@ export class TextMachine implements StateMachine {
   applyCommitted(entries: readonly Entry[]): void {
     for (const entry of entries) {
       this.indexes.push(entry.index);
-      if (!isOwn(entry)) this.texts.push(text(entry.payload));
+      if (!isInternalEntry(entry)) this.texts.push(text(entry.payload));
     }
   }
 
@@ -132,7 +132,7 @@ export class NodeCluster {
   losePower(host: Host): void {
     host.up = false;
     host.storage.crash();
-    this.network.goDark(host.id);
+    this.network.powerOff(host.id);
     host.die();
   }
 
@@ -140,7 +140,7 @@ export class NodeCluster {
   kill(host: Host): void {
     host.up = false;
     host.storage.crash();
-    this.network.vanish(host.id);
+    this.network.killProcess(host.id);
     host.die();
   }
 
@@ -187,7 +187,7 @@ export class NodeCluster {
       network: this.network.host(id, () => isAlive),
       storage,
       stateMachine: machine,
-      tracer: this.tracer(),
+      logger: this.logger(),
       tuning: this.tuning,
       onFatal: (reason) => {
         host.fatal = reason;
@@ -199,9 +199,9 @@ export class NodeCluster {
     return host;
   }
 
-  private tracer(): Tracer {
+  private logger(): Logger {
     return {
-      ...silentTracer,
+      ...silentLogger,
       warn: (event, facts) => this.warnings.push({ event, facts }),
       error: (event, facts) => this.errors.push({ event, facts }),
     };

@@ -10,7 +10,7 @@ import { createState, type RaftState } from "../../../../src/raft/state.ts";
 import type { Entry, Membership, SnapshotMeta } from "../../../../src/raft/types.ts";
 import { GROUP, memberId, TEST_TUNING } from "./core-cluster.ts";
 
-export interface Past {
+export interface InitialState {
   readonly term?: number;
   readonly votedFor?: number;
   readonly entries?: readonly Entry[];
@@ -21,54 +21,55 @@ export interface Past {
   readonly tuning?: Partial<CoreTuning>;
   readonly seed?: number;
   /** Start in log repair if the disk is empty, as a real member does. */
-  readonly forgetful?: boolean;
+  readonly amnesiac?: boolean;
   /** The id in the group file. */
   readonly groupId?: GroupId;
 }
 
-export class OneCore {
+export class SingleCore {
   readonly state: RaftState;
   /** The outputs of the last call of `take`, in order. */
   private outputs: Output[] = [];
 
-  constructor(past: Past = {}) {
-    const members = Array.from({ length: past.members ?? 3 }, (_, i) => memberId(i + 1));
+  constructor(initial: InitialState = {}) {
+    const members = Array.from({ length: initial.members ?? 3 }, (_, i) => memberId(i + 1));
     this.state = createState({
       self: memberId(1),
-      membership: past.membership ?? { ...votersOnly(members), groupId: GROUP },
+      membership: initial.membership ?? { ...votersOnly(members), groupId: GROUP },
       recovered: {
         hardState: {
-          term: asTerm(past.term ?? 0),
-          votedFor: past.votedFor === undefined ? null : memberId(past.votedFor),
+          term: asTerm(initial.term ?? 0),
+          votedFor: initial.votedFor === undefined ? null : memberId(initial.votedFor),
           healing: false,
         },
-        snapshot: past.snapshot,
-        entries: past.entries ?? [],
-        groupId: past.groupId,
+        snapshot: initial.snapshot,
+        entries: initial.entries ?? [],
+        groupId: initial.groupId,
       },
-      tuning: { ...TEST_TUNING, ...past.tuning },
-      random: seededRandom(past.seed ?? 1),
+      tuning: { ...TEST_TUNING, ...initial.tuning },
+      random: seededRandom(initial.seed ?? 1),
     });
     // By default an empty log does not count as data loss.
-    if (past.forgetful !== true) this.state.healing = null;
-    if (past.commit !== undefined) this.state.commit = asIndex(past.commit);
+    if (initial.amnesiac !== true) this.state.healing = null;
+    if (initial.commit !== undefined) this.state.commit = asIndex(initial.commit);
   }
 
   /**
    * Feeds inputs and makes every write durable immediately.
    * @returns the merged outputs
    */
-  take(...inputs: readonly Input[]): Output {
+  step(...inputs: readonly Input[]): Output {
     this.outputs = [];
     for (const input of inputs) {
-      const output = this.only(input);
-      if (output.write !== null) this.only({ kind: "persisted", write: output.write.number });
+      const output = this.stepWithoutPersisting(input);
+      if (output.write !== null)
+        this.stepWithoutPersisting({ kind: "persisted", write: output.write.number });
     }
-    return gather(this.outputs);
+    return mergeOutputs(this.outputs);
   }
 
   /** Feeds one input without making its write durable. */
-  only(input: Input): Output {
+  stepWithoutPersisting(input: Input): Output {
     const output = step(this.state, input);
     this.outputs.push(output);
     return output;
@@ -76,15 +77,15 @@ export class OneCore {
 
   /** Makes all issued writes durable. */
   persist(): Output {
-    return this.only({ kind: "persisted", write: this.state.durability.lastWrite });
+    return this.stepWithoutPersisting({ kind: "persisted", write: this.state.durability.lastWrite });
   }
 
-  hear(message: Message): Output {
-    return this.take({ kind: "message", message });
+  receive(message: Message): Output {
+    return this.step({ kind: "message", message });
   }
 
   tick(count = 1): Output {
-    return this.take(...Array.from({ length: count }, (): Input => ({ kind: "tick" })));
+    return this.step(...Array.from({ length: count }, (): Input => ({ kind: "tick" })));
   }
 
   /** Ticks until the election timeout expires. */
@@ -93,12 +94,12 @@ export class OneCore {
   }
 
   /** Wins an election with the votes of members 2 and up. The no-op is durable only locally. */
-  lead(): Output {
+  becomeLeader(): Output {
     this.timeOut();
     const voters = this.state.membership.voters.filter((id) => id !== this.state.self);
     const forTerm = asTerm(this.state.term + 1);
     for (const from of voters) {
-      this.hear({
+      this.receive({
         kind: "pre-vote-reply",
         from,
         to: this.state.self,
@@ -111,7 +112,7 @@ export class OneCore {
     const outputs: Output[] = [];
     for (const from of voters) {
       outputs.push(
-        this.hear({
+        this.receive({
           kind: "vote-reply",
           from,
           to: this.state.self,
@@ -122,7 +123,7 @@ export class OneCore {
       );
     }
     if (this.state.role.kind !== "leader") throw new Error("not elected");
-    return gather(outputs);
+    return mergeOutputs(outputs);
   }
 }
 
@@ -191,14 +192,14 @@ export function ofKind<Kind extends Message["kind"]>(
   return output.messages.filter((message) => message.kind === kind) as Extract<Message, { kind: Kind }>[];
 }
 
-function gather(outputs: readonly Output[]): Output {
+function mergeOutputs(outputs: readonly Output[]): Output {
   const all = emptyOutput();
   for (const output of outputs) {
     all.messages.push(...output.messages);
     all.reads.push(...output.reads);
     all.chunkRequests.push(...output.chunkRequests);
     all.receive.push(...output.receive);
-    all.trace.push(...output.trace);
+    all.logEvents.push(...output.logEvents);
     all.committed = [...all.committed, ...output.committed];
     all.write = output.write ?? all.write;
     all.roleChange = output.roleChange ?? all.roleChange;

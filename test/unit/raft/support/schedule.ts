@@ -3,11 +3,11 @@
 import { below, chance, pick, type seededRandom } from "../../../../src/kernel/random.ts";
 import type { MembershipChange } from "../../../../src/raft/types.ts";
 import { applyWrite, bytes, type CoreCluster, type Member, memberId, numberOf } from "./core-cluster.ts";
-import type { Truth } from "./truth.ts";
+import type { Invariants } from "./truth.ts";
 
 type Draw = ReturnType<typeof seededRandom>;
 
-export interface Perils {
+export interface FaultOptions {
   /** Enables membership changes, using at most this many member names. */
   readonly names?: number;
   /** Wipes or corrupts disks, never more at once than the cluster must tolerate. */
@@ -20,23 +20,29 @@ export interface Perils {
   readonly partitions?: boolean;
 }
 
-export function act(cluster: CoreCluster, truth: Truth, perils: Perils, random: Draw, i: number): void {
+export function randomStep(
+  cluster: CoreCluster,
+  invariants: Invariants,
+  faults: FaultOptions,
+  random: Draw,
+  i: number,
+): void {
   const number = numberOf(pick(random, [...cluster.members.keys()]));
   const roll = below(random, 1000);
-  if (perils.names !== undefined && chance(random, 0.02)) change(cluster, perils.names, perils, random);
-  if (perils.losses === true && chance(random, 0.003)) lose(cluster, cluster.member(number), random);
-  if (perils.partitions === true) part(cluster, truth, random, i);
-  if (perils.rot === true && chance(random, 0.002)) rot(cluster, cluster.member(number), random);
+  if (faults.names !== undefined && chance(random, 0.02)) change(cluster, faults.names, faults, random);
+  if (faults.losses === true && chance(random, 0.003)) loseData(cluster, cluster.member(number), random);
+  if (faults.partitions === true) partition(cluster, invariants, random, i);
+  if (faults.rot === true && chance(random, 0.002)) corruptLog(cluster, cluster.member(number), random);
   const member = cluster.member(number);
   if (!member.up) {
     if (roll < 30) cluster.restart(number);
     return;
   }
-  if (roll < 90) time(cluster, number, perils, random);
+  if (roll < 90) advanceTime(cluster, number, faults, random);
   else if (roll < 740) deliverSome(cluster, random);
   else if (roll < 880) cluster.persist(number, 1 + below(random, 3));
   else if (roll < 940) cluster.propose(number, `p${i}`);
-  else if (roll < 955) read(cluster, truth, number, i);
+  else if (roll < 955) read(cluster, invariants, number, i);
   else if (roll < 965) snapshotSomewhere(cluster, member, random);
   else if (roll < 968) crash(cluster, member, random);
   else if (roll < 970) cluster.input(number, { kind: "transfer", to: null });
@@ -45,23 +51,23 @@ export function act(cluster: CoreCluster, truth: Truth, perils: Perils, random: 
 }
 
 /** Restarts all members and runs without faults until the cluster is stable. */
-export function calm(cluster: CoreCluster): void {
+export function stabilize(cluster: CoreCluster): void {
   cluster.isolated = null;
   for (const member of cluster.members.values()) if (!member.up) cluster.restart(numberOf(member.id));
   cluster.autoPersist = true;
   for (const member of cluster.members.values()) cluster.persist(numberOf(member.id));
-  rest(cluster, 200);
+  runTicks(cluster, 200);
 }
 
-export function rest(cluster: CoreCluster, ticks: number): void {
+export function runTicks(cluster: CoreCluster, ticks: number): void {
   for (let i = 0; i < ticks; i++) {
     for (const id of cluster.members.keys()) cluster.tick(numberOf(id));
     cluster.settle();
   }
 }
 
-function time(cluster: CoreCluster, number: number, perils: Perils, random: Draw): void {
-  if (perils.oneClock !== true) {
+function advanceTime(cluster: CoreCluster, number: number, faults: FaultOptions, random: Draw): void {
+  if (faults.oneClock !== true) {
     cluster.tick(number, chance(random, 0.03) ? 25 : 1);
     return;
   }
@@ -69,11 +75,11 @@ function time(cluster: CoreCluster, number: number, perils: Perils, random: Draw
 }
 
 /** Prefers leaders, because a stale leader is the one that could serve stale reads. */
-function part(cluster: CoreCluster, truth: Truth, random: Draw, i: number): void {
+function partition(cluster: CoreCluster, invariants: Invariants, random: Draw, i: number): void {
   const { isolated } = cluster;
   if (isolated !== null) {
     if (chance(random, 0.03) && cluster.member(numberOf(isolated)).up) {
-      read(cluster, truth, numberOf(isolated), 1_000_000 + i);
+      read(cluster, invariants, numberOf(isolated), 1_000_000 + i);
     }
     if (chance(random, 0.002)) cluster.isolated = null;
   } else if (chance(random, 0.004)) {
@@ -82,8 +88,8 @@ function part(cluster: CoreCluster, truth: Truth, random: Draw, i: number): void
   }
 }
 
-function read(cluster: CoreCluster, truth: Truth, number: number, id: number): void {
-  truth.beginRead(id);
+function read(cluster: CoreCluster, invariants: Invariants, number: number, id: number): void {
+  invariants.beginRead(id);
   cluster.input(number, { kind: "read-index", ids: [id] });
 }
 
@@ -127,7 +133,7 @@ function report(cluster: CoreCluster, member: Member, random: Draw): void {
   else cluster.input(number, { kind: "leader-gone", member: other.id });
 }
 
-function change(cluster: CoreCluster, names: number, perils: Perils, random: Draw): void {
+function change(cluster: CoreCluster, names: number, faults: FaultOptions, random: Draw): void {
   const leaders = [...cluster.members.values()].filter(({ core, up }) => up && core.role.kind === "leader");
   const member = leaders[below(random, leaders.length + 1)];
   if (member === undefined) return;
@@ -140,14 +146,14 @@ function change(cluster: CoreCluster, names: number, perils: Perils, random: Dra
   // A name that was removed is not used again.
   const fresh = cluster.member(number).outputs.length === 0;
   const wanted: MembershipChange = fresh ? { kind: "add-learner", id, contact } : { kind, id };
-  if (wanted.kind === "remove" && voters.length <= (perils.losses === true ? 3 : 2)) return;
+  if (wanted.kind === "remove" && voters.length <= (faults.losses === true ? 3 : 2)) return;
   cluster.input(numberOf(member.id), { kind: "change-membership", change: wanted });
 }
 
 /** Causes data loss on a member, unless that would affect a majority of any active configuration. */
-function lose(cluster: CoreCluster, victim: Member, random: Draw): void {
+function loseData(cluster: CoreCluster, victim: Member, random: Draw): void {
   const all = [...cluster.members.values()];
-  const hurt = new Set([...all.filter(isHurt), victim].map(({ id }) => id));
+  const hurt = new Set([...all.filter(hasLostData), victim].map(({ id }) => id));
   for (const { core } of all) {
     for (const { membership } of core.configurations) {
       for (const voters of [membership.voters, membership.outgoing]) {
@@ -158,14 +164,14 @@ function lose(cluster: CoreCluster, victim: Member, random: Draw): void {
   const number = numberOf(victim.id);
   const { entries } = victim.disk;
   if (chance(random, 0.5)) cluster.wipe(number);
-  else if (entries.length > 0) cluster.damage(number, pick(random, entries).index);
+  else if (entries.length > 0) cluster.corrupt(number, pick(random, entries).index);
 }
 
-function rot(cluster: CoreCluster, { id, disk }: Member, random: Draw): void {
-  if (disk.entries.length > 0) cluster.damage(numberOf(id), pick(random, disk.entries).index, true);
+function corruptLog(cluster: CoreCluster, { id, disk }: Member, random: Draw): void {
+  if (disk.entries.length > 0) cluster.corrupt(numberOf(id), pick(random, disk.entries).index, true);
 }
 
-function isHurt({ core, disk }: Member): boolean {
+function hasLostData({ core, disk }: Member): boolean {
   return core.healing !== null || disk.hardState.healing;
 }
 

@@ -5,9 +5,9 @@ import type { Output } from "../../../../src/raft/io.ts";
 import { groupIdOf } from "../../../../src/raft/membership/group-id.ts";
 import { configurationsIn } from "../../../../src/raft/membership/membership-entry.ts";
 import type { Entry, Membership } from "../../../../src/raft/types.ts";
-import { type CoreCluster, type Member, show } from "./core-cluster.ts";
+import { type CoreCluster, formatEntry, type Member } from "./core-cluster.ts";
 
-export class Truth {
+export class Invariants {
   /** The first entry reported as committed at each index. */
   readonly committed: Map<number, string> = new Map();
   readonly leaders: Map<number, string> = new Map();
@@ -17,14 +17,14 @@ export class Truth {
   /** Snapshots installed from a leader. */
   restores = 0;
   /** Completed log repairs. */
-  healed = 0;
+  repairs = 0;
   reads = 0;
   /** True once any member has a group id. */
   grouped = false;
   private readonly founders: Membership;
   private readonly name: string;
   /** The highest committed index at the start of each read, by read id. */
-  private readonly readsBegun: Map<number, number> = new Map();
+  private readonly readStarts: Map<number, number> = new Map();
 
   constructor(name: string, founders: Membership) {
     this.name = name;
@@ -33,16 +33,16 @@ export class Truth {
 
   watch(member: Member, output: Output): void {
     if (output.restore !== null) this.restores++;
-    this.healed += output.trace.filter(({ event }) => event === "raft.log-repaired").length;
-    for (const entry of output.committed) this.noteCommitted(entry);
-    if (output.roleChange?.role === "leader") this.noteLeader(output.roleChange.term, member);
+    this.repairs += output.logEvents.filter(({ event }) => event === "raft.log-repaired").length;
+    for (const entry of output.committed) this.checkCommitted(entry);
+    if (output.roleChange?.role === "leader") this.checkLeader(output.roleChange.term, member);
     for (const read of output.reads) {
       if (read.ok) this.checkRead(read.id, read.index);
     }
   }
 
   beginRead(id: number): void {
-    this.readsBegun.set(id, this.highest);
+    this.readStarts.set(id, this.highest);
   }
 
   /**
@@ -75,18 +75,18 @@ export class Truth {
   }
 
   /** State machine safety: no two members apply different entries at one index. */
-  private noteCommitted(entry: Entry): void {
+  private checkCommitted(entry: Entry): void {
     const known = this.committed.get(entry.index);
-    if (known !== undefined && known !== show(entry)) {
-      this.fail(`index ${entry.index} was committed as ${known} and as ${show(entry)}`);
+    if (known !== undefined && known !== formatEntry(entry)) {
+      this.fail(`index ${entry.index} was committed as ${known} and as ${formatEntry(entry)}`);
     }
-    this.committed.set(entry.index, show(entry));
+    this.committed.set(entry.index, formatEntry(entry));
     for (const { index, membership } of configurationsIn([entry])) this.memberships.set(index, membership);
     this.highest = Math.max(this.highest, entry.index);
   }
 
   /** Election safety: at most one leader in a term. */
-  private noteLeader(term: number, member: Member): void {
+  private checkLeader(term: number, member: Member): void {
     const known = this.leaders.get(term);
     if (known !== undefined && known !== member.id) this.fail(`two leaders in term ${term}`);
     if (known === undefined) this.checkComplete(member);
@@ -98,7 +98,7 @@ export class Truth {
     const { log } = member.core;
     for (let index = log.baseIndex + 1; index <= this.highest; index++) {
       const held = log.entries[index - log.baseIndex - 1];
-      if (held === undefined || show(held) !== this.committed.get(index)) {
+      if (held === undefined || formatEntry(held) !== this.committed.get(index)) {
         this.fail(`the leader of term ${member.core.term} lacks committed entry ${index}`);
       }
     }
@@ -106,7 +106,7 @@ export class Truth {
 
   /** Linearizability: a read sees everything committed before it started. */
   private checkRead(id: number, index: number): void {
-    const begun = this.readsBegun.get(id) ?? 0;
+    const begun = this.readStarts.get(id) ?? 0;
     this.reads++;
     if (index < begun)
       this.fail(`read ${id} is served at ${index} although ${begun} was committed before it`);
@@ -115,7 +115,7 @@ export class Truth {
   private checkCommittedPrefix(member: Member): void {
     for (const entry of member.core.log.entries) {
       if (entry.index > member.core.commit) break;
-      if (this.committed.get(entry.index) !== show(entry)) {
+      if (this.committed.get(entry.index) !== formatEntry(entry)) {
         this.fail(`${member.id} holds another entry at committed index ${entry.index}`);
       }
     }
@@ -128,7 +128,7 @@ export class Truth {
       const held = theirs.get(entry.index);
       if (held === undefined) continue;
       if (held.term === entry.term) agreed = true;
-      if (agreed && show(held) !== show(entry)) {
+      if (agreed && formatEntry(held) !== formatEntry(entry)) {
         this.fail(`logs of ${one.id} and ${other.id} differ below a match at ${entry.index}`);
       }
     }

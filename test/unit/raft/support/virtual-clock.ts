@@ -2,7 +2,7 @@
 import { asMillis, type Millis } from "../../../../src/kernel/ids.ts";
 import type { Clock, Timer } from "../../../../src/kernel/ports.ts";
 
-interface Alarm {
+interface ScheduledTimer {
   readonly at: number;
   readonly order: number;
   readonly action: () => void;
@@ -11,7 +11,7 @@ interface Alarm {
 export class VirtualClock implements Clock {
   private now = 0;
   private order = 0;
-  private alarms: Alarm[] = [];
+  private alarms: ScheduledTimer[] = [];
 
   wallMs(): Millis {
     return asMillis(1_700_000_000_000 + this.now);
@@ -22,7 +22,7 @@ export class VirtualClock implements Clock {
   }
 
   after(delayMs: number, action: () => void): Timer {
-    const alarm: Alarm = { at: this.now + Math.max(0, delayMs), order: this.order++, action };
+    const alarm: ScheduledTimer = { at: this.now + Math.max(0, delayMs), order: this.order++, action };
     this.alarms.push(alarm);
     return {
       cancel: () => {
@@ -75,8 +75,8 @@ export class VirtualClock implements Clock {
     this.now += ms;
   }
 
-  private next(end: number): Alarm | undefined {
-    let first: Alarm | undefined;
+  private next(end: number): ScheduledTimer | undefined {
+    let first: ScheduledTimer | undefined;
     for (const alarm of this.alarms) {
       if (alarm.at > end) continue;
       if (

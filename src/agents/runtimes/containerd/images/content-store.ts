@@ -1,7 +1,7 @@
 // Reads and writes blobs in containerd's content store.
 import { randomUUID } from "node:crypto";
 import { BLOB_CHUNK_BYTES } from "../../limits.ts";
-import { type Connection, ignoreNotFound, isAlreadyThere, isNotFound } from "../connection.ts";
+import { type Connection, ignoreNotFound, isAlreadyExists, isNotFound } from "../connection.ts";
 import {
   abortContent,
   addLeasedResource,
@@ -15,7 +15,7 @@ import {
 } from "../methods.ts";
 
 /** Maximum encoded size of a write request, excluding its data. */
-const ORDER_BYTES_MAX = 512;
+const REQUEST_HEADER_BYTES_MAX = 512;
 /** Protobuf tag for field 6, length-delimited. */
 const DATA_FIELD = 0x32;
 
@@ -38,10 +38,10 @@ export async function storeBlob(
   labels: Labels,
   source: BlobSource,
 ): Promise<void> {
-  const isThere =
+  const exists =
     (await hasBlob(connection, blob.digest)) ||
     (await writeBlob(connection, lease, blob, labels, source)) === "there-already";
-  if (isThere) {
+  if (exists) {
     const resource = { id: blob.digest, type: "content" };
     await connection.call(addLeasedResource, { id: lease, resource });
   }
@@ -66,12 +66,12 @@ async function hasBlob(connection: Connection, digest: string): Promise<boolean>
 }
 
 /** Prefetches the next chunk while the consumer handles the current one, alternating between the buffers. */
-async function* readAhead(source: BlobSource, from: number, to: number, places: readonly ChunkMessage[]) {
+async function* readAhead(source: BlobSource, from: number, to: number, buffers: readonly ChunkMessage[]) {
   const read = async (offset: number): Promise<Uint8Array> => {
-    const place = places[(offset / BLOB_CHUNK_BYTES) % places.length] as ChunkMessage;
+    const buffer = buffers[(offset / BLOB_CHUNK_BYTES) % buffers.length] as ChunkMessage;
     const length = Math.min(BLOB_CHUNK_BYTES, to - offset);
-    await source(place.data(length), offset);
-    return place.message(offset, length);
+    await source(buffer.data(length), offset);
+    return buffer.message(offset, length);
   };
   let next = from < to ? read(from) : null;
   try {
@@ -100,29 +100,29 @@ class ChunkMessage {
   constructor(
     connection: Connection,
     common: Pick<WriteContent, "ref" | "total" | "expected">,
-    longest: number,
+    maxChunkBytes: number,
   ) {
     this.#connection = connection;
     this.#common = common;
-    this.#bytes = Buffer.allocUnsafe(ORDER_BYTES_MAX + longest);
+    this.#bytes = Buffer.allocUnsafe(REQUEST_HEADER_BYTES_MAX + maxChunkBytes);
   }
 
   /** The region to fill before calling `message`. */
   data(length: number): Uint8Array {
-    return this.#bytes.subarray(ORDER_BYTES_MAX, ORDER_BYTES_MAX + length);
+    return this.#bytes.subarray(REQUEST_HEADER_BYTES_MAX, REQUEST_HEADER_BYTES_MAX + length);
   }
 
   message(offset: number, length: number): Uint8Array {
-    const order = this.#connection.encode("WriteContentRequest", {
+    const header = this.#connection.encode("WriteContentRequest", {
       ...this.#common,
       action: "WRITE",
       offset,
     });
     const field = [DATA_FIELD, ...varint(length)];
-    const begin = ORDER_BYTES_MAX - field.length - order.length;
-    this.#bytes.set(order, begin);
-    this.#bytes.set(field, begin + order.length);
-    return this.#bytes.subarray(begin, ORDER_BYTES_MAX + length);
+    const start = REQUEST_HEADER_BYTES_MAX - field.length - header.length;
+    this.#bytes.set(header, start);
+    this.#bytes.set(field, start + header.length);
+    return this.#bytes.subarray(start, REQUEST_HEADER_BYTES_MAX + length);
   }
 }
 
@@ -145,24 +145,24 @@ async function writeBlob(
   const broken = new Promise<never>((_resolve, reject) => stream.on("error", reject));
   broken.catch(() => undefined);
   const exchange = async (request: WriteContent | Uint8Array): Promise<{ readonly offset: number }> => {
-    const answered = new Promise<{ readonly offset: number }>((resolve) => stream.once("data", resolve));
+    const response = new Promise<{ readonly offset: number }>((resolve) => stream.once("data", resolve));
     stream.write(request);
-    return await Promise.race([answered, broken]);
+    return await Promise.race([response, broken]);
   };
   const common = { ref, total: blob.size, expected: blob.digest };
   try {
     // The blob is already complete if another namespace has it.
-    const { offset: known } = await exchange({ ...common, action: "STAT" });
-    const places = [0, 1].map(
+    const { offset: existingBytes } = await exchange({ ...common, action: "STAT" });
+    const buffers = [0, 1].map(
       () => new ChunkMessage(connection, common, Math.min(BLOB_CHUNK_BYTES, blob.size)),
     );
-    const messages = readAhead(source, known === blob.size ? known : 0, blob.size, places);
+    const messages = readAhead(source, existingBytes === blob.size ? existingBytes : 0, blob.size, buffers);
     for await (const message of messages) await exchange(message);
     await exchange({ ...common, action: "COMMIT", offset: blob.size, labels });
     return "written";
   } catch (error) {
     // A concurrent import may have committed the same blob.
-    if (isAlreadyThere(error)) return "there-already";
+    if (isAlreadyExists(error)) return "there-already";
     await ignoreNotFound(connection.call(abortContent, { ref }));
     throw error;
   } finally {

@@ -87,20 +87,20 @@ async function findManifest(
   target: Descriptor,
   platform: Platform,
   readBlob: ReadBlob,
-  above: Descriptor[],
+  indexes: Descriptor[],
 ): Promise<Descriptor> {
   if (!INDEX_TYPES.has(target.mediaType)) return target;
-  if (above.length >= MAX_INDEX_DEPTH) throw new Error("image indexes are nested too deeply");
-  above.push(target);
-  const chosen = choose(indexEntries(await readJson(target, readBlob)), platform);
-  return await findManifest(chosen, platform, readBlob, above);
+  if (indexes.length >= MAX_INDEX_DEPTH) throw new Error("image indexes are nested too deeply");
+  indexes.push(target);
+  const chosen = selectPlatformEntry(indexEntries(await readJson(target, readBlob)), platform);
+  return await findManifest(chosen, platform, readBlob, indexes);
 }
 
 /** Selects the entry for the platform, or else an entry without a platform. */
-export function choose(entries: readonly IndexEntry[], platform: Platform): Descriptor {
-  const fits = (entry: IndexEntry) =>
+export function selectPlatformEntry(entries: readonly IndexEntry[], platform: Platform): Descriptor {
+  const matches = (entry: IndexEntry) =>
     entry.platform?.os === platform.os && entry.platform.architecture === platform.architecture;
-  const found = entries.find(fits) ?? entries.find((entry) => entry.platform === undefined);
+  const found = entries.find(matches) ?? entries.find((entry) => entry.platform === undefined);
   if (found === undefined)
     throw new Error(`the image has no manifest for ${platform.os}/${platform.architecture}`);
   return { mediaType: found.mediaType, digest: found.digest, size: found.size };
@@ -108,20 +108,21 @@ export function choose(entries: readonly IndexEntry[], platform: Platform): Desc
 
 function readSettings(value: unknown): ImageSettings {
   const settings = value === undefined || value === null ? {} : record(value);
-  const words = (of: unknown) => (of === undefined || of === null ? [] : list(of).map(String));
-  const text = (of: unknown) => (typeof of === "string" ? of : "");
+  const strings = (field: unknown) => (field === undefined || field === null ? [] : list(field).map(String));
+  const text = (field: unknown) => (typeof field === "string" ? field : "");
   return {
-    env: words(settings.Env),
+    env: strings(settings.Env),
     user: text(settings.User),
-    entrypoint: words(settings.Entrypoint),
-    command: words(settings.Cmd),
+    entrypoint: strings(settings.Entrypoint),
+    command: strings(settings.Cmd),
     workingFolder: text(settings.WorkingDir),
   };
 }
 
-async function readJson(of: Descriptor, readBlob: ReadBlob): Promise<Record<string, unknown>> {
-  if (of.size > MAX_IMAGE_DOCUMENT_BYTES) throw new Error(`${of.digest} is too large (${of.size} bytes)`);
-  return parseDocument(await readBlob(of));
+async function readJson(blob: Descriptor, readBlob: ReadBlob): Promise<Record<string, unknown>> {
+  if (blob.size > MAX_IMAGE_DOCUMENT_BYTES)
+    throw new Error(`${blob.digest} is too large (${blob.size} bytes)`);
+  return parseDocument(await readBlob(blob));
 }
 
 export function parseDocument(bytes: Uint8Array): Record<string, unknown> {

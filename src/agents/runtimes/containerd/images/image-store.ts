@@ -2,17 +2,17 @@
 import { stat } from "node:fs/promises";
 import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
-import { type Aside, RuntimeFailure } from "../../../runtime.ts";
-import { IMAGE_IN_USE_MS, PULLS_AT_ONCE_MAX } from "../../limits.ts";
-import { Slots } from "../../slots.ts";
-import { type Connection, ignoreAlreadyThere, isNotFound, isStatus } from "../connection.ts";
+import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
+import { CONCURRENT_PULLS_MAX, IMAGE_IN_USE_MS } from "../../limits.ts";
+import { Semaphore } from "../../slots.ts";
+import { type Connection, ignoreAlreadyExists, isNotFound, isStatus } from "../connection.ts";
 import { createImage, type Descriptor, getImage } from "../methods.ts";
 import { readWholeBlob } from "./content-store.ts";
 import { type ImageSettings, type Platform, readImage } from "./documents.ts";
 import { type ImageArchive, openArchive } from "./oci-archive.ts";
 import { pruneImages } from "./prune.ts";
 import { pullImage } from "./pull.ts";
-import { PullProgress, type Tell } from "./pull-progress.ts";
+import { type ProgressListener, PullProgress } from "./pull-progress.ts";
 import { isArchivePath, normalizeReference } from "./reference.ts";
 import type { RegistrySettings } from "./registry/repository.ts";
 import { type OpenBlob, storeImage } from "./store-image.ts";
@@ -36,8 +36,8 @@ export interface ImageStore {
   ensure(
     image: string,
     pull: "if-missing" | "always",
-    aside: Aside,
-    tell?: Tell,
+    aside: WithoutSlot,
+    report?: ProgressListener,
     logins?: string,
   ): Promise<ReadyImage>;
   /**
@@ -60,7 +60,7 @@ export function createImageStore(
   const platform = { os: "linux", architecture: ARCHITECTURES[arch()] ?? arch() };
   const known = new Map<string, string>();
   const closing = new AbortController();
-  const slots = new Slots(PULLS_AT_ONCE_MAX);
+  const slots = new Semaphore(CONCURRENT_PULLS_MAX);
   const progress = new PullProgress();
   const usedMs = new Map<string, number>();
   const find = async (name: string) => {
@@ -68,48 +68,56 @@ export function createImageStore(
     if (image !== undefined) usedMs.set(image.name, performance.now());
     return image;
   };
-  const findOnce = shared(find);
-  const archiveOnce = shared((path) => ensureArchive(connection, platform, path, known, find));
-  const pullOnce = shared(async (wish) => {
-    const [name = "", logins]: readonly (string | undefined)[] = JSON.parse(wish);
+  const findOnce = singleFlight(find);
+  const archiveOnce = singleFlight((path) => ensureArchive(connection, platform, path, known, find));
+  const pullOnce = singleFlight(async (pullKey) => {
+    const [name = "", logins]: readonly (string | undefined)[] = JSON.parse(pullKey);
     const settings = { ...registries, dockerConfig: logins ?? registries.dockerConfig };
     const pull = () =>
-      pullImage(connection, snapshotter, platform, name, settings, closing.signal, progress.of(name));
-    await slots.run(() => pulling(name, pull));
+      pullImage(
+        connection,
+        snapshotter,
+        platform,
+        name,
+        settings,
+        closing.signal,
+        progress.reporterFor(name),
+      );
+    await slots.run(() => withPullErrors(name, pull));
     const image = await find(name);
     if (image === undefined) throw notFound(name, "the image was removed from containerd during the pull");
     return image;
   });
   return {
-    ensure: async (image, pull, aside, tell = () => undefined, logins) => {
+    ensure: async (image, pull, aside, report = () => undefined, logins) => {
       if (isArchivePath(image)) return await archiveOnce(image);
       const name = normalizeReference(image);
       const found = pull === "always" ? undefined : await findOnce(name);
-      const wish = JSON.stringify(logins === undefined ? [name] : [name, logins]);
-      return found ?? (await aside(() => progress.during(name, tell, () => pullOnce(wish))));
+      const pullKey = JSON.stringify(logins === undefined ? [name] : [name, logins]);
+      return found ?? (await aside(() => progress.during(name, report, () => pullOnce(pullKey))));
     },
     prune: async (excluded) => {
       const isRecent = (name: string) =>
         performance.now() - (usedMs.get(name) ?? Number.NEGATIVE_INFINITY) < IMAGE_IN_USE_MS;
-      const gone = await pruneImages({ connection, excluded, isRecent });
-      for (const name of gone) usedMs.delete(name);
-      return gone;
+      const removed = await pruneImages({ connection, excluded, isRecent });
+      for (const name of removed) usedMs.delete(name);
+      return removed;
     },
     close: () => closing.abort(),
   };
 }
 
 /** Concurrent calls with the same key share one promise. */
-function shared<T>(work: (word: string) => Promise<T>): (word: string) => Promise<T> {
+function singleFlight<T>(work: (key: string) => Promise<T>): (key: string) => Promise<T> {
   const running = new Map<string, Promise<T>>();
-  return (word) => {
-    const found = running.get(word) ?? work(word).finally(() => running.delete(word));
-    running.set(word, found);
+  return (key) => {
+    const found = running.get(key) ?? work(key).finally(() => running.delete(key));
+    running.set(key, found);
     return found;
   };
 }
 
-async function pulling(name: string, pull: () => Promise<void>): Promise<void> {
+async function withPullErrors(name: string, pull: () => Promise<void>): Promise<void> {
   try {
     await pull();
   } catch (error) {
@@ -156,8 +164,8 @@ async function ensureArchive(
 ): Promise<ReadyImage> {
   const version = await archiveVersion(path);
   const imported = known.get(version);
-  const there = imported === undefined ? undefined : await find(imported);
-  if (there !== undefined) return there;
+  const cached = imported === undefined ? undefined : await find(imported);
+  if (cached !== undefined) return cached;
   const archive = await openArchive(path, platform).catch((error: unknown) => {
     throw unusable(path, error);
   });
@@ -191,7 +199,7 @@ async function importArchive(connection: Connection, archive: ImageArchive, name
     // The image name points directly to the manifest, so the archive's indexes are not stored.
     await storeImage(connection, lease, { ...archive.content, indexes: [] }, open);
     const image = { name, target: archive.content.manifest };
-    await ignoreAlreadyThere(connection.call(createImage, { image }));
+    await ignoreAlreadyExists(connection.call(createImage, { image }));
   });
 }
 

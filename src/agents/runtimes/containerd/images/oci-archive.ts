@@ -4,12 +4,12 @@ import { type FileHandle, open } from "node:fs/promises";
 import { MAX_IMAGE_DOCUMENT_BYTES } from "../../limits.ts";
 import type { Descriptor } from "../methods.ts";
 import {
-  choose,
   type ImageContent,
   indexEntries,
   type Platform,
   parseDocument,
   readImage,
+  selectPlatformEntry,
 } from "./documents.ts";
 import { indexTar, readExactly } from "./tar-index.ts";
 
@@ -46,7 +46,7 @@ async function readArchive(file: FileHandle, platform: Platform): Promise<ImageA
   const read = async (blob: Descriptor, offset: number, length: number) =>
     await readExactly(file, blobOf(blob).offset + offset, length);
   const document = parseDocument(await readExactly(file, index.offset, index.size));
-  const target = choose(indexEntries(document), platform);
+  const target = selectPlatformEntry(indexEntries(document), platform);
   const content = await readImage(target, platform, (blob) => read(blob, 0, blob.size));
   for (const layer of content.layers) blobOf(layer);
   return { content, read, close: () => file.close() };

@@ -23,11 +23,11 @@ export async function pruneImages({
 }: PruneOptions): Promise<readonly string[]> {
   // List images before containers, so that an image added in between is not pruned.
   const { images } = await connection.call(listImages, { filters: [] });
-  const kept = new Set(excluded.filter((name) => !isArchivePath(name)).map(normalizeReference));
+  const inUse = new Set(excluded.filter((name) => !isArchivePath(name)).map(normalizeReference));
   for await (const message of connection.readStream(streamContainers, { filters: [] })) {
-    kept.add((message as ListedContainer).container?.image ?? "");
+    inUse.add((message as ListedContainer).container?.image ?? "");
   }
-  const unused = images.map(({ name }) => name).filter((name) => !kept.has(name) && !isRecent(name));
+  const unused = images.map(({ name }) => name).filter((name) => !inUse.has(name) && !isRecent(name));
   for (const [i, name] of unused.entries()) {
     // The last deletion waits for garbage collection.
     await ignoreNotFound(connection.call(deleteImage, { name, sync: i === unused.length - 1 }));

@@ -2,40 +2,40 @@
 import type { Descriptor } from "../methods.ts";
 import type { BlobSource } from "./content-store.ts";
 
-const TOLD_EVERY_MS = 2_000;
+const REPORT_INTERVAL_MS = 2_000;
 const BYTES_PER_MB = 1_000_000;
 
-export type Tell = (line: string) => void;
+export type ProgressListener = (line: string) => void;
 
 export class PullProgress {
-  readonly #waiting = new Map<string, Set<Tell>>();
+  readonly #listeners = new Map<string, Set<ProgressListener>>();
 
   /** Sends the image's pull progress to `report` while `work` runs. */
-  async during<T>(name: string, tell: Tell, work: () => Promise<T>): Promise<T> {
-    const others = this.#waiting.get(name) ?? new Set();
-    this.#waiting.set(name, others.add(tell));
+  async during<T>(name: string, report: ProgressListener, work: () => Promise<T>): Promise<T> {
+    const listeners = this.#listeners.get(name) ?? new Set();
+    this.#listeners.set(name, listeners.add(report));
     try {
       return await work();
     } finally {
-      others.delete(tell);
-      if (others.size === 0) this.#waiting.delete(name);
+      listeners.delete(report);
+      if (listeners.size === 0) this.#listeners.delete(name);
     }
   }
 
-  of(name: string): PullTeller {
+  reporterFor(name: string): PullReporter {
     const startedMs = performance.now();
-    const tell = (line: string): void => {
-      for (const each of this.#waiting.get(name) ?? []) each(line);
+    const report = (line: string): void => {
+      for (const each of this.#listeners.get(name) ?? []) each(line);
     };
-    tell(`Pulling ${name}`);
+    report(`Pulling ${name}`);
     return {
-      downloads: (layers) => countedSource(layers, tell),
-      done: () => tell(`Pulled ${name} in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`),
+      downloads: (layers) => countedSource(layers, report),
+      done: () => report(`Pulled ${name} in ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`),
     };
   }
 }
 
-export interface PullTeller {
+export interface PullReporter {
   /**
    * Returns a wrapper that counts the bytes read from a source.
    * @param layers all layers that may need to be downloaded
@@ -44,16 +44,19 @@ export interface PullTeller {
   done(): void;
 }
 
-function countedSource(layers: readonly Descriptor[], tell: Tell): (source: BlobSource) => BlobSource {
+function countedSource(
+  layers: readonly Descriptor[],
+  report: ProgressListener,
+): (source: BlobSource) => BlobSource {
   const total = layers.reduce((sum, { size }) => sum + size, 0);
   let bytes = 0;
-  let toldMs = performance.now();
+  let reportedMs = performance.now();
   return (source) => async (target, offset) => {
     await source(target, offset);
     bytes += target.length;
-    if (performance.now() - toldMs > TOLD_EVERY_MS) {
-      toldMs = performance.now();
-      tell(`${(bytes / BYTES_PER_MB).toFixed(1)} of at most ${(total / BYTES_PER_MB).toFixed(1)} MB`);
+    if (performance.now() - reportedMs > REPORT_INTERVAL_MS) {
+      reportedMs = performance.now();
+      report(`${(bytes / BYTES_PER_MB).toFixed(1)} of at most ${(total / BYTES_PER_MB).toFixed(1)} MB`);
     }
   };
 }

@@ -1,14 +1,14 @@
 // Pulls an image from a registry into containerd, unpacks it and tags it. Blobs that containerd already has are not
 // downloaded.
 import { PULL_LEASE_MS } from "../../limits.ts";
-import { type Connection, isAlreadyThere } from "../connection.ts";
+import { type Connection, isAlreadyExists } from "../connection.ts";
 import { createImage, type Descriptor, updateImage } from "../methods.ts";
 import { type Platform, readImage } from "./documents.ts";
-import type { PullTeller } from "./pull-progress.ts";
+import type { PullReporter } from "./pull-progress.ts";
 import { parseReference } from "./reference.ts";
 import { openRepository, type RegistrySettings } from "./registry/repository.ts";
 import { type OpenBlob, storeImage } from "./store-image.ts";
-import { tieSnapshots, unpackLayers, withLease } from "./unpack.ts";
+import { labelSnapshotRef, unpackLayers, withLease } from "./unpack.ts";
 
 /**
  * Rejects with an Error that states the cause, or with a ServiceError from containerd.
@@ -21,7 +21,7 @@ export async function pullImage(
   name: string,
   settings: RegistrySettings,
   signal: AbortSignal,
-  progress: PullTeller,
+  progress: PullReporter,
 ): Promise<void> {
   const repository = await openRepository(parseReference(name), settings, signal);
   const { target, bytes } = await repository.resolve();
@@ -48,7 +48,7 @@ export async function pullImage(
         () => false,
       );
     });
-    if (isUnpacked) await tieSnapshots(connection, snapshotter, content);
+    if (isUnpacked) await labelSnapshotRef(connection, snapshotter, content);
     await nameImage(connection, name, target);
   };
   await withLease(connection, store, PULL_LEASE_MS);
@@ -66,7 +66,7 @@ async function nameImage(connection: Connection, name: string, target: Descripto
   try {
     await connection.call(createImage, { image: { name, target } });
   } catch (error) {
-    if (!isAlreadyThere(error)) throw error;
+    if (!isAlreadyExists(error)) throw error;
     await connection.call(updateImage, { image: { name, target }, updateMask: { paths: ["target"] } });
   }
 }

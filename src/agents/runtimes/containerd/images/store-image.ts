@@ -1,7 +1,7 @@
 // Writes an image's blobs to containerd's content store, with the reference labels for garbage collection. The caller
 // holds a lease and creates the image name afterwards.
-import { LAYERS_AT_ONCE_MAX } from "../../limits.ts";
-import { Slots } from "../../slots.ts";
+import { CONCURRENT_LAYERS_MAX } from "../../limits.ts";
+import { Semaphore } from "../../slots.ts";
 import type { Connection } from "../connection.ts";
 import type { Descriptor, Labels } from "../methods.ts";
 import { type BlobSource, storeBlob } from "./content-store.ts";
@@ -33,14 +33,14 @@ export async function storeImage(
       opened.close();
     }
   };
-  const slots = new Slots(LAYERS_AT_ONCE_MAX);
+  const slots = new Semaphore(CONCURRENT_LAYERS_MAX);
   // An image may have the same layer twice.
   const distinct = new Map(layers.map((layer) => [layer.digest, layer]));
   const stored = new Map([...distinct].map(([digest, layer]) => [digest, slots.run(() => store(layer, {}))]));
-  await allEnded([...stored.values(), meanwhile((digest) => stored.get(digest) ?? Promise.resolve())]);
+  await settleAll([...stored.values(), meanwhile((digest) => stored.get(digest) ?? Promise.resolve())]);
   await store(config, {});
-  const ofLayers = layers.map((layer, i) => [`${REFERENCE}.l.${i}`, layer.digest] as const);
-  await store(manifest, { [`${REFERENCE}.config`]: config.digest, ...Object.fromEntries(ofLayers) });
+  const layerLabels = layers.map((layer, i) => [`${REFERENCE}.l.${i}`, layer.digest] as const);
+  await store(manifest, { [`${REFERENCE}.config`]: config.digest, ...Object.fromEntries(layerLabels) });
   const path = [...indexes, manifest];
   for (const [i, index] of [...indexes.entries()].reverse()) {
     const next = path[i + 1] ?? manifest;
@@ -51,8 +51,8 @@ export async function storeImage(
 }
 
 /** Waits for all promises before rejecting with the first error, because the caller then releases the lease. */
-async function allEnded(works: readonly Promise<void>[]): Promise<void> {
-  const results = await Promise.allSettled(works);
+async function settleAll(promises: readonly Promise<void>[]): Promise<void> {
+  const results = await Promise.allSettled(promises);
   const failed = results.find((result) => result.status === "rejected");
   if (failed !== undefined) throw failed.reason;
 }

@@ -2,7 +2,7 @@
 // an image is unpacked only once.
 import { randomUUID } from "node:crypto";
 import { APPLY_TIMEOUT_MS, IMPORT_LEASE_MS } from "../../limits.ts";
-import { type Connection, ignoreAlreadyThere, ignoreNotFound, isNotFound } from "../connection.ts";
+import { type Connection, ignoreAlreadyExists, ignoreNotFound, isNotFound } from "../connection.ts";
 import {
   applyDiff,
   commitSnapshot,
@@ -23,10 +23,10 @@ import { chainIds, type ImageContent } from "./documents.ts";
 export async function withLease<T>(
   connection: Connection,
   work: (lease: string) => Promise<T>,
-  longestMs = IMPORT_LEASE_MS,
+  ttlMs = IMPORT_LEASE_MS,
 ): Promise<T> {
   const id = `tepui-${randomUUID()}`;
-  const expires = new Date(Date.now() + longestMs).toISOString();
+  const expires = new Date(Date.now() + ttlMs).toISOString();
   await connection.call(createLease, { id, labels: { "containerd.io/gc.expire": expires } });
   try {
     return await work(id);
@@ -49,7 +49,7 @@ export async function unpack(
   if (await hasSnapshot(connection, snapshotter, top)) return top;
   await withLease(connection, async (lease) => {
     await unpackLayers(connection, snapshotter, lease, image);
-    await tieSnapshots(connection, snapshotter, image);
+    await labelSnapshotRef(connection, snapshotter, image);
   });
   return top;
 }
@@ -73,7 +73,7 @@ export async function unpackLayers(
 }
 
 /** Sets the garbage collection label that links the image's config to its snapshots. */
-export async function tieSnapshots(
+export async function labelSnapshotRef(
   connection: Connection,
   snapshotter: string,
   { config, diffIds }: ImageContent,
@@ -101,7 +101,7 @@ async function unpackLayer(
     const options = { lease, timeoutMs: APPLY_TIMEOUT_MS };
     const { applied } = await connection.call(applyDiff, { diff: layer, mounts }, options);
     if (applied?.digest !== diffId) throw new Error(`the layer ${layer.digest} does not unpack to ${diffId}`);
-    await ignoreAlreadyThere(connection.call(commitSnapshot, { snapshotter, name, key }, { lease }));
+    await ignoreAlreadyExists(connection.call(commitSnapshot, { snapshotter, name, key }, { lease }));
   } finally {
     await ignoreNotFound(connection.call(removeSnapshot, { snapshotter, key }));
   }

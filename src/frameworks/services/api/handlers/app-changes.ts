@@ -6,79 +6,90 @@ import {
   changeApps,
   createApp,
   remove,
-  showApp,
+  renderAppDefinition,
 } from "../../definitions/index.ts";
 import { type ApiContext, publish } from "../context.ts";
-import { pastOf } from "../past.ts";
-import { deployed, deploymentHeader, deploymentIdOf, json, message, type Reply, refused } from "../reply.ts";
-import { type ApiRequest, bodyOf, flag, idIn, locationOf } from "../request.ts";
-import { appOf, change, deleteOptions } from "./changing.ts";
+import { versionHistoryOf } from "../past.ts";
+import {
+  deploymentHeader,
+  deploymentIdOf,
+  deploymentReply,
+  errorReply,
+  json,
+  message,
+  type Reply,
+} from "../reply.ts";
+import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../request.ts";
+import { applyEdit, appOf, deleteOptions } from "./changing.ts";
 
-const NOTHING_RUNS = { tasksStaged: 0, tasksRunning: 0, tasksHealthy: 0, tasksUnhealthy: 0 };
+const ZERO_TASK_COUNTS = { tasksStaged: 0, tasksRunning: 0, tasksHealthy: 0, tasksUnhealthy: 0 };
 
 export async function postApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
+  if (!body.ok) return errorReply(body.error);
   const edit = createApp(body.value, context.settings);
-  return await change(context, edit, { force: flag(request, "force") }, (kept) => {
-    const app = appOf(kept.asked, kept.id);
-    const shown = app === undefined ? {} : { ...showApp(app, { isNew: true }), version: kept.version };
-    tellOf(context, request, shown);
-    const id = deploymentIdOf(kept);
-    const headers = { ...locationOf(request, kept.id), ...deploymentHeader(id) };
-    return json({ ...shown, ...NOTHING_RUNS, deployments: [{ id }] }, 201, headers);
+  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) => {
+    const app = appOf(applied.requested, applied.id);
+    const rendered =
+      app === undefined ? {} : { ...renderAppDefinition(app, { isNew: true }), version: applied.version };
+    publishPostEvent(context, request, rendered);
+    const id = deploymentIdOf(applied);
+    const headers = { ...locationOf(request, applied.id), ...deploymentHeader(id) };
+    return json({ ...rendered, ...ZERO_TASK_COUNTS, deployments: [{ id }] }, 201, headers);
   });
 }
 
 /** Handles PUT and PATCH. PUT creates a missing app. */
 export async function updateApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
-  const options = optionsIn(request);
-  const past = pastOf(context.services.state());
-  const edit = changeApp(idIn(request), body.value, options, past, context.settings);
-  return await change(context, edit, options, (kept) => {
-    const app = appOf(kept.wanted, kept.id);
-    if (app !== undefined) tellOf(context, request, showApp(app));
-    return kept.isNew ? deployed(kept, 201, locationOf(request, kept.id)) : deployed(kept);
+  if (!body.ok) return errorReply(body.error);
+  const options = changeOptionsOf(request);
+  const history = versionHistoryOf(context.services.state());
+  const edit = changeApp(idParam(request), body.value, options, history, context.settings);
+  return await applyEdit(context, edit, options, (applied) => {
+    const app = appOf(applied.desired, applied.id);
+    if (app !== undefined) publishPostEvent(context, request, renderAppDefinition(app));
+    return applied.isNew
+      ? deploymentReply(applied, 201, locationOf(request, applied.id))
+      : deploymentReply(applied);
   });
 }
 
 /** Updates all listed apps atomically. */
 export async function updateApps(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
-  const options = optionsIn(request);
-  const edit = changeApps(body.value, options, pastOf(context.services.state()), context.settings);
-  return await change(context, edit, options, (kept) => deployed(kept));
+  if (!body.ok) return errorReply(body.error);
+  const options = changeOptionsOf(request);
+  const edit = changeApps(body.value, options, versionHistoryOf(context.services.state()), context.settings);
+  return await applyEdit(context, edit, options, (applied) => deploymentReply(applied));
 }
 
-function optionsIn(request: ApiRequest): ChangeAppOptions {
+function changeOptionsOf(request: ApiRequest): ChangeAppOptions {
   const isPut = request.method === "PUT";
   return {
-    partial: !isPut || flag(request, "partialUpdate", true),
+    partial: !isPut || queryFlag(request, "partialUpdate", true),
     create: isPut,
-    force: flag(request, "force"),
+    force: queryFlag(request, "force"),
   };
 }
 
 export async function restartApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const id = idIn(request);
-  const unknown = message(404, `App '${id}' does not exist`);
+  const id = idParam(request);
+  const notFound = message(404, `App '${id}' does not exist`);
   const changed = await context.services.change(
-    (wanted) => (appOf(wanted, id) === undefined ? err({ kind: "unknown" as const }) : ok(wanted)),
-    { force: flag(request, "force"), restart: [id] },
+    (desired) => (appOf(desired, id) === undefined ? err({ kind: "unknown" as const }) : ok(desired)),
+    { force: queryFlag(request, "force"), restart: [id] },
   );
-  if (changed.ok) return deployed(changed.value);
-  return changed.error.kind === "unknown" ? unknown : refused(changed.error);
+  if (changed.ok) return deploymentReply(changed.value);
+  return changed.error.kind === "unknown" ? notFound : errorReply(changed.error);
 }
 
 /** `force` defaults to true. */
 export async function deleteApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const edit = ok(remove("app", idIn(request)));
-  return await change(context, edit, deleteOptions(request, true), (kept) => deployed(kept));
+  const edit = ok(remove("app", idParam(request)));
+  return await applyEdit(context, edit, deleteOptions(request, true), (applied) => deploymentReply(applied));
 }
 
-function tellOf(context: ApiContext, { clientIp, path }: ApiRequest, appDefinition: object): void {
+function publishPostEvent(context: ApiContext, { clientIp, path }: ApiRequest, appDefinition: object): void {
   publish(context, "api_post_event", { clientIp, uri: path, appDefinition });
 }

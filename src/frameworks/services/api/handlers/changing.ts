@@ -1,47 +1,51 @@
 // The common path of all requests that change the desired state.
 import type { Result } from "../../../../kernel/result.ts";
-import type { Edit, Refusal } from "../../definitions/index.ts";
+import type { Edit, Rejection } from "../../definitions/index.ts";
 import type { AppDefinition, PathId, PodDefinition } from "../../definitions/types.ts";
-import type { Wanted } from "../../model.ts";
-import type { Changed, ChangeOptions } from "../../parts.ts";
+import type { DesiredState } from "../../model.ts";
+import type { ChangeOptions, ChangeResult } from "../../parts.ts";
 import type { ApiContext } from "../context.ts";
-import { ofGoodSize } from "../definition-sizes.ts";
+import { checkDefinitionSizes } from "../definition-sizes.ts";
 import { withWarning } from "../ignored-input.ts";
-import { type Reply, refused } from "../reply.ts";
-import { type ApiRequest, flag } from "../request.ts";
-import { withSameVolumes } from "../volume-guard.ts";
+import { errorReply, type Reply } from "../reply.ts";
+import { type ApiRequest, queryFlag } from "../request.ts";
+import { checkVolumesUnchanged } from "../volume-guard.ts";
 
-export interface Kept extends Changed {
+export interface AppliedEdit extends ChangeResult {
   /** The first id in the request. */
   readonly id: PathId;
   /** True if the app, pod or group did not exist before. */
   readonly isNew: boolean;
   /** The desired state before the core assigned versions and service ports. */
-  readonly asked: Wanted;
+  readonly requested: DesiredState;
 }
 
 /** @param respond builds the response after the change is persisted */
-export async function change(
+export async function applyEdit(
   { services }: ApiContext,
-  edit: Result<Edit, Refusal>,
+  edit: Result<Edit, Rejection>,
   options: ChangeOptions,
-  answer: (kept: Kept) => Reply,
+  respond: (applied: AppliedEdit) => Reply,
 ): Promise<Reply> {
-  if (!edit.ok) return refused(edit.error);
+  if (!edit.ok) return errorReply(edit.error);
   const { ids, change: edited } = edit.value;
   const [id = "/"] = ids;
   const state = services.state();
   let isNew = false;
-  let asked: Wanted | undefined;
-  const changed = await services.change((wanted, version) => {
-    isNew = !wanted.specs.has(id) && !wanted.groups.has(id);
-    const next = withSameVolumes(wanted, ofGoodSize(wanted, edited(wanted, version)), state);
-    if (next.ok) asked = next.value;
+  let requested: DesiredState | undefined;
+  const changed = await services.change((desired, version) => {
+    isNew = !desired.specs.has(id) && !desired.groups.has(id);
+    const next = checkVolumesUnchanged(
+      desired,
+      checkDefinitionSizes(desired, edited(desired, version)),
+      state,
+    );
+    if (next.ok) requested = next.value;
     return next;
   }, options);
-  if (!changed.ok) return refused(changed.error);
+  if (!changed.ok) return errorReply(changed.error);
   return withWarning(
-    answer({ ...changed.value, id, isNew, asked: asked ?? changed.value.wanted }),
+    respond({ ...changed.value, id, isNew, requested: requested ?? changed.value.desired }),
     edit.value,
   );
 }
@@ -50,17 +54,17 @@ export async function change(
 export function deleteOptions(request: ApiRequest, isForcedByDefault = false): ChangeOptions {
   const keepVolumes = request.query.get("keepVolumes") ?? "false";
   return {
-    force: flag(request, "force", isForcedByDefault),
+    force: queryFlag(request, "force", isForcedByDefault),
     deleteVolumes: keepVolumes.trim().toLowerCase() === "false",
   };
 }
 
-export function appOf({ specs }: Wanted, id: PathId): AppDefinition | undefined {
+export function appOf({ specs }: DesiredState, id: PathId): AppDefinition | undefined {
   const spec = specs.get(id);
   return spec?.kind === "app" ? spec.definition : undefined;
 }
 
-export function podOf({ specs }: Wanted, id: PathId): PodDefinition | undefined {
+export function podOf({ specs }: DesiredState, id: PathId): PodDefinition | undefined {
   const spec = specs.get(id);
   return spec?.kind === "pod" ? spec.definition : undefined;
 }

@@ -2,91 +2,98 @@
 import { ok } from "../../../../kernel/result.ts";
 import { stepsBetween } from "../../core/dry-run.ts";
 import { changeGroup, createGroup, type Edit, patchGroup, remove } from "../../definitions/index.ts";
-import type { Wanted } from "../../model.ts";
-import { type ApiContext, nowText } from "../context.ts";
+import type { DesiredState } from "../../model.ts";
+import { type ApiContext, currentTimestamp } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
-import { pastOf, versionsOf } from "../past.ts";
-import { deployed, inPieces, json, type Reply, refused } from "../reply.ts";
-import { type ApiRequest, bodyOf, flag, idIn, locationOf } from "../request.ts";
+import { groupVersionsOf, versionHistoryOf } from "../past.ts";
+import { deploymentReply, errorReply, json, jsonPieces, type Reply } from "../reply.ts";
+import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../request.ts";
 import { appParts } from "../shown/apps.ts";
-import { shownSteps } from "../shown/deployments.ts";
-import { type GroupView, groupParts, shownGroup } from "../shown/groups.ts";
-import { withSameVolumes } from "../volume-guard.ts";
-import { shownApps, unknownGroup, viewerOf } from "./apps.ts";
-import { change, deleteOptions } from "./changing.ts";
-import { noTimestamp, versionIn } from "./versions.ts";
+import { renderSteps } from "../shown/deployments.ts";
+import { type GroupView, groupParts, renderGroup } from "../shown/groups.ts";
+import { checkVolumesUnchanged } from "../volume-guard.ts";
+import { appListReply, appRendererOf, unknownGroup } from "./apps.ts";
+import { applyEdit, deleteOptions } from "./changing.ts";
+import { invalidTimestamp, versionParam } from "./versions.ts";
 
-export function showGroup(context: ApiContext, request: ApiRequest): Reply {
-  return groupIn(context, request, context.services.state().wanted);
+export function getGroup(context: ApiContext, request: ApiRequest): Reply {
+  return groupReply(context, request, context.services.state().desired);
 }
 
-export function groupVersions({ services }: ApiContext, request: ApiRequest): Reply {
+export function listGroupVersions({ services }: ApiContext, request: ApiRequest): Reply {
   const state = services.state();
-  const id = idIn(request);
-  return state.wanted.groups.has(id) ? json(versionsOf(state, id)) : unknownGroup(id);
+  const id = idParam(request);
+  return state.desired.groups.has(id) ? json(groupVersionsOf(state, id)) : unknownGroup(id);
 }
 
-export function groupVersion(context: ApiContext, request: ApiRequest): Reply {
-  const version = versionIn(request);
-  if (version === null) return noTimestamp(request);
-  const wanted = pastOf(context.services.state()).wanted(version);
-  return wanted === undefined ? unknownGroup(idIn(request)) : groupIn(context, request, wanted);
+export function getGroupVersion(context: ApiContext, request: ApiRequest): Reply {
+  const version = versionParam(request);
+  if (version === null) return invalidTimestamp(request);
+  const desired = versionHistoryOf(context.services.state()).desiredState(version);
+  return desired === undefined ? unknownGroup(idParam(request)) : groupReply(context, request, desired);
 }
 
-function groupIn(context: ApiContext, request: ApiRequest, wanted: Wanted): Reply {
-  const id = idIn(request);
-  if (!wanted.groups.has(id)) return unknownGroup(id);
+function groupReply(context: ApiContext, request: ApiRequest, desired: DesiredState): Reply {
+  const id = idParam(request);
+  if (!desired.groups.has(id)) return unknownGroup(id);
   const view: GroupView = {
-    wanted,
-    apps: viewerOf(context),
+    desired,
+    apps: appRendererOf(context),
     pods: { state: context.services.state(), nowMs: context.clock.wallMs() },
     ...groupParts(request.query.getAll("embed")),
   };
-  return inPieces(shownGroup(view, id));
+  return jsonPieces(renderGroup(view, id));
 }
 
-export function appsOfGroup(context: ApiContext, request: ApiRequest): Reply {
-  const apps = treeOf(context.services.state().wanted).appsWithin(idIn(request));
-  return shownApps(context, apps, appParts(request.query.getAll("embed")));
+export function listGroupApps(context: ApiContext, request: ApiRequest): Reply {
+  const apps = treeOf(context.services.state().desired).appsWithin(idParam(request));
+  return appListReply(context, apps, appParts(request.query.getAll("embed")));
 }
 
 export async function postGroup(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
-  const edit = createGroup(idIn(request), body.value, pastOf(context.services.state()), context.settings);
-  return await change(context, edit, { force: flag(request, "force") }, (kept) =>
-    deployed(kept, 201, locationOf(request, kept.id)),
+  if (!body.ok) return errorReply(body.error);
+  const edit = createGroup(
+    idParam(request),
+    body.value,
+    versionHistoryOf(context.services.state()),
+    context.settings,
+  );
+  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) =>
+    deploymentReply(applied, 201, locationOf(request, applied.id)),
   );
 }
 
 /** With `dryRun`, returns the deployment steps and changes nothing. */
 export async function putGroup(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
+  if (!body.ok) return errorReply(body.error);
   const state = context.services.state();
-  const edit = changeGroup(idIn(request), body.value, pastOf(state), context.settings);
-  if (flag(request, "dryRun")) return edit.ok ? dryRun(context, edit.value) : refused(edit.error);
-  return await change(context, edit, { force: flag(request, "force") }, (kept) => deployed(kept));
+  const edit = changeGroup(idParam(request), body.value, versionHistoryOf(state), context.settings);
+  if (queryFlag(request, "dryRun")) return edit.ok ? dryRun(context, edit.value) : errorReply(edit.error);
+  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) =>
+    deploymentReply(applied),
+  );
 }
 
 function dryRun(context: ApiContext, edit: Edit): Reply {
-  const { wanted } = context.services.state();
-  const version = nowText(context);
-  const next = withSameVolumes(wanted, edit.change(wanted, version), context.services.state());
+  const { desired } = context.services.state();
+  const version = currentTimestamp(context);
+  const next = checkVolumesUnchanged(desired, edit.change(desired, version), context.services.state());
   return next.ok
-    ? json({ steps: shownSteps(stepsBetween(wanted, next.value, version)) })
-    : refused(next.error);
+    ? json({ steps: renderSteps(stepsBetween(desired, next.value, version)) })
+    : errorReply(next.error);
 }
 
 /** Changes the group's own settings, not its contents. */
 export async function patchOneGroup(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
-  const edit = patchGroup(idIn(request), body.value, context.settings);
-  return await change(context, edit, {}, () => ({ status: 200 }));
+  if (!body.ok) return errorReply(body.error);
+  const edit = patchGroup(idParam(request), body.value, context.settings);
+  return await applyEdit(context, edit, {}, () => ({ status: 200 }));
 }
 
 export async function deleteGroup(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const edit = ok(remove("group", idIn(request)));
-  return await change(context, edit, deleteOptions(request), (kept) => deployed(kept));
+  const edit = ok(remove("group", idParam(request)));
+  return await applyEdit(context, edit, deleteOptions(request), (applied) => deploymentReply(applied));
 }

@@ -14,21 +14,21 @@ export function listSecrets(context: ApiContext): Promise<Reply> {
     const { entries } = await store.list(SECRET_PREFIX);
     const secrets = entries
       .map((entry) => ({ name: nameOf(entry), version: entry.version }))
-      .filter(({ name }) => context.rights?.maySee(`/${name}`) ?? true);
+      .filter(({ name }) => context.rights?.mayView(`/${name}`) ?? true);
     return json({ secrets });
   });
 }
 
 export async function putSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const name = secretNameOf(request.named.name ?? "");
+  const name = secretNameOf(request.params.name ?? "");
   if (name.split("/").some((segment) => /^\.{0,2}$|[\s\p{Cc}]/u.test(segment)))
     return message(422, NAME_RULE);
-  const value = valueIn(request);
+  const value = parseSecretValue(request);
   if (value === null)
     return message(400, 'Expected a JSON body such as {"value": "text"}, with a value that is not empty');
   const key = SECRET_PREFIX + name;
-  return await changing(context, name, (store, keys) =>
-    change(
+  return await withWritableSecret(context, name, (store, keys) =>
+    commit(
       store,
       {
         put: { [key]: { value, secret: true } },
@@ -41,16 +41,16 @@ export async function putSecret(context: ApiContext, request: ApiRequest): Promi
 }
 
 export function deleteSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const name = secretNameOf(request.named.name ?? "");
-  return changing(context, name, async (store, keys) =>
+  const name = secretNameOf(request.params.name ?? "");
+  return withWritableSecret(context, name, async (store, keys) =>
     keys.length === 0
       ? message(404, `Secret '${name}' does not exist`)
-      : await change(store, { delete: keys, ...audited(context, "removed secret", name) }, name),
+      : await commit(store, { delete: keys, ...audited(context, "removed secret", name) }, name),
   );
 }
 
 /** @param action receives all keys that hold the secret, since `store put` may have written one with a leading slash */
-async function changing(
+async function withWritableSecret(
   context: ApiContext,
   name: string,
   action: (store: KeyStore, keys: readonly string[]) => Promise<Reply>,
@@ -71,8 +71,8 @@ function audited({ rights }: ApiContext, action: string, name: string): Pick<Sto
   return principal === null ? {} : { onBehalfOf: [{ principal, action, about: [`/${name}`] }] };
 }
 
-async function change(store: KeyStore, wanted: StoreChange, name: string): Promise<Reply> {
-  const done = await store.change(wanted);
+async function commit(store: KeyStore, storeChange: StoreChange, name: string): Promise<Reply> {
+  const done = await store.change(storeChange);
   if (done.ok) return json({ name, version: done.value.revision });
   return done.error.kind === "too-large"
     ? message(413, done.error.message)
@@ -98,7 +98,7 @@ function nameOf({ key }: StoreEntry): string {
 }
 
 /** Drops the parser's error, whose message would quote the secret. */
-function valueIn({ body }: ApiRequest): string | null {
+function parseSecretValue({ body }: ApiRequest): string | null {
   try {
     const { value } = JSON.parse(Buffer.from(body).toString("utf8")) as { readonly value?: unknown };
     return typeof value === "string" && value !== "" ? value : null;

@@ -1,6 +1,6 @@
 // Handlers for the server itself: info, leader, plugins and logging.
 import type { ApiContext } from "../context.ts";
-import { invalidJson, json, message, type Reply, refused } from "../reply.ts";
+import { errorReply, invalidJson, json, message, type Reply } from "../reply.ts";
 import { type ApiRequest, bodyOf } from "../request.ts";
 
 /** The Marathon release whose API is implemented. */
@@ -23,11 +23,11 @@ export function welcome(_context: ApiContext, { origin }: ApiRequest): Reply {
   };
 }
 
-export function showLeader({ about }: ApiContext): Reply {
-  return json({ leader: about.address });
+export function getLeader({ serverInfo }: ApiContext): Reply {
+  return json({ leader: serverInfo.address });
 }
 
-export function endLeadership({ abdicate }: ApiContext): Reply {
+export function deleteLeader({ abdicate }: ApiContext): Reply {
   // Deferred so that the response is sent first.
   setImmediate(abdicate);
   return message(200, "Leadership abdicated");
@@ -44,7 +44,7 @@ export function listLoggers({ verbosity }: ApiContext): Reply {
 /** All logger names share one level. */
 export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Reply {
   const body = bodyOf(request);
-  if (!body.ok) return refused(body.error);
+  if (!body.ok) return errorReply(body.error);
   const { level, logger, durationSeconds } = Object(body.value) as Readonly<Record<string, unknown>>;
   const missing = Object.entries({ level, logger }).find(([, value]) => value === undefined);
   if (missing !== undefined)
@@ -67,15 +67,15 @@ export function setLogLevel({ verbosity }: ApiContext, request: ApiRequest): Rep
 }
 
 /** Uses Marathon's format. The ZooKeeper fields are placeholders for clients that require them. */
-export function showInfo({ services, settings, about }: ApiContext): Reply {
-  const [hostname = "", port = ""] = splitAddress(about.address);
+export function getInfo({ services, settings, serverInfo }: ApiContext): Reply {
+  const [hostname = "", port = ""] = splitAddress(serverInfo.address);
   const { frameworkId } = services.state();
   return json({
     name: "marathon",
     version: MARATHON_VERSION,
-    buildref: `tepui-${about.version}`,
+    buildref: `tepui-${serverInfo.version}`,
     elected: true,
-    leader: about.address,
+    leader: serverInfo.address,
     frameworkId,
     marathon_config: {
       access_control_allow_origin: null,
@@ -89,9 +89,9 @@ export function showInfo({ services, settings, about }: ApiContext): Reply {
       hostname,
       local_port_max: settings.localPortMax,
       local_port_min: settings.localPortMin,
-      master: about.masters.join(","),
+      master: serverInfo.masters.join(","),
       mesos_bridge_name: settings.mesosBridgeName,
-      mesos_leader_ui_url: `http://${about.masters[0]}/`,
+      mesos_leader_ui_url: `http://${serverInfo.masters[0]}/`,
       mesos_role: settings.mesosRole,
       mesos_user: "root",
       new_group_enforce_role: settings.newGroupEnforceRole === "top" ? "Top" : "Off",

@@ -3,54 +3,65 @@ import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Condition, Instance, ServicesState } from "../../model.ts";
 import type { KillOptions } from "../../parts.ts";
-import { type ApiContext, nowText } from "../context.ts";
+import { type ApiContext, currentTimestamp } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
-import { deployed, invalidJson, json, message, nothingThere, type Reply, refused, rows } from "../reply.ts";
-import { type ApiRequest, bodyOf, flag, idIn } from "../request.ts";
+import {
+  deploymentReply,
+  errorReply,
+  invalidJson,
+  json,
+  jsonList,
+  message,
+  notFound,
+  type Reply,
+} from "../reply.ts";
+import { type ApiRequest, bodyOf, idParam, queryFlag } from "../request.ts";
 import { instancesOf, servicePortsOf } from "../shown/specs.ts";
-import { shownTasks, shownTasksOf } from "../shown/tasks.ts";
+import { renderAppTasks, renderTasks } from "../shown/tasks.ts";
 import { instanceOfTask } from "../task-ids.ts";
-import { groupOfAll, unknownApp, unknownGroup } from "./apps.ts";
+import { unknownApp, unknownGroup, wildcardGroupOf } from "./apps.ts";
 import { appOf } from "./changing.ts";
 
 const CONDITIONS: Readonly<Record<string, Condition>> = { running: "Running", staging: "Staging" };
 
 export function listTasks({ services }: ApiContext, { query }: ApiRequest): Reply {
-  const named = [...query.getAll("status"), ...query.getAll("status[]")];
-  const conditions = new Set(named.flatMap((name) => CONDITIONS[name.toLowerCase()] ?? []));
-  return rows(tasksIn(services.state(), conditions), (task) => task, "tasks");
+  const statuses = [...query.getAll("status"), ...query.getAll("status[]")];
+  const conditions = new Set(statuses.flatMap((name) => CONDITIONS[name.toLowerCase()] ?? []));
+  return jsonList(tasksIn(services.state(), conditions), (task) => task, "tasks");
 }
 
 function* tasksIn(state: ServicesState, conditions: ReadonlySet<Condition>): Iterable<object> {
-  for (const spec of state.wanted.specs.values()) {
+  for (const spec of state.desired.specs.values()) {
     if (spec.kind !== "app") continue;
     const servicePorts = servicePortsOf(spec.definition);
     for (const instance of instancesOf(state, spec.definition.id)) {
       if (conditions.size > 0 && !conditions.has(instance.condition)) continue;
-      for (const task of shownTasks(state, instance)) yield { ...task, servicePorts };
+      for (const task of renderTasks(state, instance)) yield { ...task, servicePorts };
     }
   }
 }
 
-export function tasksOfApp({ services }: ApiContext, request: ApiRequest): Reply {
+export function listAppTasks({ services }: ApiContext, request: ApiRequest): Reply {
   const state = services.state();
-  const group = groupOfAll(request);
+  const group = wildcardGroupOf(request);
   if (group === null) {
-    const id = idIn(request);
-    return appOf(state.wanted, id) === undefined ? unknownApp(id) : json({ tasks: shownTasksOf(state, id) });
+    const id = idParam(request);
+    return appOf(state.desired, id) === undefined
+      ? unknownApp(id)
+      : json({ tasks: renderAppTasks(state, id) });
   }
-  if (!state.wanted.groups.has(group)) return unknownGroup(group);
-  const apps = treeOf(state.wanted).appsWithin(group);
-  return json({ tasks: apps.flatMap(({ id }) => shownTasksOf(state, id)) });
+  if (!state.desired.groups.has(group)) return unknownGroup(group);
+  const apps = treeOf(state.desired).appsWithin(group);
+  return json({ tasks: apps.flatMap(({ id }) => renderAppTasks(state, id)) });
 }
 
 /** `host` restricts the kill to one host. */
 export async function killTasksOfApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const options = killOptionsIn(request);
+  const options = parseKillOptions(request);
   if (!options.ok) return options.error;
   const state = context.services.state();
-  const id = idIn(request);
-  if (appOf(state.wanted, id) === undefined) return noAppFor(id, options.value);
+  const id = idParam(request);
+  if (appOf(state.desired, id) === undefined) return appNotFound(id, options.value);
   const host = request.query.get("host");
   const instances = instancesOf(state, id).filter(
     ({ place }) => host === null || host === "*" || place?.host === host,
@@ -59,14 +70,14 @@ export async function killTasksOfApp(context: ApiContext, request: ApiRequest): 
 }
 
 export async function killTaskOfApp(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const options = killOptionsIn(request);
+  const options = parseKillOptions(request);
   if (!options.ok) return options.error;
-  const taskId = request.named.task ?? "";
+  const taskId = request.params.task ?? "";
   const instanceId = instanceOfTask(taskId);
   if (!instanceId.ok && instanceId.error.kind === "no-uuid") return message(500, instanceId.error.message);
   const state = context.services.state();
-  const id = idIn(request);
-  if (appOf(state.wanted, id) === undefined) return noAppFor(id, options.value);
+  const id = idParam(request);
+  if (appOf(state.desired, id) === undefined) return appNotFound(id, options.value);
   const instances = instancesOf(state, id).filter((each) => instanceId.ok && each.id === instanceId.value);
   return await kill(context, instances, options.value, ([task]) =>
     task === undefined ? unknownTask(taskId) : json({ task }),
@@ -74,20 +85,20 @@ export async function killTaskOfApp(context: ApiContext, request: ApiRequest): P
 }
 
 export async function killTasks(context: ApiContext, request: ApiRequest): Promise<Reply> {
-  const options = killOptionsIn(request);
+  const options = parseKillOptions(request);
   if (!options.ok) return options.error;
-  const ids = taskIdsIn(request);
+  const ids = parseInstanceIds(request);
   if (!ids.ok) return ids.error;
-  const { instances, wanted } = context.services.state();
+  const { instances, desired } = context.services.state();
   const found = ids.value.flatMap((id) => instances.get(id) ?? []);
-  const ofApps = found.filter(({ specId }) => appOf(wanted, specId) !== undefined);
+  const ofApps = found.filter(({ specId }) => appOf(desired, specId) !== undefined);
   return await kill(context, ofApps, options.value, (tasks) => json({ tasks }));
 }
 
 /** Parses the task ids in the body and returns their instance ids. */
-function taskIdsIn(request: ApiRequest): Result<readonly string[], Reply> {
+function parseInstanceIds(request: ApiRequest): Result<readonly string[], Reply> {
   const body = bodyOf(request);
-  if (!body.ok) return err(refused(body.error));
+  if (!body.ok) return err(errorReply(body.error));
   const { ids } = Object(body.value) as { readonly ids?: unknown };
   if (ids === undefined)
     return err(invalidJson("", `'ids' is undefined on object: ${JSON.stringify(body.value)}`));
@@ -102,11 +113,11 @@ function taskIdsIn(request: ApiRequest): Result<readonly string[], Reply> {
   return ok([...new Set(found)]);
 }
 
-function killOptionsIn(request: ApiRequest): Result<KillOptions, Reply> {
+function parseKillOptions(request: ApiRequest): Result<KillOptions, Reply> {
   const options = {
-    scale: flag(request, "scale"),
-    wipe: flag(request, "wipe"),
-    force: flag(request, "force"),
+    scale: queryFlag(request, "scale"),
+    wipe: queryFlag(request, "wipe"),
+    force: queryFlag(request, "force"),
   };
   return options.scale && options.wipe
     ? err(message(400, "You cannot use scale and wipe at the same time."))
@@ -121,23 +132,23 @@ async function kill(
   { services, clock }: ApiContext,
   instances: readonly Instance[],
   options: KillOptions,
-  answer: (tasks: readonly object[]) => Reply,
+  respond: (tasks: readonly object[]) => Reply,
 ): Promise<Reply> {
   const state = services.state();
   const killed = await services.kill(
     instances.map(({ id }) => id),
     options,
   );
-  if (!killed.ok) return refused(killed.error);
+  if (!killed.ok) return errorReply(killed.error);
   const { changed } = killed.value;
-  if (options.scale === true) return deployed(changed ?? { version: nowText({ clock }) });
-  return answer(killed.value.instances.flatMap((instance) => shownTasks(state, instance)));
+  if (options.scale === true) return deploymentReply(changed ?? { version: currentTimestamp({ clock }) });
+  return respond(killed.value.instances.flatMap((instance) => renderTasks(state, instance)));
 }
 
-function noAppFor(id: PathId, { scale }: KillOptions): Reply {
+function appNotFound(id: PathId, { scale }: KillOptions): Reply {
   return scale === true ? message(404, `Path '${id}' does not exist`) : unknownApp(id);
 }
 
 export function unknownTask(id: string): Reply {
-  return nothingThere(`Task '${id}' does not exist`);
+  return notFound(`Task '${id}' does not exist`);
 }

@@ -1,16 +1,16 @@
 // Handlers for the version history of apps and pods.
-import { showApp, showPod } from "../../definitions/index.ts";
+import { renderAppDefinition, renderPodDefinition } from "../../definitions/index.ts";
 import type { RunSpec } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
-import { json, message, nothingThere, type Reply } from "../reply.ts";
-import { type ApiRequest, flag, idIn } from "../request.ts";
+import { json, message, notFound, type Reply } from "../reply.ts";
+import { type ApiRequest, idParam, queryFlag } from "../request.ts";
 import { unknownApp } from "./apps.ts";
 import { appOf, podOf } from "./changing.ts";
 
-export function appVersions({ services }: ApiContext, request: ApiRequest): Reply {
-  const { wanted, versions } = services.state();
-  const id = idIn(request);
-  if (appOf(wanted, id) === undefined) return unknownApp(id);
+export function listAppVersions({ services }: ApiContext, request: ApiRequest): Reply {
+  const { desired, versions } = services.state();
+  const id = idParam(request);
+  if (appOf(desired, id) === undefined) return unknownApp(id);
   return json({ versions: versionList(versions.get(id), request) });
 }
 
@@ -19,44 +19,44 @@ function versionList(
   versions: ReadonlyMap<string, RunSpec> | undefined,
   request: ApiRequest,
 ): readonly string[] {
-  const isFiltered = flag(request, "healthy");
+  const isFiltered = queryFlag(request, "healthy");
   return [...(versions ?? [])]
     .flatMap(([version, spec]) => (isFiltered && !spec.wasHealthy ? [] : version))
     .reverse();
 }
 
-export function appVersion({ services }: ApiContext, request: ApiRequest): Reply {
-  const version = versionIn(request);
-  if (version === null) return noTimestamp(request);
-  const id = idIn(request);
+export function getAppVersion({ services }: ApiContext, request: ApiRequest): Reply {
+  const version = versionParam(request);
+  if (version === null) return invalidTimestamp(request);
+  const id = idParam(request);
   const spec = services.state().versions.get(id)?.get(version);
-  if (spec?.kind !== "app") return nothingThere(`App '${id}' does not exist in version ${version}`);
-  return json(showApp(spec.definition));
+  if (spec?.kind !== "app") return notFound(`App '${id}' does not exist in version ${version}`);
+  return json(renderAppDefinition(spec.definition));
 }
 
-export function podVersions({ services }: ApiContext, request: ApiRequest): Reply {
-  const { wanted, versions } = services.state();
-  const id = idIn(request);
-  return podOf(wanted, id) === undefined ? unknownPod(id) : json(versionList(versions.get(id), request));
+export function listPodVersions({ services }: ApiContext, request: ApiRequest): Reply {
+  const { desired, versions } = services.state();
+  const id = idParam(request);
+  return podOf(desired, id) === undefined ? unknownPod(id) : json(versionList(versions.get(id), request));
 }
 
-export function podVersion({ services }: ApiContext, request: ApiRequest): Reply {
-  const version = versionIn(request);
-  if (version === null) return noTimestamp(request);
-  const spec = services.state().versions.get(idIn(request))?.get(version);
-  return spec?.kind === "pod" ? json(showPod(spec.definition)) : unknownPod(idIn(request));
+export function getPodVersion({ services }: ApiContext, request: ApiRequest): Reply {
+  const version = versionParam(request);
+  if (version === null) return invalidTimestamp(request);
+  const spec = services.state().versions.get(idParam(request))?.get(version);
+  return spec?.kind === "pod" ? json(renderPodDefinition(spec.definition)) : unknownPod(idParam(request));
 }
 
 export function unknownPod(id: string): Reply {
-  return nothingThere(`Pod '${id}' does not exist`);
+  return notFound(`Pod '${id}' does not exist`);
 }
 
 /** Normalizes the version in the path. Returns null if it is not a timestamp. */
-export function versionIn({ named }: ApiRequest): string | null {
-  const time = Date.parse(named.version ?? "");
+export function versionParam({ params }: ApiRequest): string | null {
+  const time = Date.parse(params.version ?? "");
   return Number.isNaN(time) ? null : new Date(time).toISOString();
 }
 
-export function noTimestamp({ named }: ApiRequest): Reply {
-  return message(422, `Invalid timestamp provided '${named.version}'. Expecting ISO-8601 datetime string.`);
+export function invalidTimestamp({ params }: ApiRequest): Reply {
+  return message(422, `Invalid timestamp provided '${params.version}'. Expecting ISO-8601 datetime string.`);
 }

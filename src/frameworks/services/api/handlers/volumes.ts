@@ -4,8 +4,8 @@ import type { PathId } from "../../definitions/types.ts";
 import type { Instance, ServicesState } from "../../model.ts";
 import { volumesOf } from "../../placement/volumes.ts";
 import type { ApiContext } from "../context.ts";
-import { json, nothingThere, type Reply, refused } from "../reply.ts";
-import { type ApiRequest, idIn } from "../request.ts";
+import { errorReply, json, notFound, type Reply } from "../reply.ts";
+import { type ApiRequest, idParam } from "../request.ts";
 import { specOf } from "../shown/specs.ts";
 
 export interface VolumeView {
@@ -28,15 +28,15 @@ export function listVolumes({ services }: ApiContext): Reply {
 /** Deletes the retained volumes of a service, or of all services in a group. */
 export async function deleteVolumes({ services }: ApiContext, request: ApiRequest): Promise<Reply> {
   const state = services.state();
-  const id = idIn(request);
+  const id = idParam(request);
   const retained = [...state.instances.values()].filter(
     ({ goal, specId }) => goal === "Stopped" && (specId === id || isWithin(specId, id)),
   );
   const volumes = retained.flatMap((each) => volumeViews(state, each));
-  if (volumes.length === 0) return nothingThere(`'${id}' has no retained volumes`);
+  if (volumes.length === 0) return notFound(`'${id}' has no retained volumes`);
   const ids = retained.map((each) => each.id);
   const killed = await services.kill(ids, { wipe: true });
-  return killed.ok ? json({ volumes }) : refused(killed.error);
+  return killed.ok ? json({ volumes }) : errorReply(killed.error);
 }
 
 function volumeViews(state: ServicesState, instance: Instance): readonly VolumeView[] {

@@ -1,11 +1,11 @@
 // Renders apps with the additional fields that `embed` selects.
-import { showApp } from "../../definitions/index.ts";
+import { renderAppDefinition } from "../../definitions/index.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { ServicesState } from "../../model.ts";
 import { backendsOf } from "./backends.ts";
 import { deploymentsBySpec, readinessOf } from "./deployments.ts";
 import { taskCountsOf, taskStatsOf } from "./statistics.ts";
-import { shownFailure, shownTasksOf } from "./tasks.ts";
+import { renderAppTasks, renderFailure } from "./tasks.ts";
 
 export type AppPart =
   | "counts"
@@ -30,12 +30,12 @@ const PARTS: Readonly<Record<string, readonly AppPart[]>> = {
 
 /** Unknown values are ignored, as in Marathon. */
 export function appParts(embeds: readonly string[], always: readonly AppPart[] = []): ReadonlySet<AppPart> {
-  const named = embeds.flatMap((embed) => PARTS[embed.replace(/^(group\.apps|apps|app)\./, "")] ?? []);
-  return new Set([...always, ...named]);
+  const requested = embeds.flatMap((embed) => PARTS[embed.replace(/^(group\.apps|apps|app)\./, "")] ?? []);
+  return new Set([...always, ...requested]);
 }
 
 /** Renders many apps from one state snapshot, and shares derived data between them. */
-export class AppViewer {
+export class AppRenderer {
   readonly #state: ServicesState;
   readonly #nowMs: number;
   #deployments: ReturnType<typeof deploymentsBySpec> | null = null;
@@ -45,18 +45,18 @@ export class AppViewer {
     this.#nowMs = nowMs;
   }
 
-  show(app: AppDefinition, parts: ReadonlySet<AppPart>): object {
+  render(app: AppDefinition, parts: ReadonlySet<AppPart>): object {
     const state = this.#state;
     const failure = state.lastFailures.get(app.id);
     return {
-      ...showApp(app),
+      ...renderAppDefinition(app),
       ...(parts.has("counts") ? this.#counts(app) : {}),
       ...(parts.has("deployments") ? { deployments: this.#deploymentsOf(app) } : {}),
       ...(parts.has("readiness") ? { readinessCheckResults: this.#readiness(app) } : {}),
       ...(parts.has("backends") ? { backends: backendsOf(state, app) } : {}),
-      ...(parts.has("tasks") ? { tasks: shownTasksOf(state, app.id) } : {}),
+      ...(parts.has("tasks") ? { tasks: renderAppTasks(state, app.id) } : {}),
       ...(parts.has("lastTaskFailure") && failure !== undefined
-        ? { lastTaskFailure: shownFailure(app.id, failure) }
+        ? { lastTaskFailure: renderFailure(app.id, failure) }
         : {}),
       ...(parts.has("taskStats") ? { tasksStats: taskStatsOf(state, app, this.#nowMs) } : {}),
     };

@@ -3,17 +3,17 @@ import type { PathId } from "../../definitions/types.ts";
 import type { Deployment, DeploymentAction, ServicesState } from "../../model.ts";
 import { instancesOf } from "./specs.ts";
 
-export function shownDeployment(state: ServicesState, deployment: Deployment): object {
+export function renderDeployment(state: ServicesState, deployment: Deployment): object {
   const { id, version, steps, step } = deployment;
   const actions = steps.flat();
   return {
     id,
-    steps: shownSteps(steps),
+    steps: renderSteps(steps),
     version,
-    affectedApps: idsOf(actions.filter((action) => !isOfPod(action))),
-    affectedPods: idsOf(actions.filter(isOfPod)),
+    affectedApps: idsOf(actions.filter((action) => !isPodAction(action))),
+    affectedPods: idsOf(actions.filter(isPodAction)),
     currentActions: (steps[step] ?? []).map((action) => ({
-      ...shownAction(action),
+      ...renderAction(action),
       readinessCheckResults: readinessOf(state, action.specId),
     })),
     currentStep: step + 1,
@@ -21,8 +21,8 @@ export function shownDeployment(state: ServicesState, deployment: Deployment): o
   };
 }
 
-export function shownSteps(steps: Deployment["steps"]): readonly object[] {
-  return steps.map((actions) => ({ actions: actions.map(shownAction) }));
+export function renderSteps(steps: Deployment["steps"]): readonly object[] {
+  return steps.map((actions) => ({ actions: actions.map(renderAction) }));
 }
 
 /** Returns the ids of the deployments that affect each run spec. */
@@ -36,7 +36,7 @@ export function deploymentsBySpec({ deployments }: ServicesState): ReadonlyMap<P
 
 /** Returns the readiness check results of the run spec's started tasks. */
 export function readinessOf(state: ServicesState, specId: PathId): readonly object[] {
-  const spec = state.wanted.specs.get(specId);
+  const spec = state.desired.specs.get(specId);
   const [check] = spec?.kind === "app" ? (spec.definition.readinessChecks ?? []) : [];
   if (check === undefined) return [];
   return instancesOf(state, specId).flatMap(({ tasks }) =>
@@ -48,11 +48,11 @@ export function readinessOf(state: ServicesState, specId: PathId): readonly obje
   );
 }
 
-function shownAction(action: DeploymentAction): object {
-  return { action: action.action, [isOfPod(action) ? "pod" : "app"]: action.specId };
+function renderAction(action: DeploymentAction): object {
+  return { action: action.action, [isPodAction(action) ? "pod" : "app"]: action.specId };
 }
 
-function isOfPod({ action }: DeploymentAction): boolean {
+function isPodAction({ action }: DeploymentAction): boolean {
   return action.endsWith("Pod");
 }
 

@@ -2,47 +2,47 @@
 
 import { isTopLevel, ROOT } from "../../definitions/paths.ts";
 import type { PathId } from "../../definitions/types.ts";
-import type { Wanted } from "../../model.ts";
+import type { DesiredState } from "../../model.ts";
 import { treeOf } from "../group-tree.ts";
 import { listPieces } from "../reply.ts";
-import { type AppPart, type AppViewer, appParts } from "./apps.ts";
-import { type PodView, shownPodStatus } from "./pods.ts";
+import { type AppPart, type AppRenderer, appParts } from "./apps.ts";
+import { type PodView, renderPodStatus } from "./pods.ts";
 
-const EVERYTHING = ["group.groups", "group.apps", "group.pods"];
+const DEFAULT_EMBEDS = ["group.groups", "group.apps", "group.pods"];
 
 export interface GroupView {
-  readonly wanted: Wanted;
-  readonly apps: AppViewer;
+  readonly desired: DesiredState;
+  readonly apps: AppRenderer;
   readonly pods: PodView;
   readonly parts: ReadonlySet<string>;
   readonly appParts: ReadonlySet<AppPart>;
 }
 
 export function groupParts(embeds: readonly string[]): Pick<GroupView, "parts" | "appParts"> {
-  const named = embeds.length === 0 ? EVERYTHING : embeds;
-  const ofApps = named.filter((embed) => embed.startsWith("group.apps."));
-  return { parts: new Set(named), appParts: appParts(ofApps) };
+  const requested = embeds.length === 0 ? DEFAULT_EMBEDS : embeds;
+  const appEmbeds = requested.filter((embed) => embed.startsWith("group.apps."));
+  return { parts: new Set(requested), appParts: appParts(appEmbeds) };
 }
 
 /** Yields JSON incrementally, because the result can be the entire tree with all its tasks. */
-export function* shownGroup(view: GroupView, id: PathId): Iterable<string> {
-  const { wanted, parts } = view;
-  const { groups, apps, pods } = treeOf(wanted).in(id);
-  const group = wanted.groups.get(id);
-  const itself = {
+export function* renderGroup(view: GroupView, id: PathId): Iterable<string> {
+  const { desired, parts } = view;
+  const { groups, apps, pods } = treeOf(desired).childrenOf(id);
+  const group = desired.groups.get(id);
+  const ownFields = {
     dependencies: group?.dependencies ?? [],
     // As in Marathon, every group reports the root group's version.
-    version: wanted.groups.get(ROOT)?.version,
+    version: desired.groups.get(ROOT)?.version,
     ...(isTopLevel(id) ? { enforceRole: group?.enforceRole ?? false } : {}),
   };
   yield `{"id":${JSON.stringify(id)},"apps":`;
-  yield* listPieces(parts.has("group.apps") ? apps : [], (app) => view.apps.show(app, view.appParts));
+  yield* listPieces(parts.has("group.apps") ? apps : [], (app) => view.apps.render(app, view.appParts));
   yield ',"pods":';
-  yield* listPieces(parts.has("group.pods") ? pods : [], (pod) => shownPodStatus(view.pods, pod));
+  yield* listPieces(parts.has("group.pods") ? pods : [], (pod) => renderPodStatus(view.pods, pod));
   yield ',"groups":[';
   for (const [at, each] of (parts.has("group.groups") ? groups : []).entries()) {
     if (at > 0) yield ",";
-    yield* shownGroup(view, each);
+    yield* renderGroup(view, each);
   }
-  yield `],${JSON.stringify(itself).slice(1)}`;
+  yield `],${JSON.stringify(ownFields).slice(1)}`;
 }

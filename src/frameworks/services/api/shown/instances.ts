@@ -3,11 +3,11 @@
 import { maxOf } from "../../../../kernel/lists.ts";
 import type { UnreachableStrategy } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
-import { timeText } from "../time-text.ts";
+import { toTimestamp } from "../time-text.ts";
 import { specOf } from "./specs.ts";
 import { isActiveTask } from "./tasks.ts";
 
-export function shownInstance(state: ServicesState, instance: Instance): object {
+export function renderInstance(state: ServicesState, instance: Instance): object {
   const { id, condition, goal, since, specVersion, place, tasks } = instance;
   const active = Object.values(tasks).filter((task) => isActiveTask(instance, task));
   const activeSince = maxOf(active.map(({ startedAt = since }) => startedAt));
@@ -16,8 +16,8 @@ export function shownInstance(state: ServicesState, instance: Instance): object 
     instanceId: id,
     state: {
       condition,
-      since: timeText(since),
-      ...(active.length === 0 ? {} : { activeSince: timeText(activeSince) }),
+      since: toTimestamp(since),
+      ...(active.length === 0 ? {} : { activeSince: toTimestamp(activeSince) }),
       ...(healths.length === 0 ? {} : { healthy: healths.every((isHealthy) => isHealthy) }),
       goal,
     },

@@ -1,7 +1,7 @@
 // Renders pod statuses, for `/v2/pods/ID::status` and for pods in groups.
 
 import { maxOf } from "../../../../kernel/lists.ts";
-import { showPod } from "../../definitions/index.ts";
+import { renderPodDefinition } from "../../definitions/index.ts";
 import type {
   Endpoint,
   HealthCheck,
@@ -10,13 +10,13 @@ import type {
   Resources,
 } from "../../definitions/types.ts";
 import type { Condition, Instance, InstanceTask, ServicesState, TaskFailure } from "../../model.ts";
-import { timeText } from "../time-text.ts";
+import { toTimestamp } from "../time-text.ts";
 import { instancesOf, specOf } from "./specs.ts";
-import { isActiveTask, optionalTime, roleOf, shownVolumes, taskStateOf } from "./tasks.ts";
+import { isActiveTask, optionalTime, renderVolumes, roleOf, taskStateOf } from "./tasks.ts";
 
 /** Default resources of a pod's executor. */
-const EXECUTOR: Required<Resources> = { cpus: 0.1, mem: 32, disk: 10, gpus: 0 };
-const NOTHING_YET: ReadonlySet<string> = new Set(["TASK_STAGING", "TASK_STARTING"]);
+const DEFAULT_EXECUTOR_RESOURCES: Required<Resources> = { cpus: 0.1, mem: 32, disk: 10, gpus: 0 };
+const PRE_RUNNING_STATES: ReadonlySet<string> = new Set(["TASK_STAGING", "TASK_STARTING"]);
 
 type PodInstanceState = "PENDING" | "STAGING" | "STABLE" | "DEGRADED" | "TERMINAL";
 
@@ -36,25 +36,25 @@ export interface PodView {
 }
 
 /** @param spec the rendered definition */
-export function shownPodStatus(
+export function renderPodStatus(
   { state, nowMs }: PodView,
   pod: PodDefinition,
-  spec: object = showPod(pod),
+  spec: object = renderPodDefinition(pod),
 ): object {
   const all = instancesOf(state, pod.id);
   const placed = all.filter((instance) => instance.place !== undefined);
-  const instances = placed.map((instance) => shownInstance(state, instance));
+  const instances = placed.map((instance) => renderInstanceStatus(state, instance));
   const since = placed.length === 0 ? nowMs : maxOf(placed.map((instance) => instance.since));
   const failure = state.lastFailures.get(pod.id);
   return {
     id: pod.id,
     spec,
     status: podState(state, pod, instances),
-    statusSince: timeText(since),
+    statusSince: toTimestamp(since),
     instances,
     terminationHistory: failure === undefined ? [] : terminationsOf(all, failure),
-    lastUpdated: timeText(nowMs),
-    lastChanged: timeText(since),
+    lastUpdated: toTimestamp(nowMs),
+    lastChanged: toTimestamp(since),
   };
 }
 
@@ -69,11 +69,11 @@ function podState(
   return stable >= scaling.instances ? "STABLE" : "DEGRADED";
 }
 
-function shownInstance(state: ServicesState, instance: Instance) {
+function renderInstanceStatus(state: ServicesState, instance: Instance) {
   const spec = specOf(state, instance);
   const pod = spec?.kind === "pod" ? spec.definition : undefined;
   const containers = Object.entries(instance.tasks).map(([name, task]) =>
-    shownContainer(
+    renderContainer(
       instance,
       task,
       name,
@@ -81,7 +81,7 @@ function shownInstance(state: ServicesState, instance: Instance) {
     ),
   );
   const isUnhealthy = containers.some(({ conditions }) => conditions.some(({ value }) => value === "false"));
-  const since = timeText(instance.since);
+  const since = toTimestamp(instance.since);
   return {
     id: instance.id,
     ...statusOf(instance, isUnhealthy),
@@ -98,7 +98,7 @@ function shownInstance(state: ServicesState, instance: Instance) {
     networks: networksOf(instance, pod),
     containers,
     specReference: `/v2/pods${instance.specId}::versions/${instance.specVersion}`,
-    localVolumes: shownVolumes(instance),
+    localVolumes: renderVolumes(instance),
     lastUpdated: since,
     lastChanged: since,
     role: roleOf(state, instance),
@@ -116,14 +116,14 @@ function statusOf(
   return { status };
 }
 
-function shownContainer(
+function renderContainer(
   instance: Instance,
   task: InstanceTask,
   name: string,
   container: PodContainer | undefined,
 ) {
   const isActive = isActiveTask(instance, task);
-  const since = timeText(task.startedAt ?? task.stagedAt ?? instance.since);
+  const since = toTimestamp(task.startedAt ?? task.stagedAt ?? instance.since);
   return {
     name,
     status: taskStateOf(task),
@@ -131,15 +131,15 @@ function shownContainer(
     conditions: healthOf(task, since, container?.healthCheck),
     containerId: task.id,
     endpoints: isActive
-      ? (container?.endpoints ?? []).map((each, at) => shownEndpoint(each, at, task, container))
+      ? (container?.endpoints ?? []).map((each, at) => renderEndpoint(each, at, task, container))
       : [],
-    resources: isActive && container !== undefined ? whole(container.resources) : undefined,
+    resources: isActive && container !== undefined ? withResourceDefaults(container.resources) : undefined,
     lastUpdated: since,
     lastChanged: since,
   };
 }
 
-function shownEndpoint(
+function renderEndpoint(
   { name, hostPort }: Endpoint,
   at: number,
   { hostPorts, health }: InstanceTask,
@@ -155,18 +155,18 @@ function shownEndpoint(
 }
 
 function healthOf(task: InstanceTask, since: string, check: HealthCheck | undefined) {
-  if (check === undefined || NOTHING_YET.has(taskStateOf(task))) return [];
+  if (check === undefined || PRE_RUNNING_STATES.has(taskStateOf(task))) return [];
   const reason = task.health === undefined ? "health-unreported-by-mesos" : "health-reported-by-mesos";
   const value = String(task.health?.isHealthy ?? false);
   return [{ name: "healthy", lastChanged: since, lastUpdated: since, value, reason }];
 }
 
-function whole({ cpus, mem, disk = 0, gpus = 0 }: Resources): Required<Resources> {
+function withResourceDefaults({ cpus, mem, disk = 0, gpus = 0 }: Resources): Required<Resources> {
   return { cpus, mem, disk, gpus };
 }
 
 function sumOf(pod: PodDefinition | undefined, parts: readonly Required<Resources>[]): Required<Resources> {
-  const start = { ...EXECUTOR, ...pod?.executorResources };
+  const start = { ...DEFAULT_EXECUTOR_RESOURCES, ...pod?.executorResources };
   return parts.reduce(
     (sum, part) => ({
       cpus: sum.cpus + part.cpus,
@@ -198,7 +198,7 @@ function terminationsOf(instances: readonly Instance[], failure: TaskFailure): r
       {
         instanceID: id,
         startedAt: optionalTime(task.startedAt ?? task.stagedAt ?? failure.at),
-        terminatedAt: timeText(failure.at),
+        terminatedAt: toTimestamp(failure.at),
         message: failure.message,
         containers: [{ containerId: task.id, lastKnownState: failure.state }],
       },

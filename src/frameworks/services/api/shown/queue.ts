@@ -1,8 +1,8 @@
 // Renders the launch queue, with the reasons why offers were declined.
 import type { Attribute, Resource } from "../../../../contract/types.ts";
 import { maxOf, minOf } from "../../../../kernel/lists.ts";
-import { REASONS } from "../../core/offer-tally.ts";
-import { showApp, showPod } from "../../definitions/index.ts";
+import { REJECT_REASONS } from "../../core/offer-tally.ts";
+import { renderAppDefinition, renderPodDefinition } from "../../definitions/index.ts";
 import type {
   Instance,
   OfferStatistics,
@@ -12,7 +12,7 @@ import type {
   UnusedOffer,
 } from "../../model.ts";
 import { roleOf as roleOfResource } from "../../placement/reservations.ts";
-import { timeText } from "../time-text.ts";
+import { toTimestamp } from "../time-text.ts";
 import { isLaunching, optionalTime, roleOf } from "./tasks.ts";
 
 const SECOND_MS = 1_000;
@@ -30,47 +30,49 @@ export interface QueueView {
   readonly withUnusedOffers: boolean;
 }
 
-export function shownQueue(view: QueueView): readonly object[] {
-  const waiting = [...view.state.instances.values()].filter(isWaiting);
+export function renderQueue(view: QueueView): readonly object[] {
+  const queued = [...view.state.instances.values()].filter(isQueued);
   const byRole = new Map<string, Instance[]>();
-  for (const instance of waiting) {
+  for (const instance of queued) {
     const key = `${instance.specId} ${roleOf(view.state, instance)}`;
     const same = byRole.get(key);
     if (same === undefined) byRole.set(key, [instance]);
     else same.push(instance);
   }
-  return [...byRole.values()].flatMap((instances) => shownItem(view, instances));
+  return [...byRole.values()].flatMap((instances) => renderQueueItem(view, instances));
 }
 
-export function isWaiting(instance: Instance): boolean {
+export function isQueued(instance: Instance): boolean {
   return isLaunching(instance) && instance.goal === "Running";
 }
 
-function shownItem(view: QueueView, instances: readonly Instance[]): readonly object[] {
+function renderQueueItem(view: QueueView, instances: readonly Instance[]): readonly object[] {
   const { state, nowMs, withUnusedOffers } = view;
   const [first] = instances;
   const offers = state.offers.get(first?.specId ?? "") ?? NO_OFFERS;
-  const spec = first === undefined ? undefined : state.wanted.specs.get(first.specId);
+  const spec = first === undefined ? undefined : state.desired.specs.get(first.specId);
   if (first === undefined || spec === undefined) return [];
   return [
     {
       count: instances.length,
       role: roleOf(state, first),
-      delay: shownDelay(state.delays.get(first.specId)?.until, nowMs),
-      since: timeText(minOf(instances.map(({ since }) => since))),
-      processedOffersSummary: shownOffers(offers),
-      ...(withUnusedOffers ? { lastUnusedOffers: offers.unusedOffers.map(shownUnusedOffer) } : {}),
-      ...(spec.kind === "app" ? { app: showApp(spec.definition) } : { pod: showPod(spec.definition) }),
+      delay: renderDelay(state.delays.get(first.specId)?.until, nowMs),
+      since: toTimestamp(minOf(instances.map(({ since }) => since))),
+      processedOffersSummary: renderOfferSummary(offers),
+      ...(withUnusedOffers ? { lastUnusedOffers: offers.unusedOffers.map(renderUnusedOffer) } : {}),
+      ...(spec.kind === "app"
+        ? { app: renderAppDefinition(spec.definition) }
+        : { pod: renderPodDefinition(spec.definition) }),
     },
   ];
 }
 
-function shownDelay(until: number | undefined, nowMs: number): object {
+function renderDelay(until: number | undefined, nowMs: number): object {
   const seconds = Math.trunc(((until ?? nowMs) - nowMs) / SECOND_MS);
   return { timeLeftSeconds: Math.max(0, seconds), overdue: until === undefined || seconds < 0 };
 }
 
-function shownOffers(offers: OfferStatistics): object {
+function renderOfferSummary(offers: OfferStatistics): object {
   const unused = maxOf(
     [...offers.lastOffers.values()].map(({ processed }) => processed),
     0,
@@ -80,32 +82,38 @@ function shownOffers(offers: OfferStatistics): object {
     unusedOffersCount: offers.unused,
     lastUnusedOfferAt: optionalTime(offers.lastUnusedAt),
     lastUsedOfferAt: optionalTime(offers.lastUsedAt),
-    rejectSummaryLastOffers: funnel(unused, offers.lastOffers),
-    rejectSummaryLaunchAttempt: funnel(offers.processed, offers.sinceLaunch),
+    rejectSummaryLastOffers: renderRejectSummary(unused, offers.lastOffers),
+    rejectSummaryLaunchAttempt: renderRejectSummary(offers.processed, offers.sinceLaunch),
   };
 }
 
-function shownUnusedOffer({ offer, reason, at }: UnusedOffer): object {
+function renderUnusedOffer({ offer, reason, at }: UnusedOffer): object {
   return {
     offer: {
       id: offer.id.value,
       hostname: offer.hostname,
       agentId: offer.agent_id.value,
-      resources: (offer.resources ?? []).map((each) => ({ role: roleOfResource(each), ...shownValue(each) })),
-      attributes: (offer.attributes ?? []).map((each) => ({ ...shownValue(each), text: each.text?.value })),
+      resources: (offer.resources ?? []).map((each) => ({
+        role: roleOfResource(each),
+        ...renderValue(each),
+      })),
+      attributes: (offer.attributes ?? []).map((each) => ({ ...renderValue(each), text: each.text?.value })),
     },
     reason: [reason],
-    timestamp: timeText(at),
+    timestamp: toTimestamp(at),
   };
 }
 
-function shownValue({ name, scalar, ranges, set }: Resource | Attribute): object {
+function renderValue({ name, scalar, ranges, set }: Resource | Attribute): object {
   return { name, scalar: scalar?.value, ranges: ranges?.range, set: set?.item };
 }
 
-function funnel(offers: number, rejections: ReadonlyMap<RejectReason, Rejections>): readonly object[] {
+function renderRejectSummary(
+  offers: number,
+  rejections: ReadonlyMap<RejectReason, Rejections>,
+): readonly object[] {
   let processed = offers;
-  return REASONS.map((reason) => {
+  return REJECT_REASONS.map((reason) => {
     const declined = rejections.get(reason)?.declined ?? 0;
     const row = { reason, declined, processed };
     processed -= declined;

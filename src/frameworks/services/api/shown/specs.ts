@@ -3,9 +3,9 @@ import type { AppDefinition, PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 
 /** Returns the instance's version of the run spec, or the current one if that version was pruned. */
-export function specOf({ versions, wanted }: ServicesState, instance: Instance): RunSpec | undefined {
+export function specOf({ versions, desired }: ServicesState, instance: Instance): RunSpec | undefined {
   const { specId, specVersion } = instance;
-  return versions.get(specId)?.get(specVersion) ?? wanted.specs.get(specId);
+  return versions.get(specId)?.get(specVersion) ?? desired.specs.get(specId);
 }
 
 /** In creation order. */

@@ -4,7 +4,7 @@ import type { InstanceTask, ServicesState } from "../../model.ts";
 
 const SECOND_MS = 1_000;
 
-interface Counted {
+interface VersionedTask {
   /** The app version that the task runs. */
   readonly version: string;
   readonly task: InstanceTask;
@@ -18,7 +18,7 @@ export interface TaskCounts {
 }
 
 export function taskCountsOf(state: ServicesState, appId: string): TaskCounts {
-  return countsOf(countedOf(state, appId));
+  return countsOf(versionedTasksOf(state, appId));
 }
 
 /** Categories without tasks are omitted. */
@@ -28,35 +28,38 @@ export function taskStatsOf(
   nowMs: number,
 ): object {
   const { lastScalingAt = version, lastConfigChangeAt = version } = versionInfo;
-  const all = countedOf(state, id);
-  const statsWhere = (isMeant: (of: string) => boolean): object | undefined =>
+  const all = versionedTasksOf(state, id);
+  const statsWhere = (predicate: (taskVersion: string) => boolean): object | undefined =>
     statsOf(
-      all.filter((each) => isMeant(each.version)),
+      all.filter((each) => predicate(each.version)),
       nowMs,
     );
   return {
-    startedAfterLastScaling: statsWhere((of) => of >= lastScalingAt),
-    withLatestConfig: statsWhere((of) => of >= lastConfigChangeAt),
-    withOutdatedConfig: statsWhere((of) => of < lastConfigChangeAt),
+    startedAfterLastScaling: statsWhere((taskVersion) => taskVersion >= lastScalingAt),
+    withLatestConfig: statsWhere((taskVersion) => taskVersion >= lastConfigChangeAt),
+    withOutdatedConfig: statsWhere((taskVersion) => taskVersion < lastConfigChangeAt),
     totalSummary: statsWhere(() => true),
   };
 }
 
-function countedOf({ instances, instancesOf }: ServicesState, appId: string): readonly Counted[] {
-  const counted: Counted[] = [];
+function versionedTasksOf(
+  { instances, instancesOf }: ServicesState,
+  appId: string,
+): readonly VersionedTask[] {
+  const tasks: VersionedTask[] = [];
   for (const id of instancesOf.get(appId) ?? []) {
     const instance = instances.get(id);
     if (instance === undefined || instance.condition === "Scheduled") continue;
     const [task] = Object.values(instance.tasks);
-    if (task !== undefined) counted.push({ version: instance.specVersion, task });
+    if (task !== undefined) tasks.push({ version: instance.specVersion, task });
   }
-  return counted;
+  return tasks;
 }
 
 /** Uses a single pass, because an app list counts the tasks of all apps. */
-function countsOf(counted: readonly Counted[]): TaskCounts {
+function countsOf(tasks: readonly VersionedTask[]): TaskCounts {
   const counts = { staged: 0, running: 0, healthy: 0, unhealthy: 0 };
-  for (const { task } of counted) {
+  for (const { task } of tasks) {
     const { state = "TASK_STAGING", health } = task;
     if (state === "TASK_STAGING") counts.staged++;
     else if (state === "TASK_RUNNING") counts.running++;
@@ -66,12 +69,15 @@ function countsOf(counted: readonly Counted[]): TaskCounts {
   return counts;
 }
 
-function statsOf(counted: readonly Counted[], nowMs: number): object | undefined {
-  if (counted.length === 0) return undefined;
-  const lives = counted
+function statsOf(tasks: readonly VersionedTask[], nowMs: number): object | undefined {
+  if (tasks.length === 0) return undefined;
+  const lifetimes = tasks
     .flatMap(({ task }) => (task.startedAt === undefined ? [] : (nowMs - task.startedAt) / SECOND_MS))
     .sort((a, b) => a - b);
-  const sum = lives.reduce((total, life) => total + life, 0);
-  const lifeTime = { averageSeconds: sum / lives.length, medianSeconds: lives[Math.floor(lives.length / 2)] };
-  return { stats: { counts: countsOf(counted), ...(lives.length === 0 ? {} : { lifeTime }) } };
+  const sum = lifetimes.reduce((total, seconds) => total + seconds, 0);
+  const lifeTime = {
+    averageSeconds: sum / lifetimes.length,
+    medianSeconds: lifetimes[Math.floor(lifetimes.length / 2)],
+  };
+  return { stats: { counts: countsOf(tasks), ...(lifetimes.length === 0 ? {} : { lifeTime }) } };
 }

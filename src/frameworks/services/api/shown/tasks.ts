@@ -1,6 +1,6 @@
 // Renders app tasks in Marathon's format.
 import type { Condition, Health, Instance, InstanceTask, ServicesState, TaskFailure } from "../../model.ts";
-import { timeText } from "../time-text.ts";
+import { toTimestamp } from "../time-text.ts";
 import { instancesOf, specOf } from "./specs.ts";
 
 /** Tasks in other states are rendered without ports, times and version. */
@@ -14,27 +14,27 @@ const ACTIVE: ReadonlySet<string> = new Set([
 const LAUNCHING: ReadonlySet<Condition> = new Set(["Scheduled", "Provisioned"]);
 
 /** Instances are immutable and load balancers poll all of them, so their rendering is cached. */
-const shown: WeakMap<Instance, readonly object[]> = new WeakMap();
+const cache: WeakMap<Instance, readonly object[]> = new WeakMap();
 
-export function shownTasks(state: ServicesState, instance: Instance): readonly object[] {
-  const known = shown.get(instance);
-  if (known !== undefined) return known;
+export function renderTasks(state: ServicesState, instance: Instance): readonly object[] {
+  const cached = cache.get(instance);
+  if (cached !== undefined) return cached;
   const tasks = instance.place === undefined ? [] : Object.values(instance.tasks);
-  const all = tasks.map((task) => shownTask(state, instance, task));
-  shown.set(instance, all);
+  const all = tasks.map((task) => renderTask(state, instance, task));
+  cache.set(instance, all);
   return all;
 }
 
-export function shownTasksOf(state: ServicesState, appId: string): readonly object[] {
-  return instancesOf(state, appId).flatMap((instance) => shownTasks(state, instance));
+export function renderAppTasks(state: ServicesState, appId: string): readonly object[] {
+  return instancesOf(state, appId).flatMap((instance) => renderTasks(state, instance));
 }
 
-function shownTask(state: ServicesState, instance: Instance, task: InstanceTask): object {
+function renderTask(state: ServicesState, instance: Instance, task: InstanceTask): object {
   const { id, specId, specVersion, place } = instance;
   const isActive = isActiveTask(instance, task);
   return {
     appId: specId,
-    healthCheckResults: resultsOf(task).map((health) => shownHealth(id, health)),
+    healthCheckResults: resultsOf(task).map((health) => renderHealth(id, health)),
     host: place?.host,
     id: task.id,
     ipAddresses: task.ipAddresses,
@@ -45,7 +45,7 @@ function shownTask(state: ServicesState, instance: Instance, task: InstanceTask)
     stagedAt: isActive ? optionalTime(task.stagedAt) : undefined,
     startedAt: isActive ? optionalTime(task.startedAt) : undefined,
     version: isActive ? specVersion : undefined,
-    localVolumes: shownVolumes(instance),
+    localVolumes: renderVolumes(instance),
     region: place?.region,
     zone: place?.zone,
     role: roleOf(state, instance),
@@ -68,7 +68,7 @@ export function roleOf(state: ServicesState, instance: Instance): string {
   return specOf(state, instance)?.definition.role ?? "*";
 }
 
-export function shownVolumes({ specId, place }: Instance): readonly object[] {
+export function renderVolumes({ specId, place }: Instance): readonly object[] {
   return (place?.volumes ?? []).map(({ containerPath, persistenceId }) => ({
     runSpecId: specId,
     containerPath,
@@ -78,7 +78,7 @@ export function shownVolumes({ specId, place }: Instance): readonly object[] {
 }
 
 export function optionalTime(wallMs: number | undefined): string | undefined {
-  return wallMs === undefined ? undefined : timeText(wallMs);
+  return wallMs === undefined ? undefined : toTimestamp(wallMs);
 }
 
 /** Empty before the first result, and afterwards one entry per check. */
@@ -87,7 +87,7 @@ function resultsOf({ checks, health }: InstanceTask): readonly Health[] {
   return checks.map((each) => each ?? { isHealthy: false, consecutiveFailures: 0 });
 }
 
-function shownHealth(instanceId: string, health: Health): object {
+function renderHealth(instanceId: string, health: Health): object {
   return {
     alive: health.isHealthy,
     consecutiveFailures: health.consecutiveFailures,
@@ -100,7 +100,7 @@ function shownHealth(instanceId: string, health: Health): object {
 }
 
 /** An exit with status 0 counts towards a crash loop, but Marathon does not report it as a failure. */
-export function shownFailure(appId: string, failure: TaskFailure): object | undefined {
+export function renderFailure(appId: string, failure: TaskFailure): object | undefined {
   if (failure.state === "TASK_FINISHED") return undefined;
   return {
     appId,
@@ -108,7 +108,7 @@ export function shownFailure(appId: string, failure: TaskFailure): object | unde
     message: failure.message,
     state: failure.state,
     taskId: failure.taskId,
-    timestamp: timeText(failure.at),
+    timestamp: toTimestamp(failure.at),
     version: failure.specVersion,
     slaveId: failure.agentId,
   };

@@ -4,12 +4,12 @@ import { afterEach, expect, it } from "vitest";
 import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/api.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { nodeClock } from "../../../../../src/host/node-clock.ts";
-import { silentTracer } from "../../../../../src/kernel/ports.ts";
-import { ask } from "../../../api/support/client.ts";
-import { StandIn, stateOf, Turn, VERSION } from "./stand-in.ts";
+import { silentLogger } from "../../../../../src/kernel/ports.ts";
+import { sendRequest } from "../../../api/support/client.ts";
+import { FakeLeadership, FakeServices, stateOf, VERSION } from "./stand-in.ts";
 
-const services = new StandIn(stateOf([]));
-let turn: Turn;
+const services = new FakeServices(stateOf([]));
+let leadership: FakeLeadership;
 let api: ServicesApi | undefined;
 
 afterEach(async () => {
@@ -17,13 +17,13 @@ afterEach(async () => {
 });
 
 async function listen(): Promise<number> {
-  turn = new Turn({ services });
+  leadership = new FakeLeadership({ services });
   api = createServicesApi({
-    leadership: turn,
+    leadership: leadership,
     settings: defaultSettings,
-    about: { version: "0.0.0", masters: [] },
+    serverInfo: { version: "0.0.0", masters: [] },
     clock: nodeClock,
-    tracer: silentTracer,
+    logger: silentLogger,
   });
   return (await api.listen("127.0.0.1", 0)).port;
 }
@@ -42,18 +42,18 @@ async function* eventsAt(port: number, query = ""): AsyncGenerator<string> {
   }
 }
 
-const happened = (eventType: string) => ({ eventType, timestamp: VERSION, id: "d" });
+const eventOf = (eventType: string) => ({ eventType, timestamp: VERSION, id: "d" });
 
 it("streams one JSON event per line until the process loses leadership", async () => {
   const events = eventsAt(await listen());
   expect((await events.next()).value).toMatch(
     /^event: event_stream_attached\r\ndata: \{"remoteAddress":"127.0.0.1","eventType":"event_stream_attached","timestamp":"[^"]+"\}$/,
   );
-  services.tell(happened("deployment_success"));
+  services.emit(eventOf("deployment_success"));
   expect((await events.next()).value).toBe(
     `event: deployment_success\r\ndata: {"eventType":"deployment_success","timestamp":"${VERSION}","id":"d"}`,
   );
-  turn.leader = { address: "127.0.0.1:1" };
+  leadership.leader = { address: "127.0.0.1:1" };
   expect((await events.next()).done).toBe(true);
 });
 
@@ -63,11 +63,14 @@ it("sends only the requested event types", async () => {
   const next = events.next();
   const others = eventsAt(port);
   await others.next();
-  for (const type of ["deployment_info", "deployment_success"]) services.tell(happened(type));
+  for (const type of ["deployment_info", "deployment_success"]) services.emit(eventOf(type));
   expect((await next).value).toContain("event: deployment_success");
 });
 
 it("rejects a client that accepts only JSON", async () => {
-  const answer = await ask(await listen(), { path: "/v2/events", headers: { Accept: "application/json" } });
+  const answer = await sendRequest(await listen(), {
+    path: "/v2/events",
+    headers: { Accept: "application/json" },
+  });
   expect([answer.status, answer.text]).toEqual([405, ""]);
 });

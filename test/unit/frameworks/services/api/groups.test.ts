@@ -3,22 +3,24 @@ import { expect, it } from "vitest";
 import { createServicesApi } from "../../../../../src/frameworks/services/api/api.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { nodeClock } from "../../../../../src/host/node-clock.ts";
-import { silentTracer } from "../../../../../src/kernel/ports.ts";
-import { ask } from "../../../api/support/client.ts";
-import { app, pod, running, StandIn, stateOf, Turn } from "./stand-in.ts";
+import { silentLogger } from "../../../../../src/kernel/ports.ts";
+import { sendRequest } from "../../../api/support/client.ts";
+import { app, FakeLeadership, FakeServices, pod, running, stateOf } from "./stand-in.ts";
 
 it("renders the parts of the tree that embed selects", async () => {
   const instances = [running("/shop/web", 1), running("/shop/db", 2, "one")];
-  const services = new StandIn(stateOf([app("/shop/web"), app("/a"), app("/b"), pod("/shop/db")], instances));
+  const services = new FakeServices(
+    stateOf([app("/shop/web"), app("/a"), app("/b"), pod("/shop/db")], instances),
+  );
   const api = createServicesApi({
-    leadership: new Turn({ services }),
+    leadership: new FakeLeadership({ services }),
     settings: defaultSettings,
-    about: { version: "0.0.0", masters: [] },
+    serverInfo: { version: "0.0.0", masters: [] },
     clock: nodeClock,
-    tracer: silentTracer,
+    logger: silentLogger,
   });
   const { port } = await api.listen("127.0.0.1", 0);
-  const get = async (path: string) => JSON.parse((await ask(port, { path })).text);
+  const get = async (path: string) => JSON.parse((await sendRequest(port, { path })).text);
   const root = await get("/v2/groups");
   const shop = await get("/v2/groups/shop?embed=group.apps&embed=group.apps.tasks&embed=group.apps.counts");
   const bare = await get("/v2/groups?embed=group.groups");

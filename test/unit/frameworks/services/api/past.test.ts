@@ -1,6 +1,6 @@
 // Reconstruction of earlier desired states from the version history.
 import { expect, it } from "vitest";
-import { pastOf, versionsOf } from "../../../../../src/frameworks/services/api/past.ts";
+import { groupVersionsOf, versionHistoryOf } from "../../../../../src/frameworks/services/api/past.ts";
 import { World } from "../core/world.ts";
 import { app } from "../placement-samples.ts";
 
@@ -19,7 +19,7 @@ it("reconstructs each version, including run specs that were deleted since", asy
   }
   const state = world.services.state();
   const then = versions.map((version) =>
-    [...(pastOf(state).wanted(version)?.specs ?? [])].map(([id, spec]) =>
+    [...(versionHistoryOf(state).desiredState(version)?.specs ?? [])].map(([id, spec]) =>
       spec.kind === "app" ? `${id} ${spec.definition.instances}` : id,
     ),
   );
@@ -29,6 +29,6 @@ it("reconstructs each version, including run specs that were deleted since", asy
     ["/other 1", "/shop/b 1"],
     ["/other 1", "/shop/a 3", "/shop/b 1"],
   ]);
-  expect(versionsOf(state, "/shop")).toEqual([...versions].reverse());
-  expect(pastOf(state).wanted("2001-01-01T00:00:00.000Z")).toBeUndefined();
+  expect(groupVersionsOf(state, "/shop")).toEqual([...versions].reverse());
+  expect(versionHistoryOf(state).desiredState("2001-01-01T00:00:00.000Z")).toBeUndefined();
 });

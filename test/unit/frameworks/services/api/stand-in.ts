@@ -10,7 +10,7 @@ import { ok } from "../../../../../src/kernel/result.ts";
 export const VERSION = "2026-12-21T03:35:04.928Z";
 const AT = Date.parse(VERSION);
 
-export function app(id: string, more: Partial<AppDefinition> = {}): AppDefinition {
+export function app(id: string, overrides: Partial<AppDefinition> = {}): AppDefinition {
   return {
     id,
     backoffFactor: 1.15,
@@ -33,7 +33,7 @@ export function app(id: string, more: Partial<AppDefinition> = {}): AppDefinitio
     upgradeStrategy: { maximumOverCapacity: 1, minimumHealthCapacity: 1 },
     version: VERSION,
     versionInfo: { lastScalingAt: VERSION, lastConfigChangeAt: VERSION },
-    ...more,
+    ...overrides,
   };
 }
 
@@ -81,13 +81,13 @@ export function running(specId: string, number: number, container = "_app"): Ins
 export function stateOf(
   definitions: readonly (AppDefinition | PodDefinition)[],
   instances: readonly Instance[] = [],
-  more: Partial<ServicesState> = {},
+  overrides: Partial<ServicesState> = {},
 ): ServicesState {
   const specs = new Map(definitions.map((definition) => [definition.id, specOf(definition)]));
   const groups = ["/", ...definitions.map(({ id }) => id.slice(0, id.lastIndexOf("/")) || "/")];
   return {
     frameworkId: "f-0000",
-    wanted: { specs, groups: new Map(groups.map((id) => [id, { id, dependencies: [], version: VERSION }])) },
+    desired: { specs, groups: new Map(groups.map((id) => [id, { id, dependencies: [], version: VERSION }])) },
     versions: new Map([...specs].map(([id, spec]) => [id, new Map([[VERSION, spec]])])),
     instances: new Map(instances.map((instance) => [instance.id, instance])),
     instancesOf: new Map(
@@ -100,7 +100,7 @@ export function stateOf(
     delays: new Map(),
     lastFailures: new Map(),
     offers: new Map(),
-    ...more,
+    ...overrides,
   };
 }
 
@@ -108,7 +108,7 @@ function specOf(definition: AppDefinition | PodDefinition): RunSpec {
   return "containers" in definition ? { kind: "pod", definition } : { kind: "app", definition };
 }
 
-export class StandIn implements Services {
+export class FakeServices implements Services {
   #state: ServicesState;
   readonly #listeners = new Set<(event: MarathonEvent) => void>();
   readonly killed: string[] = [];
@@ -122,10 +122,10 @@ export class StandIn implements Services {
   }
 
   change: Services["change"] = async (change) => {
-    const changed = change(this.#state.wanted, VERSION);
+    const changed = change(this.#state.desired, VERSION);
     if (!changed.ok) return changed;
-    this.#state = { ...this.#state, wanted: changed.value };
-    return ok({ deploymentId: "d-1", version: VERSION, wanted: changed.value });
+    this.#state = { ...this.#state, desired: changed.value };
+    return ok({ deploymentId: "d-1", version: VERSION, desired: changed.value });
   };
 
   kill: Services["kill"] = async (ids) => {
@@ -144,13 +144,13 @@ export class StandIn implements Services {
     return () => this.#listeners.delete(listener);
   }
 
-  tell(event: MarathonEvent): void {
+  emit(event: MarathonEvent): void {
     for (const listener of this.#listeners) listener(event);
   }
 }
 
 /** A fake `Leadership` whose leader the test sets. */
-export class Turn {
+export class FakeLeadership {
   leader: Leader;
   abdications = 0;
 

@@ -64,7 +64,7 @@ describe("an instance", () => {
     await world.clock.advance(19 * SECOND);
     expect(world.tasksOf("/web")).toEqual([]);
     await world.clock.advance(3 * SECOND);
-    await world.answered(world.services.kill(instancesOf(world).map((each) => each.id)));
+    await world.runUntilSettled(world.services.kill(instancesOf(world).map((each) => each.id)));
     await world.clock.advance(3 * SECOND);
     expect(world.tasksOf("/web")[0]?.info.task_id.value).toBe(id.replace(/1$/, "4"));
   });
@@ -98,7 +98,7 @@ describe("an instance", () => {
         ...web({ ...more, cmd: "new" }),
       });
       if (how === "was cancelled")
-        await world.answered(world.services.cancelDeployment(idOf(stuck), { force: true }));
+        await world.runUntilSettled(world.services.cancelDeployment(idOf(stuck), { force: true }));
       const launched = world.cluster.tasks.size;
       world.cluster.behave = () => ["TASK_RUNNING", "TASK_FAILED"];
       world.cluster.change(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
@@ -126,7 +126,7 @@ describe("an instance", () => {
   test("is not replaced when it is killed with `scale`", async () => {
     const world = await running({ instances: 3 });
     const [one] = instancesOf(world);
-    const killed = await world.answered(world.services.kill([one?.id ?? "", "none"], { scale: true }));
+    const killed = await world.runUntilSettled(world.services.kill([one?.id ?? "", "none"], { scale: true }));
     expect(killed.ok && killed.value.instances).toEqual([one]);
     await world.settle();
     expect(definitionOf(world).instances).toBe(2);
@@ -137,13 +137,13 @@ describe("an instance", () => {
   test("is replaced after it fails the scheduler's health checks", async () => {
     const world = await running({ healthChecks: [] });
     const taskId = world.tasksOf("/web")[0]?.info.task_id.value ?? "";
-    void world.services.take({
+    void world.services.handle({
       kind: "health",
       taskId,
       check: 0,
       isHealthy: false,
       cause: "refused",
-      isGivenUp: true,
+      shouldKill: true,
     });
     await world.clock.advance(2 * SECOND);
     expect(world.tasksOf("/web").map(({ info }) => info.task_id.value)).toEqual([taskId.replace(/1$/, "2")]);
@@ -159,7 +159,7 @@ test("has one result per health check, and is healthy only if all pass", async (
   const taskId = world.tasksOf("/web")[0]?.info.task_id.value ?? "";
   const task = () => instancesOf(world)[0]?.tasks._app;
   const deployments = () => world.services.state().deployments.size;
-  await world.answered(world.services.take({ kind: "health", taskId, check: 0, isHealthy: true }));
+  await world.runUntilSettled(world.services.handle({ kind: "health", taskId, check: 0, isHealthy: true }));
   expect([task()?.health, task()?.checks?.map((each) => each?.isHealthy), deployments()]).toEqual([
     undefined,
     [true, undefined],
@@ -167,7 +167,7 @@ test("has one result per health check, and is healthy only if all pass", async (
   ]);
   world.cluster.change(taskId, "TASK_RUNNING", { healthy: true });
   await world.settle();
-  await world.answered(world.services.take({ kind: "health", taskId, check: 0, isHealthy: false }));
+  await world.runUntilSettled(world.services.handle({ kind: "health", taskId, check: 0, isHealthy: false }));
   expect([task()?.health?.isHealthy, task()?.checks?.map((each) => each?.isHealthy)]).toEqual([
     false,
     [false, true],
@@ -184,7 +184,7 @@ test("records the agent's first health result while the scheduler's check has no
   await world.clock.advance(SECOND);
   world.cluster.change(taskId, "TASK_RUNNING", { healthy: true });
   await world.clock.advance(SECOND);
-  await world.answered(world.services.take({ kind: "health", taskId, check: 0, isHealthy: true }));
+  await world.runUntilSettled(world.services.handle({ kind: "health", taskId, check: 0, isHealthy: true }));
   expect(instancesOf(world)[0]?.tasks._app?.health?.isHealthy).toBe(true);
   expect(world.services.state().deployments.size).toBe(0);
 });
@@ -192,7 +192,7 @@ test("records the agent's first health result while the scheduler's check has no
 describe("an instance on an unreachable agent", () => {
   async function losing(unreachableStrategy: AppDefinition["unreachableStrategy"]): Promise<World> {
     const world = await running({ unreachableStrategy });
-    world.cluster.lose(world.tasksOf("/web")[0]?.agentId ?? "");
+    world.cluster.disconnectAgent(world.tasksOf("/web")[0]?.agentId ?? "");
     await world.clock.advance(SECOND);
     return world;
   }
@@ -201,7 +201,7 @@ describe("an instance on an unreachable agent", () => {
     const world = await losing({ inactiveAfterSeconds: 0, expungeAfterSeconds: 0 });
     const [old, next] = world.tasksOf("/web");
     expect(next?.state).toBe("TASK_RUNNING");
-    world.cluster.bringBack(old?.agentId ?? "");
+    world.cluster.reconnectAgent(old?.agentId ?? "");
     await world.clock.advance(SECOND);
     expect(world.tasksOf("/web")).toEqual([next]);
   });
@@ -213,7 +213,7 @@ describe("an instance on an unreachable agent", () => {
     await world.clock.advance(5 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(2);
     // Both instances run now, which is one too many.
-    world.cluster.bringBack(world.tasksOf("/web")[0]?.agentId ?? "");
+    world.cluster.reconnectAgent(world.tasksOf("/web")[0]?.agentId ?? "");
     await world.clock.advance(SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
   });
@@ -223,7 +223,7 @@ describe("an instance on an unreachable agent", () => {
     const [old] = world.tasksOf("/web");
     await world.clock.advance(10_000 * SECOND);
     expect(world.tasksOf("/web")).toEqual([old]);
-    world.cluster.bringBack(old?.agentId ?? "");
+    world.cluster.reconnectAgent(old?.agentId ?? "");
     await world.clock.advance(SECOND);
     expect(instancesOf(world)[0]?.condition).toBe("Running");
   });
@@ -231,9 +231,9 @@ describe("an instance on an unreachable agent", () => {
   test("is replaced when a user kills it, regardless of the unreachable strategy", async () => {
     const world = await losing("disabled");
     const [old] = world.tasksOf("/web");
-    await world.answered(world.services.kill(instancesOf(world).map(({ id }) => id)));
+    await world.runUntilSettled(world.services.kill(instancesOf(world).map(({ id }) => id)));
     await world.clock.advance(5 * SECOND);
-    world.cluster.bringBack(old?.agentId ?? "");
+    world.cluster.reconnectAgent(old?.agentId ?? "");
     await world.clock.advance(5 * SECOND);
     expect(world.tasksOf("/web")).toHaveLength(1);
     expect(world.tasksOf("/web")).not.toEqual([old]);
@@ -249,7 +249,7 @@ describe("an instance on a leaving agent", () => {
       unavailability: { start: { nanoseconds: 1n } },
     }));
     for (const agentId of agentIds) world.cluster.unavailable.add(agentId);
-    void world.services.take({ kind: "inverse-offers", offers });
+    void world.services.handle({ kind: "inverse-offers", offers });
   }
 
   test("stays while it cannot be placed elsewhere", async () => {
@@ -374,7 +374,7 @@ describe("a deployment", () => {
     const world = await running({ instances: 2 });
     const [before, tasks] = [definitionOf(world), world.tasksOf("/web")];
     const stuck = idOf(await world.change(web({ instances: 2, cpus: 900 })));
-    await world.answered(world.services.cancelDeployment(stuck, { force: false }));
+    await world.runUntilSettled(world.services.cancelDeployment(stuck, { force: false }));
     await world.settle();
     expect(definitionOf(world)).toEqual(before);
     expect(world.tasksOf("/web")).toEqual(tasks);
@@ -399,7 +399,7 @@ describe("a deployment", () => {
     const world = await running();
     const [old] = world.tasksOf("/web");
     const stuck = idOf(await world.change(web({ cpus: 900 })));
-    await world.answered(world.services.cancelDeployment(stuck, { force: true }));
+    await world.runUntilSettled(world.services.cancelDeployment(stuck, { force: true }));
     await world.clock.advance(60 * SECOND);
     expect(world.services.state().deployments.size).toBe(0);
     expect(definitionOf(world).cpus).toBe(900);
@@ -412,7 +412,7 @@ describe("a deployment", () => {
     await world.settle();
     const next = { cpus: 0.5, readinessChecks: [{ name: "ready" }] };
     const stuck = idOf(await world.change(web({ ...next, instances: 2 })));
-    await world.answered(world.services.cancelDeployment(stuck, { force: true }));
+    await world.runUntilSettled(world.services.cancelDeployment(stuck, { force: true }));
     await world.clock.advance(5 * SECOND);
     const [old] = world.tasksOf("/web");
     world.cluster.change(old?.info.task_id.value ?? "", "TASK_FAILED");
@@ -451,7 +451,7 @@ describe("a deployment", () => {
       expect(agents()).toEqual(["a0", "a1", "a2"]);
       const upgrade = idOf(await world.change({ "/web": specOf(3, "new") }));
       await world.clock.until(() => world.tasksOf("/web").length > 3);
-      await world.answered(world.services.cancelDeployment(upgrade, { force: false }));
+      await world.runUntilSettled(world.services.cancelDeployment(upgrade, { force: false }));
       await world.settle();
       expect(agents()).toEqual(["a0", "a1", "a2"]);
     },
@@ -480,10 +480,10 @@ describe("a deployment", () => {
     await world.change(web({ readinessChecks, healthChecks: [{ protocol: "HTTP" }] }));
     await world.clock.advance(5 * SECOND);
     const taskId = world.tasksOf("/web")[0]?.info.task_id.value ?? "";
-    void world.services.take({ kind: "health", taskId, check: 0, isHealthy: true });
+    void world.services.handle({ kind: "health", taskId, check: 0, isHealthy: true });
     await world.clock.advance(SECOND);
     expect(world.services.state().deployments.size).toBe(1);
-    void world.services.take({ kind: "readiness", taskId, isReady: true });
+    void world.services.handle({ kind: "readiness", taskId, isReady: true });
     await world.clock.advance(SECOND);
     expect(world.services.state().deployments.size).toBe(0);
   });
@@ -590,7 +590,7 @@ test("a cancelled deployment returns to the last healthy version, also after a f
   const id = idOf(await world.change(web({ cmd: "broken 2" }), { force: true }));
   world.kill();
   world.start();
-  await world.answered(world.services.cancelDeployment(id, { force: false }));
+  await world.runUntilSettled(world.services.cancelDeployment(id, { force: false }));
   expect(definitionOf(world).cmd).toBe("good");
 });
 
@@ -630,7 +630,7 @@ test("an older store gains health records and agent addresses without restarting
     hostname: "host-a0",
   };
   const url = { scheme: "http", address: { ip: "192.0.2.7", port: 5051 } };
-  await world.answered(world.services.take({ kind: "offers", offers: [{ ...offer, url }] }));
+  await world.runUntilSettled(world.services.handle({ kind: "offers", offers: [{ ...offer, url }] }));
   expect([...world.store.values()]).toEqual(
     expect.arrayContaining([
       expect.objectContaining({ kind: "spec", value: expect.objectContaining({ wasHealthy: true }) }),
@@ -696,15 +696,15 @@ describe("an app with persistent volumes", () => {
     async (when) => {
       const world = await start({});
       const agentId = world.tasksOf("/web")[0]?.agentId ?? "";
-      if (when === "lost") world.cluster.lose(agentId);
+      if (when === "lost") world.cluster.disconnectAgent(agentId);
       else world.cluster.isLost = ({ kind }) => kind === "kill";
       await world.clock.advance(SECOND);
       await world.change(web({ ...resident, cmd: "new" }));
       await world.clock.advance(SECOND);
-      if (when !== "lost") world.cluster.lose(agentId);
+      if (when !== "lost") world.cluster.disconnectAgent(agentId);
       world.cluster.isLost = () => false;
       await world.clock.advance(60 * SECOND);
-      world.cluster.bringBack(agentId);
+      world.cluster.reconnectAgent(agentId);
       await world.settle();
       expect(world.tasksOf("/web").map(({ info }) => info.command?.value)).toEqual(["new"]);
     },
@@ -721,14 +721,14 @@ describe("an app with persistent volumes", () => {
       const world = await start({});
       const places = placesOf(world);
       const agentId = world.tasksOf("/web")[0]?.agentId ?? "";
-      if (agent === "unreachable") world.cluster.lose(agentId);
+      if (agent === "unreachable") world.cluster.disconnectAgent(agentId);
       await world.change({ "/web": undefined });
       await world.settle();
       world.kill();
       world.start();
       await world.change(web({ ...resident, cmd: "new" }));
       await world.clock.advance(60 * SECOND);
-      world.cluster.bringBack(agentId);
+      world.cluster.reconnectAgent(agentId);
       await world.settle();
       expect(placesOf(world)).toEqual(places);
       expect(world.tasksOf("/web").map(({ info }) => info.command?.value)).toEqual(["new"]);
@@ -753,7 +753,7 @@ describe("an app with persistent volumes", () => {
     await world.change({ "/web": undefined });
     const id = idOf(await world.change(web({ ...resident, healthChecks: [{ protocol: "HTTP" }] })));
     await world.clock.advance(5 * SECOND);
-    await world.answered(world.services.cancelDeployment(id, { force: false }));
+    await world.runUntilSettled(world.services.cancelDeployment(id, { force: false }));
     await world.clock.advance(600 * SECOND);
     expect(world.services.state().deployments.size).toBe(0);
     expect(volumesOn(world)).toHaveLength(1);

@@ -196,7 +196,7 @@ describe("a rollback", () => {
     await world.change(web({ cmd: "broken", cpus: 900 }));
     await world.clock.advance(3 * SECOND);
     const id = idOf(await world.change(web({ cmd: "worse", cpus: 900 }), { force: true }));
-    await world.answered(world.services.cancelDeployment(id, { force: false }));
+    await world.runUntilSettled(world.services.cancelDeployment(id, { force: false }));
     expect(definitionOf(world).cmd).toBe(expected);
   });
 
@@ -205,13 +205,13 @@ describe("a rollback", () => {
     await world.clock.advance(3 * SECOND);
     await running({ cmd: "second", instances: 0 }, world);
     const id = idOf(await world.change(web({ cpus: 900 })));
-    await world.answered(world.services.cancelDeployment(id, { force: false }));
+    await world.runUntilSettled(world.services.cancelDeployment(id, { force: false }));
     expect(definitionOf(world)).toMatchObject({ cmd: "second", instances: 0 });
   });
 
   test("of an unknown deployment changes nothing", async () => {
     const world = new World();
-    expect(await world.answered(world.services.cancelDeployment("none", { force: false }))).toEqual(
+    expect(await world.runUntilSettled(world.services.cancelDeployment("none", { force: false }))).toEqual(
       ok(undefined),
     );
   });
@@ -244,7 +244,7 @@ describe("the version history", () => {
 });
 
 describe("a group", () => {
-  const groupsOf = (world: World) => world.services.state().wanted.groups;
+  const groupsOf = (world: World) => world.services.state().desired.groups;
 
   test("is created for a nested app, and gets a new version only when its contents change", async () => {
     const world = await deployed({ "/a/b/web": app({ id: "/a/b/web" }), "/c/pod": pod({ id: "/c/pod" }) });
@@ -260,7 +260,7 @@ describe("a group", () => {
     const world = await deployed({ "/a/web": app({ id: "/a/web" }), "/b/web": app({ id: "/b/web" }) });
     const setGroups = (dependencies: readonly string[]) => {
       const groups = new Map([["/a", { id: "/a", dependencies, version: "" }]]);
-      return world.answered(world.services.change<never>(() => ok({ specs: new Map(), groups })));
+      return world.runUntilSettled(world.services.change<never>(() => ok({ specs: new Map(), groups })));
     };
     await setGroups(["/x"]);
     const { version } = groupsOf(world).get("/a") ?? {};
@@ -276,7 +276,7 @@ test("a kill with `scale` is rejected while a deployment locks the app", async (
   const tasks = taskIdsOf(world);
   const ids = instancesOf(world).map(({ id }) => id);
   await world.change(web({ instances: 2, cpus: 900 }));
-  expect(await world.answered(world.services.kill(ids, { scale: true }))).toMatchObject({
+  expect(await world.runUntilSettled(world.services.kill(ids, { scale: true }))).toMatchObject({
     error: { kind: "locked" },
   });
   await world.clock.advance(SECOND);

@@ -25,25 +25,25 @@ test.each(Array.from({ length: Number(SEEDS) }, (_, seed) => Number(FIRST) + see
         : ["TASK_STARTING", "TASK_RUNNING"];
     world.isHealthy = () => chance(random, 0.7);
     for (let step = 0; step < 60; step++) {
-      trouble(world, random);
+      injectFault(world, random);
       await world.clock.advance(below(random, 3 * SECOND));
     }
     world.cluster.behave = () => ["TASK_STARTING", "TASK_RUNNING"];
     world.isHealthy = () => true;
-    for (const id of world.cluster.agents.keys()) world.cluster.bringBack(id);
+    for (const id of world.cluster.agents.keys()) world.cluster.reconnectAgent(id);
     if (!world.isUp) world.start();
     await world.settle();
     // Periodic reconciliation finds tasks that return late.
     await world.clock.advance(1_300 * SECOND);
-    expectOrder(world);
+    expectConverged(world);
     world.kill();
     world.start();
     await world.clock.advance(60 * SECOND);
-    expectOrder(world);
+    expectConverged(world);
   },
 );
 
-function trouble(world: World, random: Random): void {
+function injectFault(world: World, random: Random): void {
   if (!world.isUp) {
     if (chance(random, 0.5)) world.start();
     return;
@@ -52,8 +52,8 @@ function trouble(world: World, random: Random): void {
   const task = pick(random, [...world.cluster.alive(), undefined]);
   const kind = below(random, 9);
   if (kind === 0) world.kill();
-  else if (kind === 1) world.cluster.lose(agentId);
-  else if (kind === 2) world.cluster.bringBack(agentId);
+  else if (kind === 1) world.cluster.disconnectAgent(agentId);
+  else if (kind === 2) world.cluster.reconnectAgent(agentId);
   else if (kind === 3 && task !== undefined) world.cluster.change(task.info.task_id.value, "TASK_FAILED");
   else if (kind === 4 && task !== undefined) {
     void world.services
@@ -69,11 +69,11 @@ function trouble(world: World, random: Random): void {
   } else if (kind === 6 && task !== undefined) {
     const taskId = task.info.task_id.value;
     void world.services
-      .take({ kind: "health", taskId, check: 0, isHealthy: false, isGivenUp: true })
+      .handle({ kind: "health", taskId, check: 0, isHealthy: false, shouldKill: true })
       .catch(() => undefined);
   } else {
     const id = pick(random, IDS);
-    const next = chance(random, 0.15) ? undefined : anyApp(random, id);
+    const next = chance(random, 0.15) ? undefined : randomApp(random, id);
     void world.deploy({ [id]: next }, { force: chance(random, 0.5) }).catch(() => undefined);
   }
 }
@@ -83,7 +83,7 @@ const DATA = {
   container: { type: "MESOS", volumes: [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }] },
 } as const;
 
-function anyApp(random: Random, id: string): RunSpec {
+function randomApp(random: Random, id: string): RunSpec {
   return app({
     id,
     ...(id === "/b" ? DATA : {}),
@@ -103,8 +103,8 @@ function anyApp(random: Random, id: string): RunSpec {
 }
 
 /** Asserts that each app has its desired number of tasks, that the core knows all of them, and that no others run. */
-function expectOrder(world: World): void {
-  const { wanted, instances } = world.services.state();
+function expectConverged(world: World): void {
+  const { desired: wanted, instances } = world.services.state();
   for (const id of IDS) {
     const spec = wanted.specs.get(id);
     const count = spec?.kind === "app" ? spec.definition.instances : 0;

@@ -8,8 +8,8 @@ async function launched(specs: ReturnType<typeof web>) {
   await world.change(specs);
   await world.clock.advance(SECOND);
   const [taskId = ""] = taskIdsOf(world);
-  const report = (isHealthy: boolean, more: { check?: number; cause?: string; isGivenUp?: boolean } = {}) =>
-    world.answered(world.services.take({ kind: "health", taskId, check: 0, isHealthy, ...more }));
+  const report = (isHealthy: boolean, more: { check?: number; cause?: string; shouldKill?: boolean } = {}) =>
+    world.runUntilSettled(world.services.handle({ kind: "health", taskId, check: 0, isHealthy, ...more }));
   return { world, taskId, report, health: () => instancesOf(world)[0]?.tasks._app?.health };
 }
 
@@ -57,8 +57,8 @@ test("counts each failure that the agent reports, but not its repetition by reco
 
 test("the kill of an unhealthy instance is reported with its agent and cause", async () => {
   const { world, taskId, report } = await launched(web({ healthChecks: [HTTP] }));
-  await report(false, { cause: "timeout", isGivenUp: true });
-  await report(false, { cause: "late", isGivenUp: true });
+  await report(false, { cause: "timeout", shouldKill: true });
+  await report(false, { cause: "late", shouldKill: true });
   expect(eventsOf(world, "unhealthy_instance_kill_event")).toMatchObject([
     { taskId, reason: "timeout", host: "host-a0", slaveId: "a0" },
   ]);
@@ -75,8 +75,10 @@ test("a kill by the agent is recorded with the message of the failed check", asy
 test("ignores results for an unknown task", async () => {
   const { world } = await launched(web());
   const before = instancesOf(world);
-  await world.answered(world.services.take({ kind: "readiness", taskId: "other", isReady: true }));
-  await world.answered(world.services.take({ kind: "health", taskId: "other", check: 0, isHealthy: false }));
+  await world.runUntilSettled(world.services.handle({ kind: "readiness", taskId: "other", isReady: true }));
+  await world.runUntilSettled(
+    world.services.handle({ kind: "health", taskId: "other", check: 0, isHealthy: false }),
+  );
   expect(instancesOf(world)).toEqual(before);
 });
 

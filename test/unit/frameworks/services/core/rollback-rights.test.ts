@@ -2,15 +2,15 @@
 import { expect, test } from "vitest";
 import { RestrictedServices } from "../../../../../src/frameworks/services/api/restricted.ts";
 import type { Rights } from "../../../../../src/frameworks/services/api/rights.ts";
-import { refusal } from "../../../../../src/frameworks/services/definitions/refusal.ts";
+import { createRejection } from "../../../../../src/frameworks/services/definitions/refusal.ts";
 import { app } from "../placement-samples.ts";
 import { World } from "./world.ts";
 
-const denied = refusal(403, "may not run as root");
-const notAsRoot: Pick<Rights, "mayChange" | "askAbout" | "refusalToLaunch"> = {
+const denied = createRejection(403, "may not run as root");
+const notAsRoot: Pick<Rights, "mayChange" | "loadUserVerdicts" | "checkLaunch"> = {
   mayChange: () => true,
-  askAbout: () => Promise.resolve(),
-  refusalToLaunch: ({ users }) => ([...users].includes("root") ? denied : undefined),
+  loadUserVerdicts: () => Promise.resolve(),
+  checkLaunch: ({ users }) => ([...users].includes("root") ? denied : undefined),
 };
 
 test("a user who may not run as root cannot roll back to a healthy version that does", async () => {
@@ -23,7 +23,7 @@ test("a user who may not run as root cannot roll back to a healthy version that 
   }
   const [id = ""] = world.services.state().deployments.keys();
   const services = new RestrictedServices(world.services, notAsRoot as Rights);
-  expect(await world.answered(services.cancelDeployment(id, { force: false }))).toEqual({
+  expect(await world.runUntilSettled(services.cancelDeployment(id, { force: false }))).toEqual({
     ok: false,
     error: denied,
   });

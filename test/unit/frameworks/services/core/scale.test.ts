@@ -1,10 +1,10 @@
 // Ten times the agents, instances or apps cost about ten times the work. Work is counted as lookups of instances.
 import { expect, test } from "vitest";
-import { changeWanted } from "../../../../../src/frameworks/services/core/change.ts";
+import { changeDesiredState } from "../../../../../src/frameworks/services/core/change.ts";
 import { type Core, newCore } from "../../../../../src/frameworks/services/core/core.ts";
 import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
 import { load } from "../../../../../src/frameworks/services/core/load.ts";
-import { settle, take } from "../../../../../src/frameworks/services/core/step.ts";
+import { finishStep, handleInputs } from "../../../../../src/frameworks/services/core/step.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
@@ -28,13 +28,13 @@ function offersOf(agents: number) {
 
 /** Reports in one batch that launched tasks run and killed tasks have ended. */
 function reportStatuses(core: Core): void {
-  const statuses = [...core.book.instances.values()].flatMap(({ condition, tasks }) =>
+  const statuses = [...core.state.instances.values()].flatMap(({ condition, tasks }) =>
     Object.values(tasks).map(({ id }): Input => {
       const state = condition === "Killing" ? "TASK_KILLED" : "TASK_RUNNING";
       return { kind: "status", status: { task_id: { value: id }, state } };
     }),
   );
-  take(core, statuses);
+  handleInputs(core, statuses);
 }
 
 /**
@@ -43,9 +43,9 @@ function reportStatuses(core: Core): void {
 function lookups(agents: number, apps: Apps): number {
   const core = newCore(seededRandom("scale"), { place: newPlacement(), secret: () => undefined });
   load(core, []);
-  const get = core.book.instances.get.bind(core.book.instances);
+  const get = core.state.instances.get.bind(core.state.instances);
   let count = 0;
-  core.book.instances.get = (id) => {
+  core.state.instances.get = (id) => {
     count++;
     return get(id);
   };
@@ -53,16 +53,16 @@ function lookups(agents: number, apps: Apps): number {
     const specs = apps(agents).map(
       (more, at) => [`/a${at}`, app({ id: `/a${at}`, cmd, cpus: 0.1, ...more })] as const,
     );
-    changeWanted(core, (wanted) => ({ ...wanted, specs: new Map(specs) }));
-    settle(core);
-    take(core, [{ kind: "offers", offers: offersOf(agents) }]);
+    changeDesiredState(core, (wanted) => ({ ...wanted, specs: new Map(specs) }));
+    finishStep(core);
+    handleInputs(core, [{ kind: "offers", offers: offersOf(agents) }]);
     reportStatuses(core);
     core.nowMs += 5_000;
-    take(core, [{ kind: "time" }]);
+    handleInputs(core, [{ kind: "time" }]);
     reportStatuses(core);
-    for (const offer of offersOf(agents)) take(core, [{ kind: "offers", offers: [offer] }]);
-    expect(core.book.deployments.size).toBe(0);
-    expect([...core.book.instances.values()]).toHaveLength(agents);
+    for (const offer of offersOf(agents)) handleInputs(core, [{ kind: "offers", offers: [offer] }]);
+    expect(core.state.deployments.size).toBe(0);
+    expect([...core.state.instances.values()]).toHaveLength(agents);
   }
   return count;
 }

@@ -5,7 +5,11 @@ import type {
   PodDefinition,
 } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type { Instance, RunSpec } from "../../../../../src/frameworks/services/model.ts";
-import type { Changed, Locked, MarathonEvent } from "../../../../../src/frameworks/services/parts.ts";
+import type {
+  ChangeResult,
+  DeploymentConflict,
+  MarathonEvent,
+} from "../../../../../src/frameworks/services/parts.ts";
 import type { Result } from "../../../../../src/kernel/result.ts";
 import { app, pod } from "../placement-samples.ts";
 import { World } from "./world.ts";
@@ -36,14 +40,14 @@ export function instancesOf(world: World): readonly Instance[] {
   return [...world.services.state().instances.values()];
 }
 
-export function idOf(changed: Result<Changed, Locked>): string {
+export function idOf(changed: Result<ChangeResult, DeploymentConflict>): string {
   const id = changed.ok ? changed.value.deploymentId : undefined;
   if (id === undefined) throw new Error("there is no deployment");
   return id;
 }
 
 export function definitionOf(world: World, id = "/web"): AppDefinition {
-  const spec = world.services.state().wanted.specs.get(id);
+  const spec = world.services.state().desired.specs.get(id);
   if (spec?.kind !== "app") throw new Error(`there is no app ${id}`);
   return spec.definition;
 }
@@ -67,8 +71,8 @@ export function sendStatus(
   state: TaskState,
   more: Partial<TaskStatus> = {},
 ): Promise<void> {
-  return world.answered(
-    world.services.take({ kind: "status", status: { task_id: { value: taskId }, state, ...more } }),
+  return world.runUntilSettled(
+    world.services.handle({ kind: "status", status: { task_id: { value: taskId }, state, ...more } }),
   );
 }
 

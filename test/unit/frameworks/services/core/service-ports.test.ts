@@ -6,7 +6,7 @@ import { World } from "./world.ts";
 test("assigns the lowest free port, retains it across updates and frees it on deletion", async () => {
   const world = new World();
   const portOf = (id: string): number | undefined => {
-    const spec = world.services.state().wanted.specs.get(id);
+    const spec = world.services.state().desired.specs.get(id);
     return spec?.kind === "app" ? spec.definition.portDefinitions?.[0]?.port : undefined;
   };
   const withPort = (id: string, cmd: string) => ({ [id]: app({ id, cmd, portDefinitions: [{ port: 0 }] }) });
@@ -21,7 +21,7 @@ test("assigns the lowest free port, retains it across updates and frees it on de
 
 test("resubmitting an unchanged app does not create a new version", async () => {
   const world = new World();
-  const version = () => world.services.state().wanted.specs.get("/a")?.definition.version;
+  const version = () => world.services.state().desired.specs.get("/a")?.definition.version;
   const again = { "/a": app({ id: "/a", portDefinitions: [{ port: 0 }] }) };
   await world.change(again);
   await world.settle();

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
-import { SpreadMap } from "../../../../../src/frameworks/services/core/spread-map.ts";
+import { ShardedMap } from "../../../../../src/frameworks/services/core/spread-map.ts";
 import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts";
 
 test("behaves like a Map, and snapshots are unaffected by later writes", () => {
   const random = seededRandom("spread");
-  const [spread, map] = [new SpreadMap<number>(), new Map<string, number>()];
+  const [spread, map] = [new ShardedMap<number>(), new Map<string, number>()];
   const seen: (readonly [ReadonlyMap<string, number>, ReadonlyMap<string, number>])[] = [];
   for (let step = 0; step < 5_000; step++) {
     const key = `web.instance-${below(random, 500)}`;
@@ -16,7 +16,7 @@ test("behaves like a Map, and snapshots are unaffected by later writes", () => {
       map.set(key, step);
     }
     expect(spread.get(key)).toBe(map.get(key));
-    if (chance(random, 0.01)) seen.push([spread.seen(), new Map(map)]);
+    if (chance(random, 0.01)) seen.push([spread.snapshot(), new Map(map)]);
   }
   for (const [now, then] of seen) {
     expect(now.size).toBe(then.size);

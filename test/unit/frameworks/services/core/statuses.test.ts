@@ -49,7 +49,7 @@ test.each([
 ] as const)("%s after a requested kill starts no backoff", async (state, isFailure) => {
   const world = await running();
   const taskId = firstTask(world);
-  await world.answered(world.services.kill(instancesOf(world).map(({ id }) => id)));
+  await world.runUntilSettled(world.services.kill(instancesOf(world).map(({ id }) => id)));
   await sendStatus(world, taskId, state);
   const { lastFailures, delays } = world.services.state();
   expect([lastFailures.has("/web"), delays.has("/web")]).toEqual([isFailure, false]);
@@ -168,7 +168,7 @@ describe("an unreachable instance", () => {
   ])("of %s becomes inactive and is expunged on time, also across a failover", async (_, specs) => {
     const world = await deployed(specs);
     const taskId = firstTask(world);
-    world.cluster.lose("a0");
+    world.cluster.disconnectAgent("a0");
     const conditions = [];
     for (const ms of [2_900, 200, 2_800, 200]) {
       await world.clock.advance(ms);

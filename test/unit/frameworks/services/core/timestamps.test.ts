@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { readTime, writeTime } from "../../../../../src/frameworks/services/core/wall-time.ts";
+import { formatTimestamp, parseTimestamp } from "../../../../../src/frameworks/services/core/wall-time.ts";
 
 test.each([
   "1970-01-01T00:00:00.000Z",
@@ -11,9 +11,9 @@ test.each([
   "2100-02-28T23:59:59.999Z",
   "2100-03-01T00:00:00.000Z",
 ])("formats and parses %s as Date does", (text) => {
-  expect([writeTime(Date.parse(text)), readTime(text)]).toEqual([text, Date.parse(text)]);
+  expect([formatTimestamp(Date.parse(text)), parseTimestamp(text)]).toEqual([text, Date.parse(text)]);
 });
 
 test("parses any other format as 0", () => {
-  expect(readTime("2026-12-21")).toBe(0);
+  expect(parseTimestamp("2026-12-21")).toBe(0);
 });

@@ -32,7 +32,7 @@ interface VirtualAgent {
   refusedUntil: number;
 }
 
-export type Take = (input: Input) => Promise<void>;
+export type HandleInput = (input: Input) => Promise<void>;
 
 const MS = 1_000;
 export const CPUS_PER_AGENT = 4;
@@ -52,7 +52,7 @@ export class VirtualCluster {
   /** The role that offers are allocated to. */
   role = "*";
   private readonly clock: VirtualClock;
-  private scheduler: Take | undefined;
+  private scheduler: HandleInput | undefined;
   private isSuppressed = false;
   private offers = 0;
   private updates = 0;
@@ -61,7 +61,7 @@ export class VirtualCluster {
   constructor(clock: VirtualClock, agents: number) {
     this.clock = clock;
     for (let index = 0; index < agents; index++) this.addAgent(`a${index}`);
-    this.later(() => this.allocateForEver());
+    this.later(() => this.allocatePeriodically());
   }
 
   addAgent(id: string): void {
@@ -75,7 +75,7 @@ export class VirtualCluster {
   }
 
   /** Replaces the previous scheduler. */
-  subscribe(take: Take): void {
+  subscribe(take: HandleInput): void {
     this.scheduler = take;
     for (const agent of this.agents.values()) agent.offer = undefined;
     void take({ kind: "subscribed", frameworkId: "f" });
@@ -90,7 +90,7 @@ export class VirtualCluster {
    * Delivers a call if its scheduler is still connected. Calls can be reordered, except for offer-related ones, whose
    * order the SDK preserves.
    */
-  send(from: Take, action: SchedulerAction): void {
+  send(from: HandleInput, action: SchedulerAction): void {
     const now = this.clock.monotonicMs();
     const isAboutOffers = action.kind !== "kill" && action.kind !== "reconcile";
     const at = isAboutOffers ? Math.max(now + this.delayMs(), this.lastCallAt) : now + this.delayMs();
@@ -98,16 +98,16 @@ export class VirtualCluster {
     this.clock.after(at - now, () => {
       if (this.scheduler !== from || this.isLost(action)) return;
       this.calls.push(action);
-      this.obey(action);
+      this.handleCall(action);
     });
   }
 
-  lose(agentId: string): void {
+  disconnectAgent(agentId: string): void {
     const agent = this.agents.get(agentId);
     if (agent === undefined || !agent.isReachable) return;
     agent.isReachable = false;
     agent.offer = undefined;
-    for (const task of this.alive(agentId)) this.tell(task.info, agentId, "TASK_UNREACHABLE");
+    for (const task of this.alive(agentId)) this.sendMasterUpdate(task.info, agentId, "TASK_UNREACHABLE");
   }
 
   /** Starts a graceful drain. The agent is no longer offered. */
@@ -127,11 +127,11 @@ export class VirtualCluster {
   }
 
   /** Reconnects an unreachable agent, whose tasks are still running. */
-  bringBack(agentId: string): void {
+  reconnectAgent(agentId: string): void {
     const agent = this.agents.get(agentId);
     if (agent === undefined || agent.isReachable) return;
     agent.isReachable = true;
-    for (const task of this.alive(agentId)) this.tell(task.info, agentId, task.state);
+    for (const task of this.alive(agentId)) this.sendMasterUpdate(task.info, agentId, task.state);
     for (const task of this.tasks.values()) {
       if (task.agentId === agentId && this.scheduler !== undefined) void this.deliver(task, this.scheduler);
     }
@@ -144,16 +144,20 @@ export class VirtualCluster {
     );
   }
 
-  change(taskId: string, state: TaskState, more: Partial<TaskStatus> = {}): void {
+  change(taskId: string, state: TaskState, overrides: Partial<TaskStatus> = {}): void {
     const task = this.tasks.get(taskId);
     if (task === undefined || isTerminal(task.state)) return;
     task.state = state;
     if (isTerminal(state)) this.agents.get(task.agentId)?.reserved.push(...reservedOf(task.info));
-    task.updates.push({ ...this.status(task.info, task.agentId, state), uuid: Uint8Array.of(1), ...more });
+    task.updates.push({
+      ...this.status(task.info, task.agentId, state),
+      uuid: Uint8Array.of(1),
+      ...overrides,
+    });
     if (this.scheduler !== undefined && task.updates.length === 1) void this.deliver(task, this.scheduler);
   }
 
-  private obey(action: SchedulerAction): void {
+  private handleCall(action: SchedulerAction): void {
     if (action.kind === "accept") this.accept(action);
     else if (action.kind === "decline") this.decline(action.offerIds, action.refuseSeconds);
     else if (action.kind === "kill") this.kill(action.taskId);
@@ -171,10 +175,10 @@ export class VirtualCluster {
     const infos = operations.flatMap(
       ({ launch, launch_group }) => launch?.task_infos ?? launch_group?.task_group.tasks ?? [],
     );
-    if (agent !== undefined) for (const operation of operations) manage(agent, operation);
+    if (agent !== undefined) for (const operation of operations) applyOperation(agent, operation);
     for (const info of infos) {
       if (agentId === undefined)
-        this.tell(info, info.agent_id.value, "TASK_DROPPED", { reason: "REASON_INVALID_OFFERS" });
+        this.sendMasterUpdate(info, info.agent_id.value, "TASK_DROPPED", { reason: "REASON_INVALID_OFFERS" });
       else this.launch(info, agentId);
     }
     if (agent !== undefined) this.refuse(agent, refuseSeconds);
@@ -203,20 +207,20 @@ export class VirtualCluster {
     }
   }
 
-  private reconcile(asked: readonly { readonly taskId: string; readonly agentId?: string }[]): void {
-    if (asked.length === 0) {
+  private reconcile(tasks: readonly { readonly taskId: string; readonly agentId?: string }[]): void {
+    if (tasks.length === 0) {
       for (const task of this.alive()) {
         if (this.agents.get(task.agentId)?.isReachable === true)
-          this.tell(task.info, task.agentId, task.state);
+          this.sendMasterUpdate(task.info, task.agentId, task.state);
       }
       return;
     }
-    for (const { taskId, agentId = "a0" } of asked) {
+    for (const { taskId, agentId = "a0" } of tasks) {
       const task = this.tasks.get(taskId);
       const info = task?.info ?? { name: "", task_id: { value: taskId }, agent_id: { value: agentId } };
       const isReachable = this.agents.get(task?.agentId ?? agentId)?.isReachable === true;
       const known = isReachable ? (task?.state ?? "TASK_GONE") : "TASK_UNREACHABLE";
-      this.tell(info, task?.agentId ?? agentId, known);
+      this.sendMasterUpdate(info, task?.agentId ?? agentId, known);
     }
   }
 
@@ -231,9 +235,9 @@ export class VirtualCluster {
     agent.refusedUntil = this.clock.monotonicMs() + seconds * MS;
   }
 
-  private allocateForEver(): void {
+  private allocatePeriodically(): void {
     this.allocate();
-    this.clock.after(MS, () => this.allocateForEver());
+    this.clock.after(MS, () => this.allocatePeriodically());
   }
 
   private allocate(): void {
@@ -275,11 +279,16 @@ export class VirtualCluster {
   }
 
   /** Sends a status update from the master, which is not retried. */
-  private tell(info: TaskInfo, agentId: string, state: TaskState, more: Partial<TaskStatus> = {}): void {
-    void this.scheduler?.({ kind: "status", status: { ...this.status(info, agentId, state), ...more } });
+  private sendMasterUpdate(
+    info: TaskInfo,
+    agentId: string,
+    state: TaskState,
+    overrides: Partial<TaskStatus> = {},
+  ): void {
+    void this.scheduler?.({ kind: "status", status: { ...this.status(info, agentId, state), ...overrides } });
   }
 
-  private async deliver(task: VirtualTask, to: Take): Promise<void> {
+  private async deliver(task: VirtualTask, to: HandleInput): Promise<void> {
     while (this.scheduler === to && this.agents.get(task.agentId)?.isReachable === true) {
       const [status] = task.updates;
       if (status === undefined) return;
@@ -302,7 +311,7 @@ export class VirtualCluster {
   }
 }
 
-function manage(agent: VirtualAgent, { reserve, unreserve, create, destroy }: OfferOperation): void {
+function applyOperation(agent: VirtualAgent, { reserve, unreserve, create, destroy }: OfferOperation): void {
   agent.reserved.push(...(reserve?.resources ?? []));
   for (const volume of create?.volumes ?? []) {
     take(agent, withoutDisk(volume));

@@ -1,22 +1,22 @@
 // A test harness for the services core: a virtual cluster, an in-memory store, and a process that can crash and restart
 // at any time.
-import type { Kept } from "../../../../../src/frameworks/services/core/kept.ts";
+import type { StateEntry } from "../../../../../src/frameworks/services/core/kept.ts";
 import { keyOf } from "../../../../../src/frameworks/services/core/kept.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/start.ts";
 import type { PathId } from "../../../../../src/frameworks/services/definitions/types.ts";
-import type { RunSpec, Wanted } from "../../../../../src/frameworks/services/model.ts";
+import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import type {
-  Changed,
   ChangeOptions,
-  Locked,
+  ChangeResult,
+  DeploymentConflict,
   MarathonEvent,
 } from "../../../../../src/frameworks/services/parts.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ok, type Result } from "../../../../../src/kernel/result.ts";
 import { VirtualClock } from "../../../raft/support/virtual-clock.ts";
-import type { Take, VirtualTask } from "./virtual-cluster.ts";
+import type { HandleInput, VirtualTask } from "./virtual-cluster.ts";
 import { VirtualCluster } from "./virtual-cluster.ts";
 
 export interface WorldOptions {
@@ -27,14 +27,14 @@ export interface WorldOptions {
 export class World {
   readonly clock = new VirtualClock();
   readonly cluster: VirtualCluster;
-  readonly store = new Map<string, Kept>();
+  readonly store = new Map<string, StateEntry>();
   readonly events: MarathonEvent[] = [];
   /** Latency of a store write. */
   writeMs: () => number = () => 1;
   /** The result of the scheduler's health checks, which run once per second. Undefined disables them. */
   isHealthy: ((taskId: string) => boolean) | undefined;
   private readonly seed: string | number;
-  private lives = 0;
+  private starts = 0;
   private running: RunningServices | undefined;
   private die: () => void = () => undefined;
 
@@ -57,11 +57,11 @@ export class World {
   start(): void {
     const { clock, die } = this.clock.ofProcess();
     let isDead = false;
-    const take: Take = (input) => services.take(input);
+    const take: HandleInput = (input) => services.handle(input);
     const services = startServices(
       {
         clock,
-        random: seededRandom(`${this.seed}/${this.lives++}`),
+        random: seededRandom(`${this.seed}/${this.starts++}`),
         place: newPlacement(),
         secret: () => undefined,
         persist: (groups) =>
@@ -83,7 +83,7 @@ export class World {
       for (const { info, state } of this.isHealthy === undefined ? [] : this.cluster.alive()) {
         const taskId = info.task_id.value;
         const isHealthy = this.isHealthy?.(taskId) === true;
-        if (state === "TASK_RUNNING") void services.take({ kind: "health", taskId, check: 0, isHealthy });
+        if (state === "TASK_RUNNING") void services.handle({ kind: "health", taskId, check: 0, isHealthy });
       }
       clock.after(1_000, check);
     };
@@ -107,27 +107,27 @@ export class World {
   change(
     specs: Readonly<Record<PathId, RunSpec | undefined>>,
     options?: ChangeOptions,
-  ): Promise<Result<Changed, Locked>> {
-    return this.answered(this.deploy(specs, options));
+  ): Promise<Result<ChangeResult, DeploymentConflict>> {
+    return this.runUntilSettled(this.deploy(specs, options));
   }
 
   /** Like `change`, but does not advance the clock. */
   deploy(
     specs: Readonly<Record<PathId, RunSpec | undefined>>,
     options?: ChangeOptions,
-  ): Promise<Result<Changed, Locked>> {
-    return this.services.change<never>((wanted) => ok(withSpecs(wanted, specs)), options);
+  ): Promise<Result<ChangeResult, DeploymentConflict>> {
+    return this.services.change<never>((desired) => ok(withSpecs(desired, specs)), options);
   }
 
   /** Advances the clock until the promise settles. */
-  async answered<Answer>(asked: Promise<Answer>): Promise<Answer> {
-    let isOver = false;
+  async runUntilSettled<Value>(promise: Promise<Value>): Promise<Value> {
+    let isSettled = false;
     const end = (): void => {
-      isOver = true;
+      isSettled = true;
     };
-    asked.then(end, end);
-    await this.clock.until(() => isOver);
-    return asked;
+    promise.then(end, end);
+    await this.clock.until(() => isSettled);
+    return promise;
   }
 
   /** Advances the clock until all deployments have finished. */
@@ -135,13 +135,13 @@ export class World {
     const end = this.clock.monotonicMs() + limitMs;
     await this.clock.advance(1);
     while (this.services.state().deployments.size > 0) {
-      if (this.clock.monotonicMs() > end) throw new Error(`deployments did not finish:\n${this.picture()}`);
+      if (this.clock.monotonicMs() > end) throw new Error(`deployments did not finish:\n${this.dump()}`);
       await this.clock.advance(50);
     }
   }
 
   /** A state dump for failure messages. */
-  private picture(): string {
+  private dump(): string {
     const { deployments, instances, delays } = this.services.state();
     const lines = [...deployments.values()].map((each) => `${JSON.stringify(each.steps)} at ${each.step}`);
     for (const { id, condition, goal, specVersion, place, tasks } of instances.values()) {
@@ -163,7 +163,7 @@ export class World {
     return this.cluster.alive().filter(({ info }) => info.task_id.value.startsWith(prefix));
   }
 
-  private write(entries: readonly Kept[]): void {
+  private write(entries: readonly StateEntry[]): void {
     for (const entry of entries) {
       if (entry.value === undefined) this.store.delete(keyOf(entry));
       else this.store.set(keyOf(entry), entry);
@@ -171,11 +171,14 @@ export class World {
   }
 }
 
-function withSpecs(wanted: Wanted, changed: Readonly<Record<PathId, RunSpec | undefined>>): Wanted {
-  const specs = new Map(wanted.specs);
+function withSpecs(
+  desired: DesiredState,
+  changed: Readonly<Record<PathId, RunSpec | undefined>>,
+): DesiredState {
+  const specs = new Map(desired.specs);
   for (const [id, spec] of Object.entries(changed)) {
     if (spec === undefined) specs.delete(id);
     else specs.set(id, spec);
   }
-  return { ...wanted, specs };
+  return { ...desired, specs };
 }

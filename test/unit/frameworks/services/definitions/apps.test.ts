@@ -3,9 +3,9 @@ import { describe, expect, test } from "vitest";
 import {
   createApp,
   defaultSettings,
-  ignoredOf,
+  toFieldWarnings,
 } from "../../../../../src/frameworks/services/definitions/index.ts";
-import { noPast, Requests, sleep } from "./samples.ts";
+import { noHistory, Requests, sleep } from "./samples.ts";
 
 describe("deprecated fields are equivalent to their replacements", () => {
   const bridge = { mode: "container/bridge" };
@@ -89,10 +89,10 @@ describe("an update", () => {
   test("rolls back to an earlier version, which cannot be combined with other fields", () => {
     const requests = new Requests();
     requests.post({ id: "a", ...sleep });
-    const first = requests.wanted.specs.get("/a");
+    const first = requests.desired.specs.get("/a");
     const version = first?.definition.version ?? "";
     const past = {
-      ...noPast,
+      ...noHistory,
       spec: (id: string, then: string) => (id === "/a" && then === version ? first : undefined),
     };
     requests.put("/a", { cmd: "sleep 5" });
@@ -123,7 +123,7 @@ test("reports ignored fields with spelling suggestions", () => {
     zzz: 1,
   };
   const edit = createApp(body, defaultSettings);
-  expect(edit.ok && ignoredOf(edit.value.unknown)).toEqual([
+  expect(edit.ok && toFieldWarnings(edit.value.ignoredFields)).toEqual([
     { path: "/instnaces", nearest: "instances" },
     { path: "/zzz" },
     { path: "/container/volume", nearest: "volumes" },

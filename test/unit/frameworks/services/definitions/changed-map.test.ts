@@ -1,23 +1,23 @@
 // An overlay map behaves like a modified copy of its base.
 
 import { expect, test } from "vitest";
-import { ChangedMap, keysOfChanges } from "../../../../../src/frameworks/services/definitions/changed-map.ts";
+import { changedKeys, OverlayMap } from "../../../../../src/frameworks/services/definitions/changed-map.ts";
 import { fc } from "../../../../support/seeded.ts";
 
 const key = fc.integer({ min: 0, max: 40 });
-const order = fc.record({ key, value: fc.option(fc.integer(), { nil: undefined }), isNew: fc.boolean() });
+const operation = fc.record({ key, value: fc.option(fc.integer(), { nil: undefined }), isNew: fc.boolean() });
 
 test("matches a Map under any sequence of writes, including nested overlays", () => {
   fc.assert(
-    fc.property(fc.array(order), (orders) => {
+    fc.property(fc.array(operation), (orders) => {
       const plain = new Map([
         [1, 1],
         [2, 2],
         [30, 3],
       ]);
-      let changed = new ChangedMap(new Map(plain));
+      let changed = new OverlayMap(new Map(plain));
       for (const { isNew, key, value } of orders) {
-        if (isNew) changed = new ChangedMap(changed);
+        if (isNew) changed = new OverlayMap(changed);
         if (value === undefined) plain.delete(key);
         else plain.set(key, value);
         if (value === undefined) changed.delete(key);
@@ -38,14 +38,14 @@ test("lists only the changed keys relative to its base", () => {
     ["a", 1],
     ["b", 2],
   ]);
-  const next = new ChangedMap(old);
+  const next = new OverlayMap(old);
   next.set("a", 3);
   next.delete("b");
   next.set("c", 4);
-  expect([...keysOfChanges(old, next)]).toEqual(["a", "b", "c"]);
+  expect([...changedKeys(old, next)]).toEqual(["a", "b", "c"]);
   expect(
     [
-      ...keysOfChanges(
+      ...changedKeys(
         old,
         new Map([
           ["b", 2],
@@ -54,5 +54,5 @@ test("lists only the changed keys relative to its base", () => {
       ),
     ].sort(),
   ).toEqual(["a", "b", "d"]);
-  expect([...keysOfChanges(old, old)]).toEqual([]);
+  expect([...changedKeys(old, old)]).toEqual([]);
 });

@@ -7,7 +7,7 @@ const requests = new Requests();
 requests.post({ id: "/shop/web", ...sleep, labels: { tier: "front", "a b": "x,y" } });
 const web = requests.app("/shop/web");
 
-function isShown(query: AppQuery): boolean | string {
+function matches(query: AppQuery): boolean | string {
   const filter = appFilter(query);
   return filter.ok ? web !== undefined && filter.value(web) : filter.error.body.message;
 }
@@ -26,9 +26,9 @@ test.each([
   [{ label: "a\\ b == x\\,y,tier" }, true],
   [{ label: "none != x" }, false],
 ])("%j", (query, expected) => {
-  expect(isShown(query)).toBe(expected);
+  expect(matches(query)).toBe(expected);
 });
 
 test.each(["==", "a==", "a in", "a in (", ",", "a,", "a b"])("rejects the label selector %j", (label) => {
-  expect(isShown({ label })).toContain(`Can not parse label selector ${label}. Reason: `);
+  expect(matches({ label })).toContain(`Can not parse label selector ${label}. Reason: `);
 });

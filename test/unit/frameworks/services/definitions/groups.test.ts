@@ -1,12 +1,12 @@
 // Group updates: replacement of subtrees, id conflicts, dependency cycles and roles.
 import { describe, expect, test } from "vitest";
 import { createGroup, patchGroup, remove } from "../../../../../src/frameworks/services/definitions/index.ts";
-import { noPast, Requests, sleep } from "./samples.ts";
+import { noHistory, Requests, sleep } from "./samples.ts";
 
 const pod = { containers: [{ name: "c", resources: { cpus: 1, mem: 32 } }] };
 
-function idsOf({ wanted }: Requests) {
-  return { specs: [...wanted.specs.keys()].sort(), groups: [...wanted.groups.keys()].sort() };
+function idsOf({ desired }: Requests) {
+  return { specs: [...desired.specs.keys()].sort(), groups: [...desired.groups.keys()].sort() };
 }
 
 test("flattens a tree into apps with absolute ids and dependencies", () => {
@@ -47,13 +47,17 @@ test("scales, deletes and rolls back an entire group", () => {
     apps: [{ id: "a", ...sleep, instances: 3 }],
     groups: [{ id: "h", apps: [{ id: "b", ...sleep }] }],
   });
-  const then = requests.wanted;
+  const then = requests.desired;
   requests.putGroup("/g", { scaleBy: 1.5 });
   expect([requests.app("/g/a")?.instances, requests.app("/g/h/b")?.instances]).toEqual([5, 2]);
-  requests.do({ ok: true, value: remove("group", "/g") });
+  requests.apply({ ok: true, value: remove("group", "/g") });
   expect(idsOf(requests)).toEqual({ specs: [], groups: ["/"] });
   const version = "2026-01-01T00:00:01.000Z";
-  requests.putGroup("/g", { version }, { ...noPast, wanted: (at) => (at === version ? then : undefined) });
+  requests.putGroup(
+    "/g",
+    { version },
+    { ...noHistory, desiredState: (at) => (at === version ? then : undefined) },
+  );
   expect(requests.app("/g/a")?.instances).toBe(3);
   expect(requests.putGroup("/g", { version, scaleBy: 2 })?.details).toHaveLength(2);
 });
@@ -80,7 +84,8 @@ describe("id conflicts are rejected", () => {
   test("for a new group", () => {
     const requests = new Requests();
     requests.post({ id: "/g/a", ...sleep });
-    const create = (id: string) => requests.do(createGroup("/", { id }, noPast, requests.settings))?.message;
+    const create = (id: string) =>
+      requests.apply(createGroup("/", { id }, noHistory, requests.settings))?.message;
     expect(create("/g")).toBe("Group /g is already created. Use PUT to change this group.");
     expect(create("/g/a")).toBe("An app with the path /g/a already exists.");
     expect(create("/h")).toBeUndefined();
@@ -117,7 +122,7 @@ test("rejects mutually dependent groups once they contain apps", () => {
 
 test("a group with enforceRole assigns its role to its members", () => {
   const requests = new Requests();
-  const enforce = (id: string) => requests.do(patchGroup(id, { enforceRole: true }, requests.settings));
+  const enforce = (id: string) => requests.apply(patchGroup(id, { enforceRole: true }, requests.settings));
   expect(enforce("/dev")).toEqual({ message: "Group '/dev' does not exist", details: [] });
   requests.putGroup("/dev", {});
   expect(enforce("/dev/a")?.message).toBe("Object is not valid");

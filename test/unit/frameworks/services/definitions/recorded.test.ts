@@ -7,19 +7,19 @@ import {
   createPod,
   type Edit,
   parseBody,
-  type Refusal,
+  type Rejection,
   remove,
-  showApp,
-  showPod,
+  renderAppDefinition,
+  renderPodDefinition,
 } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { err, ok, type Result } from "../../../../../src/kernel/result.ts";
 import { type Exchange, exchangesOf } from "../../../../conformance/marathon/recordings.ts";
-import { noPast, Requests } from "./samples.ts";
+import { noHistory, Requests } from "./samples.ts";
 
 /** Response fields that describe running tasks instead of the definition. */
-const OF_RUNS = ["tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "deployments"];
+const STATUS_FIELDS = ["tasksStaged", "tasksRunning", "tasksHealthy", "tasksUnhealthy", "deployments"];
 /** Intentional differences, explained in test/conformance/marathon/differences.ts. */
-const OTHERWISE = ["create, constraints", "invalid: external volume, two instances"];
+const KNOWN_DIFFERENCES = ["create, constraints", "invalid: external volume, two instances"];
 
 function editOf({ request: { body, method, path } }: Exchange, { settings }: Requests) {
   const [, kind = "", id = ""] = /^\/v2\/(apps|pods|groups)(\/[^?:]+)?(?:\?.*)?$/.exec(path) ?? [];
@@ -33,7 +33,7 @@ function editOf({ request: { body, method, path } }: Exchange, { settings }: Req
   if (kind === "pods" && id === "") return createPod(json.value, settings);
   if (kind === "pods") return changePod(id, json.value, { force: false }, settings);
   const options = { partial: true, create: true, force: false };
-  return kind === "apps" ? changeApp(id, json.value, options, noPast, settings) : undefined;
+  return kind === "apps" ? changeApp(id, json.value, options, noHistory, settings) : undefined;
 }
 
 function kindOf(kind: string): "app" | "pod" | "group" {
@@ -41,15 +41,17 @@ function kindOf(kind: string): "app" | "pod" | "group" {
 }
 
 /** Renders the definition in the response to an app POST or a pod POST or PUT. Null if the response has none. */
-function shownBy(requests: Requests, edit: Result<Edit, Refusal>): unknown {
-  const spec = edit.ok ? requests.wanted.specs.get(edit.value.ids[0] ?? "") : undefined;
+function renderResult(requests: Requests, edit: Result<Edit, Rejection>): unknown {
+  const spec = edit.ok ? requests.desired.specs.get(edit.value.ids[0] ?? "") : undefined;
   if (spec === undefined) return null;
-  return spec.kind === "app" ? showApp(spec.definition, { isNew: true }) : showPod(spec.definition);
+  return spec.kind === "app"
+    ? renderAppDefinition(spec.definition, { isNew: true })
+    : renderPodDefinition(spec.definition);
 }
 
 function comparable(body: unknown): unknown {
   if (typeof body !== "object" || body === null) return body;
-  const fields = Object.entries(body).filter(([name]) => name !== "version" && !OF_RUNS.includes(name));
+  const fields = Object.entries(body).filter(([name]) => name !== "version" && !STATUS_FIELDS.includes(name));
   return { ...Object.fromEntries(fields), details: sorted("details" in body ? body.details : undefined) };
 }
 
@@ -66,13 +68,13 @@ test.each(["02-minimal-app", "03-app-definitions", "04-invalid-apps", "08-health
     for (const exchange of exchangesOf(area)) {
       const edit = editOf(exchange, requests);
       if (edit === undefined) continue;
-      const refused = requests.do(edit);
+      const refused = requests.apply(edit);
       const { body, status } = exchange.response;
       expect([exchange.name, refused === undefined]).toEqual([exchange.name, status < 400]);
       const isShown = exchange.request.method === "POST" || exchange.request.path.startsWith("/v2/pods");
       const isTold = status >= 400 || (isShown && exchange.request.method !== "DELETE");
-      if (!isTold || OTHERWISE.includes(exchange.name)) continue;
-      expect(comparable(refused ?? shownBy(requests, edit)), exchange.name).toEqual(comparable(body));
+      if (!isTold || KNOWN_DIFFERENCES.includes(exchange.name)) continue;
+      expect(comparable(refused ?? renderResult(requests, edit)), exchange.name).toEqual(comparable(body));
       compared++;
     }
     expect(compared).toBeGreaterThan(0);

@@ -8,22 +8,22 @@ import {
   type DefinitionSettings,
   defaultSettings,
   type Edit,
-  type Past,
-  type Refusal,
+  type Rejection,
+  type VersionHistory,
 } from "../../../../../src/frameworks/services/definitions/index.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
-import type { Wanted } from "../../../../../src/frameworks/services/model.ts";
+import type { DesiredState } from "../../../../../src/frameworks/services/model.ts";
 import type { Result } from "../../../../../src/kernel/result.ts";
 
-export const EMPTY: Wanted = {
+export const EMPTY: DesiredState = {
   groups: new Map([["/", { id: "/", dependencies: [], version: "1970-01-01T00:00:00.000Z" }]]),
   specs: new Map(),
 };
 
-export const noPast: Past = { spec: () => undefined, wanted: () => undefined };
+export const noHistory: VersionHistory = { spec: () => undefined, desiredState: () => undefined };
 
 export class Requests {
-  wanted = EMPTY;
+  desired = EMPTY;
   readonly settings: DefinitionSettings;
   #count = 0;
 
@@ -32,33 +32,33 @@ export class Requests {
   }
 
   /** @returns the error body, or undefined on success */
-  do(edit: Result<Edit, Refusal>): Refusal["body"] | undefined {
+  apply(edit: Result<Edit, Rejection>): Rejection["body"] | undefined {
     const version = new Date(Date.UTC(2026, 0, 1) + ++this.#count * 1000).toISOString();
-    const changed = edit.ok ? edit.value.change(this.wanted, version) : edit;
+    const changed = edit.ok ? edit.value.change(this.desired, version) : edit;
     if (!changed.ok) return changed.error.body;
-    this.wanted = changed.value;
+    this.desired = changed.value;
     return undefined;
   }
 
   post(body: unknown) {
-    return this.do(createApp(body, this.settings));
+    return this.apply(createApp(body, this.settings));
   }
 
   postPod(body: unknown) {
-    return this.do(createPod(body, this.settings));
+    return this.apply(createPod(body, this.settings));
   }
 
-  put(id: string, body: unknown, options: Partial<ChangeAppOptions> = {}, past = noPast) {
+  put(id: string, body: unknown, options: Partial<ChangeAppOptions> = {}, history = noHistory) {
     const all = { partial: true, create: true, force: false, ...options };
-    return this.do(changeApp(id, body, all, past, this.settings));
+    return this.apply(changeApp(id, body, all, history, this.settings));
   }
 
-  putGroup(id: string, body: unknown, past = noPast) {
-    return this.do(changeGroup(id, body, past, this.settings));
+  putGroup(id: string, body: unknown, history = noHistory) {
+    return this.apply(changeGroup(id, body, history, this.settings));
   }
 
   app(id: string): AppDefinition | undefined {
-    const spec = this.wanted.specs.get(id);
+    const spec = this.desired.specs.get(id);
     return spec?.kind === "app" ? spec.definition : undefined;
   }
 }

@@ -4,7 +4,7 @@ import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import type { Credentials } from "./docker-config.ts";
 import type { TlsSettings } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
-import { ask, hostOf } from "./request.ts";
+import { hostOf, sendRequest } from "./request.ts";
 
 export interface Challenge {
   readonly scheme: "basic" | "bearer";
@@ -12,7 +12,7 @@ export interface Challenge {
 }
 
 /** Parses a WWW-Authenticate header, preferring Bearer to Basic. Returns null if it offers neither. */
-export function readChallenge(header: string): Challenge | null {
+export function parseChallenge(header: string): Challenge | null {
   const bearer = /(?:^|,)\s*bearer\s+(.*)$/is.exec(header)?.[1];
   if (bearer !== undefined) return { scheme: "bearer", parameters: parametersOf(bearer) };
   return /(?:^|,)\s*basic\b/i.test(header) ? { scheme: "basic", parameters: {} } : null;
@@ -23,7 +23,7 @@ function parametersOf(text: string): Record<string, string> {
   return Object.fromEntries([...found].map(([, name = "", quoted, plain]) => [name, quoted ?? plain ?? ""]));
 }
 
-export interface Asker {
+export interface AuthContext {
   /** URL of the registry that sent the challenge. */
   readonly url: string;
   readonly repository: string;
@@ -33,10 +33,10 @@ export interface Asker {
 }
 
 /** Returns the Authorization header value, or null if no suitable credentials exist. Rejects with a RegistryFailure. */
-export async function authorize(challenge: Challenge, asker: Asker): Promise<string | null> {
-  const { credentials } = asker;
+export async function authorize(challenge: Challenge, context: AuthContext): Promise<string | null> {
+  const { credentials } = context;
   if (credentials?.kind === "bearer") return `Bearer ${credentials.token}`;
-  if (challenge.scheme === "bearer") return `Bearer ${await fetchToken(challenge.parameters, asker)}`;
+  if (challenge.scheme === "bearer") return `Bearer ${await fetchToken(challenge.parameters, context)}`;
   return credentials?.kind === "password" ? basic(credentials) : null;
 }
 
@@ -44,31 +44,31 @@ function basic({ user, password }: Credentials & { readonly kind: "password" }):
   return `Basic ${Buffer.from(`${user}:${password}`).toString("base64")}`;
 }
 
-async function fetchToken(parameters: Challenge["parameters"], asker: Asker): Promise<string> {
-  const { realm = "", service, scope = `repository:${asker.repository}:pull` } = parameters;
-  const { credentials, tls, signal } = asker;
+async function fetchToken(parameters: Challenge["parameters"], context: AuthContext): Promise<string> {
+  const { realm = "", service, scope = `repository:${context.repository}:pull` } = parameters;
+  const { credentials, tls, signal } = context;
   if (!URL.canParse(realm))
-    throw new RegistryFailure(`${hostOf(asker.url)} sent no valid token server URL (realm)`, false);
+    throw new RegistryFailure(`${hostOf(context.url)} sent no valid token server URL (realm)`, false);
   const url = new URL(realm);
-  if (credentials !== null && url.protocol !== "https:" && asker.url.startsWith("https:")) {
+  if (credentials !== null && url.protocol !== "https:" && context.url.startsWith("https:")) {
     throw new RegistryFailure(`refusing to send credentials to ${url.host} without TLS`, false);
   }
-  const wanted = new URLSearchParams({ ...(service === undefined ? {} : { service }), scope });
+  const query = new URLSearchParams({ ...(service === undefined ? {} : { service }), scope });
   const common = { url: url.href, tls, signal, headers: {} };
   if (credentials?.kind === "identity") {
     const grant = { grant_type: "refresh_token", refresh_token: credentials.token, client_id: "tepui" };
-    const form = new URLSearchParams([...wanted, ...Object.entries(grant)]);
+    const form = new URLSearchParams([...query, ...Object.entries(grant)]);
     return await readToken({ ...common, form });
   }
-  for (const [name, value] of wanted) url.searchParams.append(name, value);
+  for (const [name, value] of query) url.searchParams.append(name, value);
   const headers = credentials?.kind === "password" ? { authorization: basic(credentials) } : {};
   return await readToken({ ...common, url: url.href, headers });
 }
 
-async function readToken(question: Parameters<typeof ask>[0]): Promise<string> {
-  const host = hostOf(question.url);
-  const { status, body } = await ask(question);
-  const text = await body.whole(REGISTRY_TEXT_BYTES_MAX);
+async function readToken(request: Parameters<typeof sendRequest>[0]): Promise<string> {
+  const host = hostOf(request.url);
+  const { status, body } = await sendRequest(request);
+  const text = await body.readAll(REGISTRY_TEXT_BYTES_MAX);
   if (status === 401 || status === 403) throw new RegistryFailure(`${host} rejected the credentials`, false);
   if (status !== 200 || text === null) {
     throw new RegistryFailure(
@@ -76,8 +76,8 @@ async function readToken(question: Parameters<typeof ask>[0]): Promise<string> {
       status >= 500 || status === 429,
     );
   }
-  const { token, access_token: other } = JSON.parse(text.toString("utf8"));
-  const found: unknown = token ?? other;
+  const { token, access_token: accessToken } = JSON.parse(text.toString("utf8"));
+  const found: unknown = token ?? accessToken;
   if (typeof found !== "string") throw new RegistryFailure(`${host} returned no token`, false);
   return found;
 }

@@ -26,14 +26,17 @@ const DOCKER_HUB_KEY = "https://index.docker.io/v1/";
 export async function credentialsFor(host: string, setting: string | null): Promise<Credentials | null> {
   const config = await readConfig(setting);
   const helpers = objectOf(config.credHelpers);
-  const named = Object.keys(helpers).find((key) => isFor(key, host));
+  const named = Object.keys(helpers).find((key) => matchesHost(key, host));
   const helper = named === undefined ? config.credsStore : helpers[named];
   if (typeof helper === "string" && helper !== "") {
-    const held = await askHelper(helper, DOCKER_HUB.has(host) ? DOCKER_HUB_KEY : (named ?? host));
-    if (held !== null || named !== undefined) return held;
+    const credentials = await runCredentialHelper(
+      helper,
+      DOCKER_HUB.has(host) ? DOCKER_HUB_KEY : (named ?? host),
+    );
+    if (credentials !== null || named !== undefined) return credentials;
   }
   const auths = objectOf(config.auths);
-  const key = Object.keys(auths).find((each) => isFor(each, host));
+  const key = Object.keys(auths).find((each) => matchesHost(each, host));
   return key === undefined ? null : credentialsIn(objectOf(auths[key]));
 }
 
@@ -58,17 +61,18 @@ function parseConfig(text: string, name: string): Json {
 }
 
 /** A key is a host name, or a URL with a scheme and path. */
-function isFor(key: string, host: string): boolean {
+function matchesHost(key: string, host: string): boolean {
   const named = key.replace(/^https?:\/\//, "").replace(/\/.*$/, "");
   return named === host || (DOCKER_HUB.has(named) && DOCKER_HUB.has(host));
 }
 
 function credentialsIn(entry: Json): Credentials | null {
   const { registrytoken, identitytoken, auth, username, password } = entry;
-  if (isText(registrytoken)) return { kind: "bearer", token: registrytoken };
-  if (isText(identitytoken)) return { kind: "identity", token: identitytoken };
-  if (isText(username) && isText(password)) return { kind: "password", user: username, password };
-  if (!isText(auth)) return null;
+  if (isNonEmptyString(registrytoken)) return { kind: "bearer", token: registrytoken };
+  if (isNonEmptyString(identitytoken)) return { kind: "identity", token: identitytoken };
+  if (isNonEmptyString(username) && isNonEmptyString(password))
+    return { kind: "password", user: username, password };
+  if (!isNonEmptyString(auth)) return null;
   const decoded = Buffer.from(auth, "base64").toString("utf8").replace(/\0+$/, "");
   const colon = decoded.indexOf(":");
   if (colon < 0) return null;
@@ -79,7 +83,7 @@ function credentialsIn(entry: Json): Credentials | null {
  * The credential helper protocol: the address on stdin, JSON on stdout, and a nonzero exit code if there are no
  * credentials.
  */
-async function askHelper(name: string, address: string): Promise<Credentials | null> {
+async function runCredentialHelper(name: string, address: string): Promise<Credentials | null> {
   const program = `docker-credential-${name}`;
   const child = spawn(program, ["get"], {
     stdio: ["pipe", "pipe", "ignore"],
@@ -96,13 +100,13 @@ async function askHelper(name: string, address: string): Promise<Credentials | n
   });
   if (code !== 0) return null;
   const { Username: user, Secret: secret } = parseConfig(Buffer.concat(output).toString("utf8"), program);
-  if (!isText(user) || !isText(secret)) return null;
+  if (!isNonEmptyString(user) || !isNonEmptyString(secret)) return null;
   return user === "<token>"
     ? { kind: "identity", token: secret }
     : { kind: "password", user, password: secret };
 }
 
-function isText(value: unknown): value is string {
+function isNonEmptyString(value: unknown): value is string {
   return typeof value === "string" && value !== "";
 }
 

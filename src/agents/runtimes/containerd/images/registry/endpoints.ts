@@ -33,14 +33,14 @@ const DOCKER_HUB = "registry-1.docker.io";
  * Returns the mirrors, followed by the registry's own server. Rejects with an Error that names the invalid file.
  * @param dir containerd's `config_path`, such as /etc/containerd/certs.d; need not exist
  */
-export async function endpointsOf(registry: string, folder: string): Promise<readonly Endpoint[]> {
-  const place = await folderOf(registry, folder);
-  const text = place === null ? null : await readOptional(resolve(place, "hosts.toml"));
-  if (place === null || text === null) return [await endpoint(defaultServer(registry), {}, "")];
+export async function endpointsOf(registry: string, dir: string): Promise<readonly Endpoint[]> {
+  const hostDir = await dirOf(registry, dir);
+  const text = hostDir === null ? null : await readOptional(resolve(hostDir, "hosts.toml"));
+  if (hostDir === null || text === null) return [await endpoint(defaultServer(registry), {}, "")];
   try {
-    return await readHosts(registry, parse(text), place);
+    return await readHosts(registry, parse(text), hostDir);
   } catch (error) {
-    throw new Error(`${resolve(place, "hosts.toml")}: ${(error as Error).message}`, { cause: error });
+    throw new Error(`${resolve(hostDir, "hosts.toml")}: ${(error as Error).message}`, { cause: error });
   }
 }
 
@@ -55,15 +55,15 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Uses containerd's lookup order: `host_5000_`, `host:5000`, then `_default`. */
-async function folderOf(registry: string, folder: string): Promise<string | null> {
+async function dirOf(registry: string, dir: string): Promise<string | null> {
   const names = [registry.replace(/:(\d+)$/, "_$1_"), registry, "_default"];
   for (const name of names) {
-    const place = resolve(folder, name);
-    const there = await access(place).then(
+    const hostDir = resolve(dir, name);
+    const exists = await access(hostDir).then(
       () => true,
       () => false,
     );
-    if (there) return place;
+    if (exists) return hostDir;
   }
   return null;
 }
@@ -77,26 +77,28 @@ async function readOptional(path: string): Promise<string | null> {
   }
 }
 
-async function readHosts(registry: string, file: Table, place: string): Promise<readonly Endpoint[]> {
+async function readHosts(registry: string, file: Table, hostDir: string): Promise<readonly Endpoint[]> {
   const hosts = file.host === undefined ? {} : table(file.host, "host");
-  const mirrors = Object.entries(hosts).map(([url, settings]) => endpoint(url, table(settings, url), place));
+  const mirrors = Object.entries(hosts).map(([url, settings]) =>
+    endpoint(url, table(settings, url), hostDir),
+  );
   const server = file.server === undefined ? defaultServer(registry) : text(file.server, "server");
-  return [...(await Promise.all(mirrors)), await endpoint(server, file, place)];
+  return [...(await Promise.all(mirrors)), await endpoint(server, file, hostDir)];
 }
 
-async function endpoint(address: string, settings: Table, place: string): Promise<Endpoint> {
+async function endpoint(address: string, settings: Table, hostDir: string): Promise<Endpoint> {
   const full = /^https?:\/\//.test(address) ? address : `https://${address}`;
   if (!URL.canParse(full)) throw new Error(`"${address}" is not a valid URL`);
   const { protocol, host, pathname } = new URL(full);
   const path = pathname.replace(/\/+$/, "");
-  const whole = settings.override_path === true || path.endsWith("/v2") ? path : `${path}/v2`;
-  const abilities = capabilities(settings.capabilities);
+  const apiPath = settings.override_path === true || path.endsWith("/v2") ? path : `${path}/v2`;
+  const enabled = capabilities(settings.capabilities);
   return {
-    url: `${protocol}//${host}${whole}`,
+    url: `${protocol}//${host}${apiPath}`,
     host,
-    resolves: abilities.includes("resolve"),
-    pulls: abilities.includes("pull"),
-    tls: protocol === "https:" ? await tlsOf(settings, place) : {},
+    resolves: enabled.includes("resolve"),
+    pulls: enabled.includes("pull"),
+    tls: protocol === "https:" ? await tlsOf(settings, hostDir) : {},
     headers: headersOf(settings.header),
   };
 }
@@ -108,8 +110,8 @@ function capabilities(value: unknown): readonly string[] {
   return named.length === 0 ? ["pull", "resolve"] : named;
 }
 
-async function tlsOf(settings: Table, place: string): Promise<TlsSettings> {
-  const read = (path: string) => readFile(resolve(place, path), "utf8");
+async function tlsOf(settings: Table, hostDir: string): Promise<TlsSettings> {
+  const read = (path: string) => readFile(resolve(hostDir, path), "utf8");
   const ca = settings.ca === undefined ? [] : strings(settings.ca, "ca");
   const pairs = settings.client === undefined ? [] : clientPairs(settings.client);
   return {

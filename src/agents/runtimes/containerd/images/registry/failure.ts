@@ -2,11 +2,11 @@
 
 export class RegistryFailure extends Error {
   /** Whether a retry may succeed. */
-  readonly passing: boolean;
+  readonly isTransient: boolean;
 
-  constructor(message: string, passing: boolean, options?: { cause?: unknown }) {
+  constructor(message: string, isTransient: boolean, options?: { cause?: unknown }) {
     super(message, options);
     this.name = "RegistryFailure";
-    this.passing = passing;
+    this.isTransient = isTransient;
   }
 }

@@ -7,13 +7,13 @@ import { parseDocument } from "../documents.ts";
 import type { Reference } from "../reference.ts";
 import { endpointsOf } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
-import { persist } from "./persist.ts";
-import type { Answer, Body } from "./request.ts";
-import { Server } from "./server.ts";
+import { withRetries } from "./persist.ts";
+import type { Body, RegistryResponse } from "./request.ts";
+import { EndpointClient } from "./server.ts";
 
 export interface RegistrySettings {
   /** Directory of containerd's hosts.toml files. */
-  readonly hostsFolder: string;
+  readonly hostsDir: string;
   /** See `credentialsFor`. */
   readonly dockerConfig: string | null;
 }
@@ -53,23 +53,30 @@ export async function openRepository(
   settings: RegistrySettings,
   signal: AbortSignal,
 ): Promise<Repository> {
-  const endpoints = await endpointsOf(reference.registry, settings.hostsFolder);
+  const endpoints = await endpointsOf(reference.registry, settings.hostsDir);
   const { dockerConfig } = settings;
-  const servers = endpoints.map((endpoint) => new Server({ endpoint, reference, dockerConfig, signal }));
+  const servers = endpoints.map(
+    (endpoint) => new EndpointClient({ endpoint, reference, dockerConfig, signal }),
+  );
   const pulling = servers.filter(({ endpoint }) => endpoint.pulls);
   const resolving = reference.digest === null ? servers.filter(({ endpoint }) => endpoint.resolves) : pulling;
   return {
-    resolve: () => persist(() => firstOf(resolving, (server) => resolveAt(server, reference)), signal),
-    read: (document) => persist(() => firstOf(pulling, (server) => readAt(server, document)), signal),
+    resolve: () =>
+      withRetries(() => firstSuccess(resolving, (server) => resolveAt(server, reference)), signal),
+    read: (document) =>
+      withRetries(() => firstSuccess(pulling, (server) => readAt(server, document)), signal),
     download: (blob) => {
-      const open = (at: number) => firstOf(pulling, (server) => openAt(server, blob, at));
+      const open = (offset: number) => firstSuccess(pulling, (server) => openAt(server, blob, offset));
       return new BlobDownload(open, signal);
     },
   };
 }
 
 /** Returns the first success. If all servers fail, rejects with their combined messages. */
-async function firstOf<T>(servers: readonly Server[], work: (server: Server) => Promise<T>): Promise<T> {
+async function firstSuccess<T>(
+  servers: readonly EndpointClient[],
+  work: (server: EndpointClient) => Promise<T>,
+): Promise<T> {
   const failures: RegistryFailure[] = [];
   for (const server of servers) {
     try {
@@ -81,65 +88,73 @@ async function firstOf<T>(servers: readonly Server[], work: (server: Server) => 
   }
   if (failures.length === 0)
     throw new RegistryFailure("no host in the registry's hosts.toml has the required capability", false);
-  const passing = failures.some((failure) => failure.passing);
-  throw new RegistryFailure(failures.map(({ message }) => message).join("; "), passing);
+  const isTransient = failures.some((failure) => failure.isTransient);
+  throw new RegistryFailure(failures.map(({ message }) => message).join("; "), isTransient);
 }
 
-async function resolveAt(server: Server, { repository, tag, digest }: Reference): Promise<Resolved> {
-  const what = digest === null ? `tag "${tag ?? "latest"}" of ${repository}` : `${digest} of ${repository}`;
-  const answer = await server.get(`manifests/${digest ?? tag ?? "latest"}`, what, {
+async function resolveAt(server: EndpointClient, { repository, tag, digest }: Reference): Promise<Resolved> {
+  const subject =
+    digest === null ? `tag "${tag ?? "latest"}" of ${repository}` : `${digest} of ${repository}`;
+  const response = await server.get(`manifests/${digest ?? tag ?? "latest"}`, subject, {
     accept: MANIFEST_TYPES.join(", "),
   });
-  const bytes = await wholeDocument(server, answer, what);
+  const bytes = await readDocument(server, response, subject);
   const found = digestOf(bytes);
-  if (digest !== null && found !== digest) throw wrongContent(server, what);
+  if (digest !== null && found !== digest) throw wrongContent(server, subject);
   return {
-    target: { mediaType: typeOf(server, answer, bytes, what), digest: found, size: bytes.length },
+    target: { mediaType: typeOf(server, response, bytes, subject), digest: found, size: bytes.length },
     bytes,
   };
 }
 
 /** Some servers send a generic Content-Type. The media type is then taken from the document. */
-function typeOf(server: Server, answer: Answer, bytes: Buffer, what: string): string {
+function typeOf(server: EndpointClient, response: RegistryResponse, bytes: Buffer, subject: string): string {
   const { host } = server.endpoint;
   let document: Record<string, unknown>;
   try {
     document = parseDocument(bytes);
   } catch {
-    throw new RegistryFailure(`${host} returned an invalid manifest for the ${what}`, false);
+    throw new RegistryFailure(`${host} returned an invalid manifest for the ${subject}`, false);
   }
   if (document.schemaVersion === 1) {
     throw new RegistryFailure(
-      `${host} has the ${what} only in the obsolete Docker schema 1; push it again with a newer tool`,
+      `${host} has the ${subject} only in the obsolete Docker schema 1; push it again with a newer tool`,
       false,
     );
   }
-  const named = answer.headers["content-type"]?.replace(/;.*$/, "").trim() ?? "";
+  const named = response.headers["content-type"]?.replace(/;.*$/, "").trim() ?? "";
   if (MANIFEST_TYPES.includes(named)) return named;
   if (typeof document.mediaType === "string") return document.mediaType;
   return Array.isArray(document.manifests) ? OCI_INDEX : OCI_MANIFEST;
 }
 
-async function readAt(server: Server, document: Descriptor): Promise<Uint8Array> {
+async function readAt(server: EndpointClient, document: Descriptor): Promise<Uint8Array> {
   const isManifest = MANIFEST_TYPES.includes(document.mediaType);
   const path = `${isManifest ? "manifests" : "blobs"}/${document.digest}`;
   const accept = isManifest ? { accept: document.mediaType } : {};
-  const bytes = await wholeDocument(server, await server.get(path, document.digest, accept), document.digest);
+  const bytes = await readDocument(server, await server.get(path, document.digest, accept), document.digest);
   if (bytes.length !== document.size || digestOf(bytes) !== document.digest) {
     throw wrongContent(server, document.digest);
   }
   return bytes;
 }
 
-async function wholeDocument(server: Server, answer: Answer, what: string): Promise<Buffer> {
-  const bytes = await answer.body.whole(MAX_IMAGE_DOCUMENT_BYTES);
+async function readDocument(
+  server: EndpointClient,
+  response: RegistryResponse,
+  subject: string,
+): Promise<Buffer> {
+  const bytes = await response.body.readAll(MAX_IMAGE_DOCUMENT_BYTES);
   if (bytes !== null) return bytes;
-  const text = `${server.endpoint.host} returned more than ${MAX_IMAGE_DOCUMENT_BYTES} bytes for the ${what}`;
+  const text = `${server.endpoint.host} returned more than ${MAX_IMAGE_DOCUMENT_BYTES} bytes for the ${subject}`;
   throw new RegistryFailure(text, false);
 }
 
-function wrongContent(server: Server, what: string): RegistryFailure {
-  return new RegistryFailure(`${server.endpoint.host} returned content that does not match ${what}`, false);
+function wrongContent(server: EndpointClient, subject: string): RegistryFailure {
+  return new RegistryFailure(
+    `${server.endpoint.host} returned content that does not match ${subject}`,
+    false,
+  );
 }
 
 function digestOf(bytes: Uint8Array): string {
@@ -147,25 +162,25 @@ function digestOf(bytes: Uint8Array): string {
 }
 
 /** @param offset the number of bytes already received, which are skipped if the server ignores the Range header */
-async function openAt(server: Server, blob: Descriptor, at: number): Promise<Body> {
-  const range = at === 0 ? {} : { range: `bytes=${at}-` };
+async function openAt(server: EndpointClient, blob: Descriptor, offset: number): Promise<Body> {
+  const range = offset === 0 ? {} : { range: `bytes=${offset}-` };
   const { status, body } = await server.get(`blobs/${blob.digest}`, `layer ${blob.digest}`, range);
-  let known = status === 206 ? 0 : at;
-  while (known > 0) {
+  let toSkip = status === 206 ? 0 : offset;
+  while (toSkip > 0) {
     const chunk = await body.next();
     if (chunk === null) throw new RegistryFailure(`${server.endpoint.host} returned a truncated layer`, true);
-    known -= chunk.length;
-    if (known < 0) body.giveBack(chunk.subarray(chunk.length + known));
+    toSkip -= chunk.length;
+    if (toSkip < 0) body.unshift(chunk.subarray(chunk.length + toSkip));
   }
   return body;
 }
 
 class BlobDownload implements Download {
-  readonly #open: (at: number) => Promise<Body>;
+  readonly #open: (offset: number) => Promise<Body>;
   readonly #signal: AbortSignal;
   #body: Body | null = null;
 
-  constructor(open: (at: number) => Promise<Body>, signal: AbortSignal) {
+  constructor(open: (offset: number) => Promise<Body>, signal: AbortSignal) {
     this.#open = open;
     this.#signal = signal;
   }
@@ -173,19 +188,19 @@ class BlobDownload implements Download {
   /** The retry count resets for each chunk, so a long download survives many interruptions. */
   readonly read = async (target: Uint8Array, offset: number): Promise<void> => {
     let filled = 0;
-    await persist(async () => {
+    await withRetries(async () => {
       while (filled < target.length) {
         const chunk = await this.#next(offset + filled);
         const taken = chunk.subarray(0, target.length - filled);
-        if (taken.length < chunk.length) this.#body?.giveBack(chunk.subarray(taken.length));
+        if (taken.length < chunk.length) this.#body?.unshift(chunk.subarray(taken.length));
         target.set(taken, filled);
         filled += taken.length;
       }
     }, this.#signal);
   };
 
-  async #next(at: number): Promise<Uint8Array> {
-    this.#body ??= await this.#open(at);
+  async #next(offset: number): Promise<Uint8Array> {
+    this.#body ??= await this.#open(offset);
     try {
       const chunk = await this.#body.next();
       if (chunk !== null) return chunk;

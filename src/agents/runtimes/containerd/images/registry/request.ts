@@ -7,7 +7,7 @@ import { REGISTRY_REDIRECTS_MAX, REGISTRY_STALL_MS } from "../../../limits.ts";
 import type { TlsSettings } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
 
-export interface Question {
+export interface RegistryRequest {
   readonly url: string;
   readonly headers: Readonly<Record<string, string | readonly string[]>>;
   /** If set, the request is a POST. */
@@ -16,42 +16,42 @@ export interface Question {
   readonly signal: AbortSignal;
 }
 
-export interface Answer {
+export interface RegistryResponse {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Body;
 }
 
 /** Resolves for any HTTP status. Rejects with a RegistryFailure if there is no response. */
-export async function ask(question: Question): Promise<Answer> {
-  let { url, headers } = question;
+export async function sendRequest(request: RegistryRequest): Promise<RegistryResponse> {
+  let { url, headers } = request;
   for (let redirects = 0; redirects <= REGISTRY_REDIRECTS_MAX; redirects++) {
-    const response = await send({ ...question, url, headers });
-    const { statusCode: status = 0, headers: answered } = response;
-    const isRedirect = status >= 300 && status < 400 && answered.location !== undefined;
-    if (!isRedirect) return { status, headers: answered, body: new Body(response, hostOf(url)) };
+    const response = await send({ ...request, url, headers });
+    const { statusCode: status = 0, headers: responseHeaders } = response;
+    const isRedirect = status >= 300 && status < 400 && responseHeaders.location !== undefined;
+    if (!isRedirect) return { status, headers: responseHeaders, body: new Body(response, hostOf(url)) };
     response.destroy();
-    const next = nextUrl(answered.location ?? "", url);
+    const next = nextUrl(responseHeaders.location ?? "", url);
     // Do not forward credentials to another origin. Blobs are often served by a different host.
     if (next.origin !== new URL(url).origin) headers = without(headers, "authorization");
     url = next.href;
   }
-  throw new RegistryFailure(`too many redirects from ${hostOf(question.url)}`, false);
+  throw new RegistryFailure(`too many redirects from ${hostOf(request.url)}`, false);
 }
 
 function nextUrl(location: string, from: string): URL {
   const next = URL.canParse(location, from) ? new URL(location, from) : null;
-  const isWeb = next?.protocol === "https:" || next?.protocol === "http:";
-  if (next === null || !isWeb)
+  const isHttp = next?.protocol === "https:" || next?.protocol === "http:";
+  if (next === null || !isHttp)
     throw new RegistryFailure(`${hostOf(from)} redirected to an invalid URL`, false);
   return next;
 }
 
-function without(headers: Question["headers"], name: string): Question["headers"] {
+function without(headers: RegistryRequest["headers"], name: string): RegistryRequest["headers"] {
   return Object.fromEntries(Object.entries(headers).filter(([each]) => each.toLowerCase() !== name));
 }
 
-function send({ url, headers, form, tls, signal }: Question): Promise<IncomingMessage> {
+function send({ url, headers, form, tls, signal }: RegistryRequest): Promise<IncomingMessage> {
   const host = hostOf(url);
   const text = form?.toString();
   return new Promise((resolve, reject) => {
@@ -89,7 +89,7 @@ export class Body {
   readonly #response: IncomingMessage;
   readonly #host: string;
   readonly #chunks: AsyncIterator<Uint8Array>;
-  #givenBack: Uint8Array | null = null;
+  #pushedBack: Uint8Array | null = null;
 
   constructor(response: IncomingMessage, host: string) {
     this.#response = response;
@@ -99,9 +99,9 @@ export class Body {
 
   /** Returns null at the end. Rejects with a RegistryFailure on a connection error or idle timeout. */
   async next(): Promise<Uint8Array | null> {
-    const known = this.#givenBack;
-    this.#givenBack = null;
-    if (known !== null) return known;
+    const pushedBack = this.#pushedBack;
+    this.#pushedBack = null;
+    if (pushedBack !== null) return pushedBack;
     const timer = setTimeout(() => this.#response.destroy(stalled(this.#host)), REGISTRY_STALL_MS);
     try {
       const { done, value } = await this.#chunks.next();
@@ -114,12 +114,12 @@ export class Body {
   }
 
   /** Pushes back unconsumed bytes for the next call of `next`. */
-  giveBack(chunk: Uint8Array): void {
-    this.#givenBack = chunk;
+  unshift(chunk: Uint8Array): void {
+    this.#pushedBack = chunk;
   }
 
   /** @returns null if the body exceeds `bytesMax` */
-  async whole(bytesMax: number): Promise<Buffer | null> {
+  async readAll(bytesMax: number): Promise<Buffer | null> {
     const chunks: Uint8Array[] = [];
     let bytes = 0;
     for (let chunk = await this.next(); chunk !== null; chunk = await this.next()) {

@@ -1,13 +1,13 @@
 // The client for one registry endpoint. It authenticates requests and converts error responses to RegistryFailures.
 import { REGISTRY_TEXT_BYTES_MAX } from "../../../limits.ts";
 import type { Reference } from "../reference.ts";
-import { authorize, readChallenge } from "./authorization.ts";
+import { authorize, parseChallenge } from "./authorization.ts";
 import { type Credentials, credentialsFor } from "./docker-config.ts";
 import type { Endpoint } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
-import { type Answer, ask } from "./request.ts";
+import { type RegistryResponse, sendRequest } from "./request.ts";
 
-export interface ServerOptions {
+export interface EndpointClientOptions {
   readonly endpoint: Endpoint;
   readonly reference: Reference;
   /** See `credentialsFor`. */
@@ -15,12 +15,12 @@ export interface ServerOptions {
   readonly signal: AbortSignal;
 }
 
-export class Server {
+export class EndpointClient {
   readonly endpoint: Endpoint;
-  readonly #options: ServerOptions;
+  readonly #options: EndpointClientOptions;
   #authorization: string | null = null;
 
-  constructor(options: ServerOptions) {
+  constructor(options: EndpointClientOptions) {
     this.endpoint = options.endpoint;
     this.#options = options;
   }
@@ -30,30 +30,34 @@ export class Server {
    * @param path relative to the repository
    * @param subject describes the resource in error messages
    */
-  async get(path: string, what: string, headers: Readonly<Record<string, string>>): Promise<Answer> {
-    const first = await this.#ask(path, headers);
-    if (first.status !== 401) return await this.#accepted(first, what);
+  async get(
+    path: string,
+    subject: string,
+    headers: Readonly<Record<string, string>>,
+  ): Promise<RegistryResponse> {
+    const first = await this.#send(path, headers);
+    if (first.status !== 401) return await this.#checkStatus(first, subject);
     first.body.drop();
     const credentials = await this.#credentials();
-    const challenge = readChallenge(first.headers["www-authenticate"] ?? "");
+    const challenge = parseChallenge(first.headers["www-authenticate"] ?? "");
     const { reference, signal } = this.#options;
     const { url, tls } = this.endpoint;
-    const asker = { url, repository: reference.repository, credentials, tls, signal };
-    this.#authorization = challenge === null ? null : await authorize(challenge, asker);
+    const context = { url, repository: reference.repository, credentials, tls, signal };
+    this.#authorization = challenge === null ? null : await authorize(challenge, context);
     if (this.#authorization === null) throw this.#forbidden(credentials);
-    const second = await this.#ask(path, headers);
-    if (second.status !== 401 && second.status !== 403) return await this.#accepted(second, what);
+    const second = await this.#send(path, headers);
+    if (second.status !== 401 && second.status !== 403) return await this.#checkStatus(second, subject);
     second.body.drop();
     throw this.#forbidden(credentials);
   }
 
-  #ask(path: string, headers: Readonly<Record<string, string>>): Promise<Answer> {
+  #send(path: string, headers: Readonly<Record<string, string>>): Promise<RegistryResponse> {
     const { endpoint, reference, signal } = this.#options;
     const { registry, repository } = reference;
     // As in containerd, `ns` identifies the upstream registry to a mirror that serves several.
     const namespace = endpoint.host === registry ? "" : `?ns=${encodeURIComponent(registry)}`;
     const authorization = this.#authorization === null ? {} : { authorization: this.#authorization };
-    return ask({
+    return sendRequest({
       url: `${endpoint.url}/${repository}/${path}${namespace}`,
       headers: { ...endpoint.headers, ...headers, ...authorization },
       tls: endpoint.tls,
@@ -80,24 +84,24 @@ export class Server {
         false,
       );
     }
-    const who = credentials.kind === "password" ? `"${credentials.user}"` : "the agent's credentials";
-    return new RegistryFailure(`${host} denied access for ${who}`, false);
+    const identity = credentials.kind === "password" ? `"${credentials.user}"` : "the agent's credentials";
+    return new RegistryFailure(`${host} denied access for ${identity}`, false);
   }
 
-  async #accepted(answer: Answer, what: string): Promise<Answer> {
-    const { status, body } = answer;
-    if (status === 200 || status === 206) return answer;
+  async #checkStatus(response: RegistryResponse, subject: string): Promise<RegistryResponse> {
+    const { status, body } = response;
+    if (status === 200 || status === 206) return response;
     const { host } = this.endpoint;
-    const told = toldReason(await body.whole(REGISTRY_TEXT_BYTES_MAX));
-    if (status === 403) throw new RegistryFailure(`${host} denied access${told}`, false);
-    if (status === 404) throw new RegistryFailure(`${host} has no ${what}`, false);
-    const isPassing = status >= 500 || status === 429 || status === 408;
-    throw new RegistryFailure(`${host} responded with status ${status}${told}`, isPassing);
+    const detail = errorDetail(await body.readAll(REGISTRY_TEXT_BYTES_MAX));
+    if (status === 403) throw new RegistryFailure(`${host} denied access${detail}`, false);
+    if (status === 404) throw new RegistryFailure(`${host} has no ${subject}`, false);
+    const isTransient = status >= 500 || status === 429 || status === 408;
+    throw new RegistryFailure(`${host} responded with status ${status}${detail}`, isTransient);
   }
 }
 
 /** Registries send the error message as JSON; other servers send plain text. */
-function toldReason(body: Buffer | null): string {
+function errorDetail(body: Buffer | null): string {
   const text = (body ?? "").toString().trim();
   try {
     const { message } = JSON.parse(text).errors[0];
