@@ -25,7 +25,7 @@ if [ -e "$root/src/cli/main.ts" ]; then
   fi
   flags=--disable-warning=ExperimentalWarning
 fi
-# SIGUSR1 opens Node's debugger. Older versions lack --disable-sigusr1: see src/host/no-debugger.ts. The flag blocks the
+# SIGUSR1 opens Node's debugger. Older versions lack --disable-sigusr1: see src/host/node/no-debugger.ts. The flag blocks the
 # signal, which an agent must receive. If it arrives before the agent installs its handler, the debugger opens silently on a
 # random port and is closed immediately.
 if [ "$1" = agent ]; then

@@ -11,7 +11,7 @@ const published = join(root, "dist");
 const dist = resolve(process.argv[2] ?? published);
 
 /** The package's importable modules. */
-const LIBRARIES = ["frameworks/sdk/index", "simulation/index"];
+const LIBRARIES = ["frameworks/sdk/index", "testkit/index"];
 /** Entry points, without file extension. Workers are discovered automatically. */
 const ENTRIES = ["cli/main", ...LIBRARIES];
 

@@ -2,7 +2,7 @@
 // Exits with code 1 if a limit is not enforced.
 
 import { startTestCluster } from "../test/support/cluster.ts";
-import { ManualScheduler } from "../test/support/hand-scheduler.ts";
+import { ManualScheduler } from "../test/support/manual-scheduler.ts";
 import { type Probe, probes, type Target } from "./limit-probes.ts";
 import { findLimit } from "./limits.ts";
 

@@ -112,7 +112,7 @@ function fullName(definition: protobuf.ReflectionObject | null): string {
   return definition === null ? "" : definition.fullName.replace(/^\./, "");
 }
 
-/** A scalar of src/contract/schema.ts, or the name of an enum or message. */
+/** A scalar of src/contract/codec/schema.ts, or the name of an enum or message. */
 function fieldType(field: protobuf.Field): string {
   if (field.resolvedType !== null) return typeName(field.resolvedType);
   if (field.type === "int64" && field.name === "nanoseconds") return "nanoseconds";

@@ -2,7 +2,7 @@
 import { request } from "node:http";
 import { type TaskInfo, type TaskRequest, taskInfo } from "../src/frameworks/sdk/index.ts";
 import { eventually } from "../test/support/cluster.ts";
-import type { ManualScheduler } from "../test/support/hand-scheduler.ts";
+import type { ManualScheduler } from "../test/support/manual-scheduler.ts";
 
 export interface Target {
   /** `host:port` of the leading master. `agent` is the address of an agent with at least one CPU. */

@@ -1,13 +1,13 @@
 // `npm run sim`: runs consecutive seeds until one fails, and prints how to reproduce the failure.
 import { parseArgs } from "node:util";
-import { BENCH_TICKS, type BenchKind, benchOptions } from "./bench.ts";
 import type { CheckFailure } from "./checkers/check.ts";
-import { formatOptions, swarmOptions, TICK_MS } from "./options.ts";
-import { DEFAULT_TICKS, raftSwarm } from "./raft-world/options.ts";
-import { RaftWorld } from "./raft-world/world.ts";
-import { SERVICES_TICKS, servicesSwarm } from "./services-world/options.ts";
-import { ServicesWorld } from "./services-world/world.ts";
-import { type Printer, type RunResult, World } from "./world.ts";
+import { BENCH_TICKS, type BenchKind, benchOptions } from "./worlds/cluster/bench.ts";
+import { formatOptions, swarmOptions, TICK_MS } from "./worlds/cluster/options.ts";
+import { type Printer, type RunResult, World } from "./worlds/cluster/world.ts";
+import { DEFAULT_TICKS, raftSwarm } from "./worlds/raft/options.ts";
+import { RaftWorld } from "./worlds/raft/world.ts";
+import { SERVICES_TICKS, servicesSwarm } from "./worlds/services/options.ts";
+import { ServicesWorld } from "./worlds/services/world.ts";
 
 const HELP = `Usage: npm run sim -- [options]
   --seed S      seed of the first run, any text; the same seed gives the same run (default: random)

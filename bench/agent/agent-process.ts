@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { promisify } from "node:util";
-import type { Fixture } from "./stage.ts";
+import type { Fixture } from "./fixture.ts";
 
 const run = promisify(execFile);
 const POLL_MS = 10;

@@ -1,6 +1,6 @@
 // Measures the throughput of short-lived containers, as tasks and with `ctr run` on the same containerd. The two
 // alternate, so that both see the same machine load.
-import type { Fixture } from "./stage.ts";
+import type { Fixture } from "./fixture.ts";
 import type { Tasks } from "./tasks.ts";
 
 export interface Launches {

@@ -6,10 +6,10 @@
 import { cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { measureIdle, measureRecovery } from "./agent-process.ts";
-import { measureAsTasks, measureFromShell, type Phase, type ProcessTimes } from "./ends.ts";
+import { createFixture, type Fixture } from "./fixture.ts";
 import { measureLaunches } from "./launches.ts";
+import { measureAsTasks, measureFromShell, type Phase, type ProcessTimes } from "./processes.ts";
 import { measurePulls } from "./pulls.ts";
-import { createFixture, type Fixture } from "./stage.ts";
 import { Tasks } from "./tasks.ts";
 
 const CONCURRENCY = [1, 8];

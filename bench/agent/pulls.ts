@@ -4,9 +4,9 @@ import { fork } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { LOGIN, startRegistry } from "../../test/support/registry.ts";
+import type { Fixture } from "./fixture.ts";
 import type { PullerOptions } from "./puller.ts";
 import { pushImage } from "./registry-images.ts";
-import type { Fixture } from "./stage.ts";
 
 export interface Pulls {
   /** Seconds, for each round. */

@@ -5,10 +5,10 @@ import { readdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type BenchCluster, megabytesOf } from "../pipeline/cluster.ts";
-import { commitsText, measureCommits } from "../pipeline/gauge.ts";
+import { commitsText, measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
-import { openSlowClients } from "./crowd.ts";
+import { openSlowClients } from "./slow-clients.ts";
 
 /** Covers the master's request timeout and the interval at which it is checked. */
 const REJECTION_TIMEOUT_MS = 100_000;

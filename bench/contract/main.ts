@@ -1,9 +1,9 @@
 // Measures the codecs on the two most frequent messages of a busy master, as recorded from a real Mesos cluster.
 // Reports microseconds per call, as the median of the rounds.
 import { readFileSync } from "node:fs";
-import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../src/contract/codec.ts";
+import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../src/contract/codec/codec.ts";
+import type { MessageType } from "../../src/contract/codec/schema.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
-import type { MessageType } from "../../src/contract/schema.ts";
 import { assert } from "../../src/kernel/assert.ts";
 
 const CALLS_PER_ROUND = 5_000;

@@ -6,9 +6,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { type OfflineHistory, openOfflineHistory } from "../../src/host/recorded-history.ts";
+import { type OfflineHistory, openOfflineHistory } from "../../src/host/log-tools/offline-history.ts";
 import { seededRandom } from "../../src/kernel/random.ts";
-import { quantile } from "../pipeline/figures.ts";
+import { quantile } from "../pipeline/results.ts";
 
 const SEEKS = 50;
 const STEPS = 20;

@@ -2,12 +2,12 @@
 // acknowledged. A round leaves no tasks behind, so its entries are repeated until the log is long enough. Runs in a
 // separate process to keep its memory out of the measurement.
 // Usage: node bench/history/write-log.ts dir events agents tasks-per-agent
-import { createNodeDisk } from "../../src/host/node-disk.ts";
+import { createNodeDisk } from "../../src/host/node/disk.ts";
 import { asIndex, asMillis, asTerm, asWallMillis } from "../../src/kernel/ids.ts";
 import { openLog } from "../../src/log/index.ts";
-import { LogStorage } from "../../src/master/log-storage.ts";
+import { LogStorage } from "../../src/master/storage/log-storage.ts";
 import { type Entry, encodeEntry } from "../../src/state/codec.ts";
-import { FORMAT_VERSION } from "../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../src/state/format.ts";
 import type { TaskStateName } from "../../src/state/model.ts";
 import { Leader } from "../state/leader.ts";
 

@@ -4,7 +4,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createNodeDisk } from "../../src/host/node-disk.ts";
+import { createNodeDisk } from "../../src/host/node/disk.ts";
 import { asIndex, asTerm } from "../../src/kernel/ids.ts";
 import type { Disk, DiskFile } from "../../src/kernel/ports.ts";
 import type { Log } from "../../src/log/index.ts";

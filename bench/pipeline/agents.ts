@@ -4,7 +4,7 @@ import { Unpackr } from "msgpackr";
 import { packFrame as packAgentFrame } from "../../src/agents/frames.ts";
 import type { FromAgent, RunTask, ToAgent } from "../../src/contract/agent-protocol.ts";
 import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../../src/contract/agent-protocol.ts";
-import { createUpgradeDialer } from "../../src/host/upgrade-network.ts";
+import { createUpgradeDialer } from "../../src/host/net/upgrade-dialer.ts";
 import type { Connection } from "../../src/kernel/ports.ts";
 
 /** Pings and registration responses are shorter than this. Longer frames concern tasks and can be skipped. */

@@ -4,8 +4,8 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { type LocalProcess, startLocalCluster } from "../../src/host/daemons/local-cluster.ts";
 import { launcherCommand } from "../../src/host/launcher.ts";
-import { type LocalProcess, startLocalCluster } from "../../src/host/local-cluster.ts";
 
 const MASTERS = 3;
 /**

@@ -1,5 +1,5 @@
 // A minimal framework for benchmarks. It exposes raw event records and decoded offers, and builds calls as bytes.
-import { decodeProtobuf, encodeProtobuf } from "../../src/contract/codec.ts";
+import { decodeProtobuf, encodeProtobuf } from "../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
 import type { Offer, SchedulerCall, TaskInfo } from "../../src/contract/types.ts";
 import { CallSocket, schedulerRequest } from "./call-socket.ts";

@@ -5,9 +5,9 @@
 import { availableParallelism, cpus, loadavg } from "node:os";
 import { parseArgs } from "node:util";
 import { type BenchCluster, syncLatencies } from "./cluster.ts";
-import { capacity, quantile, table, type WorkloadResult } from "./figures.ts";
 import { type ProfileSummary, readProfile, summarizeProfile } from "./profile.ts";
 import { runProgram } from "./program.ts";
+import { capacity, quantile, table, type WorkloadResult } from "./results.ts";
 import { measureRounds, type Running, type Tally } from "./rounds.ts";
 import { callLoop, createFixture, type Fixture, launchLoop, statusLoop } from "./workloads.ts";
 

@@ -2,7 +2,7 @@
 // 100 tasks. All three members and the client share this machine's cores.
 import { STATUSES_PER_FRAME_MAX } from "../../src/contract/agent-protocol.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
-import { capacity } from "../pipeline/figures.ts";
+import { capacity } from "../pipeline/results.ts";
 import { measureRounds, type Round } from "../pipeline/rounds.ts";
 import { createFixture, launchLoop, statusesLoop } from "../pipeline/workloads.ts";
 import type { Cleanup } from "./cleanup.ts";

@@ -2,11 +2,11 @@
 // SUBSCRIBE, which requires a commit. Uses default settings. The killed master restarts and catches up before the next
 // kill.
 import { setTimeout as sleep } from "node:timers/promises";
-import { encodeProtobuf } from "../../src/contract/codec.ts";
+import { encodeProtobuf } from "../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
-import type { LocalProcess } from "../../src/host/local-cluster.ts";
+import type { LocalProcess } from "../../src/host/daemons/local-cluster.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
-import { quantile } from "../pipeline/figures.ts";
+import { quantile } from "../pipeline/results.ts";
 import type { Cleanup } from "./cleanup.ts";
 
 /** Retry interval per member, which bounds the measurement error. */

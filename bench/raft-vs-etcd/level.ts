@@ -1,7 +1,7 @@
 // Measures throughput, latency and CPU usage at one concurrency level.
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { quantile } from "../pipeline/figures.ts";
+import { quantile } from "../pipeline/results.ts";
 import type { Running, Tally } from "../pipeline/rounds.ts";
 
 /** The time unit of /proc/<pid>/stat; the same on every Linux that Node supports. */

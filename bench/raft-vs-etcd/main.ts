@@ -6,7 +6,7 @@ import { availableParallelism, cpus, loadavg, tmpdir } from "node:os";
 import { parseArgs } from "node:util";
 import { ensurePrograms } from "../../test/support/programs.ts";
 import { syncLatencies } from "../pipeline/cluster.ts";
-import { quantile } from "../pipeline/figures.ts";
+import { quantile } from "../pipeline/results.ts";
 import { type Attempts, createAttempts } from "./attempts.ts";
 import { type Cleanup, createCleanup } from "./cleanup.ts";
 import { measureEvents } from "./events.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { FromAgent, RunTask } from "../../src/contract/agent-protocol.ts";
 import type { Offer } from "../../src/contract/types.ts";
-import type { LocalProcess } from "../../src/host/local-cluster.ts";
+import type { LocalProcess } from "../../src/host/daemons/local-cluster.ts";
 import { registerAgent } from "../pipeline/agents.ts";
 import { CallSocket } from "../pipeline/call-socket.ts";
 import { type BenchCluster, startBenchCluster } from "../pipeline/cluster.ts";

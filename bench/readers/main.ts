@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { type BenchCluster, megabytesOf } from "../pipeline/cluster.ts";
-import { commitsText, measureCommits } from "../pipeline/gauge.ts";
+import { commitsText, measureCommits } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
 import { startDeclining, watchCycles } from "./cycles.ts";

@@ -3,7 +3,7 @@
 // Argument: the options as JSON (`ReaderOptions`).
 import { Agent, type IncomingMessage, request } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { timesText } from "../pipeline/gauge.ts";
+import { timesText } from "../pipeline/commit-latency.ts";
 
 export interface ReaderOptions {
   /** `host:port` of the masters over which the readers are spread. */

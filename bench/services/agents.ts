@@ -9,7 +9,7 @@ import {
   TASKS_PER_RUN_MAX,
 } from "../../src/contract/agent-protocol.ts";
 import type { TaskState } from "../../src/contract/types.ts";
-import { createUpgradeDialer } from "../../src/host/upgrade-network.ts";
+import { createUpgradeDialer } from "../../src/host/net/upgrade-dialer.ts";
 import type { Connection } from "../../src/kernel/ports.ts";
 
 const PORTS = { begin: 31_000, end: 32_000 };

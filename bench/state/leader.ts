@@ -1,7 +1,7 @@
 // A leader without a log. It decides and applies commands and collects the events into entries.
 import type { Resources } from "../../src/allocator/index.ts";
-import { encodeProtobuf } from "../../src/contract/codec.ts";
-import { encodedTaskInfo } from "../../src/contract/encoded.ts";
+import { encodeProtobuf } from "../../src/contract/codec/codec.ts";
+import { encodedTaskInfo } from "../../src/contract/codec/encoded.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
 import {
   type AgentId,

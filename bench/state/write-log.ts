@@ -1,15 +1,15 @@
 // Writes a data directory for snapshots.ts: a snapshot of a large cluster, followed by a log of tasks that launch and
 // report three acknowledged statuses. Runs in a separate process so that its memory is not measured.
 // Usage: node bench/state/write-log.ts dir tasks events-per-entry
-import { createNodeDisk } from "../../src/host/node-disk.ts";
+import { createNodeDisk } from "../../src/host/node/disk.ts";
 import { asId, asIndex, asTerm, type LogIndex } from "../../src/kernel/ids.ts";
 import { openLog } from "../../src/log/index.ts";
-import { LogStorage } from "../../src/master/log-storage.ts";
+import { LogStorage } from "../../src/master/storage/log-storage.ts";
 import type { Entry as LogEntry } from "../../src/raft/index.ts";
 import { votersOnly } from "../../src/raft/membership/membership.ts";
 import { startSnapshotWalk } from "../../src/state/checkpoint/walk.ts";
 import { type Entry, encodeEntry } from "../../src/state/codec.ts";
-import { FORMAT_VERSION } from "../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../src/state/format.ts";
 import type { TaskStateName } from "../../src/state/model.ts";
 import { Leader } from "./leader.ts";
 

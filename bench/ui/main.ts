@@ -6,12 +6,12 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { BenchCluster } from "../pipeline/cluster.ts";
-import { commitsText, measureCommits, timesText } from "../pipeline/gauge.ts";
+import { commitsText, measureCommits, timesText } from "../pipeline/commit-latency.ts";
 import { runProgram } from "../pipeline/program.ts";
 import type { Round } from "../pipeline/rounds.ts";
 import { createFixture, type Fixture } from "../pipeline/workloads.ts";
 import { measureBrowserLatency } from "./browser.ts";
-import { measureUpdateLatency } from "./change.ts";
+import { measureUpdateLatency } from "./update-latency.ts";
 
 const CHANGES = 20;
 

@@ -1,7 +1,7 @@
 // Simulates open overview pages without a browser, in a separate process. Each page subscribes to change notifications
 // and refetches the affected views, with the limits of web/src/api/refetch-limiter.ts.
 // Arguments: the master's host:port, and the number of pages.
-import { type ChangeNotification, subscribeToChanges } from "./news.ts";
+import { type ChangeNotification, subscribeToChanges } from "./notifications.ts";
 
 const [api = "", count = "50"] = process.argv.slice(2);
 /** Each view with the parts of the cluster state that it depends on. */

@@ -1,7 +1,7 @@
 // Renders the CLI reference as Markdown from the command definitions.
 import type { Argument, Command, Option } from "commander";
-import { COMMAND_GROUPS, COMMANDS } from "../../src/cli/commands.ts";
-import { commandPath, examplesFor, formatExamples } from "../../src/cli/help/examples.ts";
+import { commandPath, examplesFor, formatExamples } from "../../src/cli/commands/examples.ts";
+import { COMMAND_GROUPS, COMMANDS } from "../../src/cli/commands/registry.ts";
 import { createProgram } from "../../src/cli/program.ts";
 import { code, fenced, page, row, table } from "./markdown.ts";
 

@@ -2,10 +2,10 @@
 // and nothing is corrupt unless disk faults were injected.
 import type { Disk } from "../../src/kernel/ports.ts";
 import { LogCorruptionError, type LogRecord, readLog } from "../../src/log/index.ts";
-import { ECHO } from "../../src/simulation/virtual/echo-compressor.ts";
-import type { SimOptions } from "../options.ts";
+import { ECHO } from "../../src/testkit/virtual/echo-compressor.ts";
+import type { SimOptions } from "../worlds/cluster/options.ts";
 import { type Check, createCheck } from "./check.ts";
-import type { CommittedLog } from "./committed-log.ts";
+import type { CommittedLog } from "./raft/committed-log.ts";
 
 const check: Check = createCheck("archived-history");
 /** Archive limits that no run reaches. */

@@ -1,6 +1,6 @@
 // Invariant 4: no client request can crash the master. A process may exit only because of a disk error, and there are
 // no uncaught exceptions or unhandled rejections.
-import type { Machine } from "../../src/simulation/machines/machine.ts";
+import type { Machine } from "../../src/testkit/machines/machine.ts";
 import { type Check, CheckFailure, createCheck } from "./check.ts";
 
 const check: Check = createCheck("masters-stay-up");

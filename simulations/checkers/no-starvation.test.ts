@@ -2,7 +2,7 @@
 // waits.
 import { expect, test } from "vitest";
 import { asId, type FrameworkId } from "../../src/kernel/ids.ts";
-import { Cluster, scalars, taskSpec } from "../../test/unit/state/cluster.ts";
+import { Cluster, scalars, taskSpec } from "../../test/unit/state/support/cluster.ts";
 import { NoStarvation } from "./no-starvation.ts";
 
 const OPTIMISTIC_AFTER_MS = 2_000;

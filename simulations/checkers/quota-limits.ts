@@ -2,7 +2,7 @@
 // within its limit and those of its ancestors. Existing usage may exceed a limit, after a forced quota update or when
 // an agent returns with tasks; then no more of that resource is offered.
 import { quotaCharges } from "../../src/allocator/index.ts";
-import { consumedQuota } from "../../src/allocator/quota.ts";
+import { consumedQuota } from "../../src/allocator/quota/quota.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
 import type { ClusterState } from "../../src/state/model.ts";
 import { type Check, createCheck } from "./check.ts";

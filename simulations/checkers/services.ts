@@ -1,8 +1,8 @@
 // Checks the services framework under faults: an instance is persisted in the store before it runs, and never runs
 // twice.
-import { instanceIdOf } from "../../src/frameworks/services/core/tasks.ts";
+import { instanceIdOf } from "../../src/frameworks/services/core/tasks/find-task.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
-import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
+import type { SimContainer } from "../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "./check.ts";
 
 const check: Check = createCheck("services");

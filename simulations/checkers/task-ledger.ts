@@ -2,10 +2,10 @@
 // received. The checkers of invariants 2 and 5 read it.
 import type { TaskStatus } from "../../src/contract/types.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
-import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
 import type { Event, TaskStatusUpdated } from "../../src/state/events.ts";
 import type { TaskStatus as LoggedStatus } from "../../src/state/model.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
+import type { SimContainer } from "../../src/testkit/virtual/sim-runtime.ts";
 
 export interface TaskRecord {
   readonly frameworkId: string;

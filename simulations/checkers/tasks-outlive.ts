@@ -1,8 +1,8 @@
 // Invariant 5: tasks survive restarts of the agent process and of all masters. A container stops only by exiting, by a
 // requested kill, or with its machine. Its terminal state reaches the framework, is accurate, and never changes.
 import type { TaskState, TaskStatus } from "../../src/contract/types.ts";
-import type { SimContainer } from "../../src/simulation/virtual/sim-runtime.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
+import type { SimContainer } from "../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "./check.ts";
 import { summaryOf } from "./nothing-twice.ts";
 import { describeStatus, hexOf, mayBeKilled, type TaskLedger, type TaskRecord } from "./task-ledger.ts";

@@ -1,8 +1,8 @@
 // Checks persistent volumes: a volume retains its data while it exists, a later volume with the same id does not
 // inherit the data, and after convergence each agent has exactly the volumes in the log.
 
-import type { AgentMachine } from "../../src/simulation/machines/agent-machine.ts";
 import type { ClusterState } from "../../src/state/model.ts";
+import type { AgentMachine } from "../../src/testkit/machines/agent-machine.ts";
 import { type Check, createCheck } from "./check.ts";
 
 const check: Check = createCheck("volumes");

@@ -3,8 +3,8 @@
 import { parseArgs } from "node:util";
 import { BUGS } from "./bugs.ts";
 import { IMPOSSIBLE, MUTANTS } from "./catalogue.ts";
-import { type Outcome, runMutant } from "./hunting.ts";
 import { bugOf, type Mutant } from "./mutant.ts";
+import { type Outcome, runMutant } from "./run-mutant.ts";
 
 const HELP = `Usage: npm run sim:mutants -- [options]
   --only N      mutants of bug N, or one mutant such as 2b; several with commas

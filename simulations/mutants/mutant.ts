@@ -1,6 +1,6 @@
 // A mutant injects one classic bug by replacing text while the source is loaded. No file is modified, and production
 // code has no hooks for it.
-import type { RaftWorldOptions } from "../raft-world/options.ts";
+import type { RaftWorldOptions } from "../worlds/raft/options.ts";
 import type { BugNumber } from "./bugs.ts";
 
 export interface Edit {

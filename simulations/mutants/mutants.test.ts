@@ -1,8 +1,8 @@
 // Checks that every mutant applies and every bug is covered. `npm run sim:mutants` runs the mutants.
 import { describe, expect, test } from "vitest";
-import { checkApplies } from "./applies.ts";
 import { BUGS } from "./bugs.ts";
 import { IMPOSSIBLE, MUTANTS } from "./catalogue.ts";
+import { checkApplies } from "./check-applies.ts";
 import { applyEdits, bugOf } from "./mutant.ts";
 
 describe("mutants", () => {

@@ -3,10 +3,10 @@
 import { execFileSync } from "node:child_process";
 import { availableParallelism } from "node:os";
 import { parseArgs } from "node:util";
-import { runWorkerPool } from "./crew.ts";
 import { countOf, loadProgress, newProgress, noteDone, type Progress, saveProgress } from "./progress.ts";
 import type { Report, Task } from "./run.ts";
 import { saveSeed } from "./seed-files.ts";
+import { runWorkerPool } from "./worker-pool.ts";
 
 const HELP = `Usage: npm run sim:soak -- [options]
   --minutes N   stop after N minutes of real time (default: run until Ctrl-C)

@@ -1,6 +1,6 @@
 // Runs one seed and builds the report that a soak worker sends to its parent.
-import { swarmOptions, TICK_MS } from "../options.ts";
-import { World } from "../world.ts";
+import { swarmOptions, TICK_MS } from "../worlds/cluster/options.ts";
+import { World } from "../worlds/cluster/world.ts";
 
 /** A seed and the length of its fault phase. Null derives the length from the seed. */
 export interface Task {

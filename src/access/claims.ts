@@ -1,5 +1,5 @@
 // Maps the claims of a verified JSON Web Token to a principal.
-import { type Principal, parsePrincipal } from "./callers.ts";
+import { type Principal, parsePrincipal } from "./principal.ts";
 
 export type Claims = Readonly<Record<string, unknown>>;
 

@@ -1,14 +1,14 @@
 // Parses Mesos' credentials files: `principal secret` lines, or JSON. An optional third word, or the field "role",
 // gives the principal's role. Only hashes of secrets are retained, and no error message contains a secret.
 import { err, ok, type Result } from "../kernel/result.ts";
+import { constantTimeEqual, type Digest } from "./digests.ts";
 import {
   createPrincipal,
   isPrincipalRole,
   PRINCIPAL_ROLES,
   type Principal,
   type PrincipalRole,
-} from "./callers.ts";
-import { constantTimeEqual, type Digest } from "./digests.ts";
+} from "./principal.ts";
 
 interface Credential {
   readonly role: PrincipalRole | null;

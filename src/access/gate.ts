@@ -1,9 +1,9 @@
 // Authentication and authorization of one request, shared by masters and agents. Each writes its own HTTP response.
 import type { Acls } from "./acls.ts";
 import { type AclObject, aclObjectName, actionsOf, type Permission } from "./actions.ts";
-import type { Principal } from "./callers.ts";
-import { type Authenticator, authenticate, type PresentedCredential } from "./identify.ts";
-import { authorize } from "./verdicts.ts";
+import { type Authenticator, authenticate, type PresentedCredential } from "./authenticator.ts";
+import { authorize } from "./authorizer.ts";
+import type { Principal } from "./principal.ts";
 
 /** The credential in a request: `nothing` if it has none, `nonsense` if it is malformed. */
 export type RequestCredential = PresentedCredential | "nothing" | "nonsense";

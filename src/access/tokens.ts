@@ -1,8 +1,8 @@
 // API tokens of the form `tepui_<id>_<secret>`. The prefix lets secret scanners find leaked tokens. The issuer stores
 // only the hash of the secret.
 import type { Random } from "../kernel/ports.ts";
-import { type Principal, parsePrincipal } from "./callers.ts";
 import { constantTimeEqual, type Digest } from "./digests.ts";
+import { type Principal, parsePrincipal } from "./principal.ts";
 
 const TOKEN_PATTERN = /^tepui_([0-9a-f]{8})_([0-9a-f]{64})$/;
 

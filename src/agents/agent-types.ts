@@ -3,17 +3,17 @@ import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { ExecutorCall, ExecutorEvent, ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
-import type { ContainerCall, ContainerPath } from "./container-orders.ts";
-import type { SupervisorSettings } from "./core.ts";
-import type { CallReply } from "./effects.ts";
+import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
 import { EXECUTOR_REGISTRATION_MS_MAX, EXECUTOR_REREGISTRATION_MS_MAX, SANDBOX_KEPT_MS } from "./limits.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
 import type { Fetcher, Networks, Probes, Sandboxes, Volumes } from "./ports.ts";
-import type { ContainerRecord, MachineIdentity } from "./records.ts";
-import type { RunningWorkload } from "./running-work.ts";
+import type { RunningWorkload } from "./running-workloads.ts";
 import type { ContainerStreams, Runtime, TerminalInput } from "./runtime.ts";
-import type { SupervisorSummary } from "./supervisor.ts";
-import type { AgentState } from "./views/facts.ts";
+import type { ContainerCall, ContainerPath } from "./supervisor/container-call-types.ts";
+import type { SupervisorSettings } from "./supervisor/core.ts";
+import type { CallReply } from "./supervisor/effects.ts";
+import type { SupervisorSummary } from "./supervisor/supervisor.ts";
+import type { AgentState } from "./views/agent-state.ts";
 
 export interface AgentOptions {
   readonly clock: Clock;

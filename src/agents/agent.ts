@@ -14,19 +14,19 @@ import {
   type ExecutorStream,
   toSupervisorSettings,
 } from "./agent-types.ts";
-import { type Change, type Checkpoints, openCheckpoints } from "./checkpoints.ts";
+import { type Change, type Checkpoints, openCheckpoints } from "./checkpoints/checkpoints.ts";
+import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { Checker } from "./checks/checker.ts";
-import { findContainer } from "./container-calls.ts";
-import { type ClockReading, type Core, createCore, loadRecords } from "./core.ts";
-import { watchDisks } from "./disk-watch.ts";
-import type { CallReply, Effect, Input, MasterFrame } from "./effects.ts";
-import { FetchQueue } from "./fetcher/fetches.ts";
+import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";
 import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
-import { type ContainerRecord, kindOf } from "./records.ts";
-import { AgentRejected, listRunningWorkloads } from "./running-work.ts";
+import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
+import { watchDisks } from "./sandboxes/disk-watch.ts";
+import { findContainer } from "./supervisor/container-calls.ts";
+import { type ClockReading, type Core, createCore, loadRecords } from "./supervisor/core.ts";
+import type { CallReply, Effect, Input, MasterFrame } from "./supervisor/effects.ts";
 import {
   buildRegistration,
   forgetAll,
@@ -35,10 +35,10 @@ import {
   summarize,
   sweepSandboxes,
   takeOutput,
-} from "./supervisor.ts";
-import type { AgentState } from "./views/facts.ts";
-import { performVolumeEffect } from "./volume-work.ts";
-import { resumeVolumes } from "./volumes.ts";
+} from "./supervisor/supervisor.ts";
+import type { AgentState } from "./views/agent-state.ts";
+import { performVolumeEffect } from "./volumes/effects.ts";
+import { resumeVolumes } from "./volumes/volumes.ts";
 
 export type { Agent } from "./agent-types.ts";
 

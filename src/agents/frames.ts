@@ -7,8 +7,8 @@ import {
   type RunTasks,
   type ToAgent,
 } from "../contract/agent-protocol.ts";
-import { readTaskInfo } from "../contract/encoded.ts";
-import { encodeReports } from "../contract/status-reports.ts";
+import { readTaskInfo } from "../contract/codec/encoded.ts";
+import { encodeReports } from "../contract/codec/status-reports.ts";
 import type { FrameworkInfo, TaskInfo } from "../contract/types.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 

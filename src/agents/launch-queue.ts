@@ -2,12 +2,12 @@
 // runtime. Each result becomes a supervisor input.
 
 import type { AgentOptions } from "./agent-types.ts";
-import type { Effect, Input } from "./effects.ts";
+import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { LAUNCHES_IN_FLIGHT_MAX } from "./limits.ts";
 import { withNetwork } from "./networks/joined-spec.ts";
 import type { Networks, Sandboxes } from "./ports.ts";
-import { type ContainerRecord, kindOf } from "./records.ts";
 import { type ContainerSpec, type Runtime, RuntimeFailure } from "./runtime.ts";
+import type { Effect, Input } from "./supervisor/effects.ts";
 
 type Launch = Extract<Effect, { readonly do: "launch" }>;
 

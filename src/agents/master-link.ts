@@ -5,7 +5,6 @@ import { STATUSES_FRAME_BYTES_MAX } from "../contract/agent-protocol.ts";
 import type { Clock, Connection, Logger, Network, Random, Timer } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
 import type { Result } from "../kernel/result.ts";
-import type { MasterFrame } from "./effects.ts";
 import { type FromMaster, packFrame, unpackToAgent } from "./frames.ts";
 import {
   CONNECT_BACKOFF_MS_MAX,
@@ -16,6 +15,7 @@ import {
   REGISTRATION_MS_MAX,
   UNREGISTER_MS_MAX,
 } from "./limits.ts";
+import type { MasterFrame } from "./supervisor/effects.ts";
 
 /**
  * Older masters have no `refused` flag and reject a registration with a `shutdown` frame that has one of these

@@ -3,9 +3,9 @@
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
-import type { ServerProbe } from "./checks/question.ts";
+import type { ServerProbe } from "./checks/probe.ts";
 import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
-import type { VolumeLocation } from "./volume-places.ts";
+import type { VolumeLocation } from "./volumes/paths.ts";
 
 /** Sandboxes on the host's file system. Paths are relative to the work directory; see sandboxes/layout.ts. */
 export interface Sandboxes {

@@ -4,8 +4,8 @@
 import type { Readable, Writable } from "node:stream";
 import type { ResourceStatistics } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
+import type { LinuxOptions, Mount } from "./container-options/types.ts";
 import type { JoinedNetwork, NetworkSpec } from "./networks/types.ts";
-import type { LinuxOptions, Mount } from "./wishes/types.ts";
 
 export type RuntimeName = "containerd" | "process";
 

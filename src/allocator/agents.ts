@@ -1,16 +1,15 @@
 // Tracks each agent's total, allocated and free resources.
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
-import { addQuantities, subtractQuantities } from "./amounts.ts";
-import { recountBlocked, refreshBlocks } from "./blocking.ts";
 import { ensureClient, removeClientIfUnused } from "./clients.ts";
-import { clearFiltersOfAgent } from "./filters.ts";
+import { recountBlocked, refreshBlocks } from "./filters/blocking.ts";
+import { clearFiltersOfAgent } from "./filters/filters.ts";
 import { agentOf, clientOf, frameworkOf } from "./lookups.ts";
-import { isPlain } from "./meta.ts";
 import type { AgentEntry, AllocatorState, ClientNumber } from "./model.ts";
-import { updateOfferableSums } from "./offerable-sums.ts";
-import { add, NO_RESOURCES, overlap, type Resources, scalarOf, subtract } from "./resources.ts";
-import { addToRole, incrementAllocationCount, replaceReservedFree, subtractFromRole } from "./role-tree.ts";
+import { updateOfferableSums } from "./quota/offerable-sums.ts";
+import { isPlain } from "./resources/metadata.ts";
+import { addQuantities, subtractQuantities } from "./resources/quantities.ts";
+import { add, NO_RESOURCES, overlap, type Resources, scalarOf, subtract } from "./resources/resources.ts";
 import {
   canAllocate,
   exclusiveOf,
@@ -20,7 +19,8 @@ import {
   sharedOf,
   unallocatedOf,
   updateSharedSums,
-} from "./shared.ts";
+} from "./resources/shared.ts";
+import { addToRole, incrementAllocationCount, replaceReservedFree, subtractFromRole } from "./role-tree.ts";
 
 /** Adds a newly registered agent as active. Check `canAddToTotals` first. */
 export function addAgent(s: AllocatorState, agentId: AgentId, total: Resources): void {

@@ -1,8 +1,8 @@
 // A client is a (framework, role) pair, as in Mesos' sorter. It exists while the framework is subscribed to the role or
 // has an allocation in it. This file maintains client liveness and the counts derived from it.
 import type { FrameworkId, RoleName } from "../kernel/ids.ts";
-import { isEligible, updateCapabilityCounts } from "./access.ts";
-import { isBlocking } from "./blocking.ts";
+import { isEligible, updateCapabilityCounts } from "./capabilities.ts";
+import { isBlocking } from "./filters/blocking.ts";
 import { agentOf, clientOf, frameworkOf, roleOf } from "./lookups.ts";
 import type { AllocatorState, Client, ClientNumber, RoleEntry } from "./model.ts";
 import {

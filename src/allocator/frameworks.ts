@@ -1,10 +1,10 @@
 // Tracks each framework's roles, suppressed roles and capabilities.
 import { assert } from "../kernel/assert.ts";
 import { compareText, type FrameworkId, type RoleName } from "../kernel/ids.ts";
-import { type AccessCapabilities, updateCapabilityCounts } from "./access.ts";
-import { recountBlocked, refreshBlocks } from "./blocking.ts";
+import { type AccessCapabilities, updateCapabilityCounts } from "./capabilities.ts";
 import { ensureClient, refreshLive, removeClientIfUnused } from "./clients.ts";
-import { clearFilters, clearFiltersOfClient } from "./filters.ts";
+import { recountBlocked, refreshBlocks } from "./filters/blocking.ts";
+import { clearFilters, clearFiltersOfClient } from "./filters/filters.ts";
 import { WEIGHT_MILLIS_MAX } from "./limits.ts";
 import { agentOf, clientOf, frameworkOf } from "./lookups.ts";
 import {

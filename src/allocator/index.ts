@@ -14,8 +14,7 @@ export {
   trackAllocation,
   updateAgent,
 } from "./agents.ts";
-export { allocate, DEFAULT_MINIMUM } from "./allocate.ts";
-export { checkAllocator } from "./check.ts";
+export { ConstraintCache } from "./constraints/cache.ts";
 export type {
   AgentProperties,
   AttributeConstraint,
@@ -24,16 +23,13 @@ export type {
   Selector,
 } from "./constraints/model.ts";
 export { DEFAULT_REGEX_LIMITS, type RegexLimits, validateRegex } from "./constraints/regex.ts";
-export { ConstraintCache } from "./constraints/verdicts.ts";
-export {
-  type ConversionType,
-  containsWhole,
-  conversionsOf,
-  type ResourceConversion,
-} from "./conversions.ts";
-export { nextFilterExpiry } from "./expiries.ts";
-export { type AgentVerdict, type Explanation, explain } from "./explain.ts";
-export { addFilter, clearFilters, clearFiltersOfAgent, expireFilters } from "./filters.ts";
+export type { MinAllocatable, Requirements, RequirementsSource } from "./constraints/requirements.ts";
+export { allocate, DEFAULT_MINIMUM } from "./cycle/allocate.ts";
+export { SlicedCycles } from "./cycle/sliced-cycles.ts";
+export { allocatedOf, dominantShare, totals } from "./drf/shares.ts";
+export { type AgentVerdict, type Explanation, explain } from "./explain/explain.ts";
+export { nextFilterExpiry } from "./filters/expiries.ts";
+export { addFilter, clearFilters, clearFiltersOfAgent, expireFilters } from "./filters/filters.ts";
 export {
   addFramework,
   hasFrameworks,
@@ -44,6 +40,7 @@ export {
   suppress,
   updateFramework,
 } from "./frameworks.ts";
+export { checkAllocator } from "./invariants.ts";
 export { SHARED_COPIES_MAX, WEIGHT_MILLIS_DEFAULT, WEIGHT_MILLIS_MAX } from "./limits.ts";
 export {
   type AllocateOptions,
@@ -56,17 +53,15 @@ export {
   type Quota,
   type Sorter,
 } from "./model.ts";
-export { quotaCharges, setQuota } from "./quota.ts";
-export { QuotaPlan } from "./quota-plan.ts";
-export type { MinAllocatable, Requirements, RequirementsSource } from "./requirements.ts";
-export { makeResources, type ResourcePart, toMillis } from "./resource-parts.ts";
+export { restartWaitTimer, setWaitTracking, startWaitTimers } from "./optimistic/waiting.ts";
+export { QuotaPlan } from "./quota/plan.ts";
+export { quotaCharges, setQuota } from "./quota/quota.ts";
 export {
-  formatMillis,
-  formatResources,
-  formatResourcesTruncated,
-  parseMillis,
-  parseResources,
-} from "./resource-text.ts";
+  type ConversionType,
+  containsWhole,
+  conversionsOf,
+  type ResourceConversion,
+} from "./resources/conversions.ts";
 export {
   add,
   contains,
@@ -78,9 +73,21 @@ export {
   subtract,
   sum,
   without,
-} from "./resources.ts";
+} from "./resources/resources.ts";
+export {
+  addSharedOnce,
+  copiesIn,
+  exclusiveOf,
+  hasResource,
+  sharedOf,
+  withoutExclusive,
+} from "./resources/shared.ts";
+export {
+  formatMillis,
+  formatResources,
+  formatResourcesTruncated,
+  parseMillis,
+  parseResources,
+} from "./resources/text.ts";
+export { makeResources, type ResourcePart, toMillis } from "./resources/validate.ts";
 export { withAncestors } from "./role-tree.ts";
-export { addSharedOnce, copiesIn, exclusiveOf, hasResource, sharedOf, withoutExclusive } from "./shared.ts";
-export { allocatedOf, dominantShare, totals } from "./shares.ts";
-export { SlicedCycles } from "./sliced-cycles.ts";
-export { restartWaitTimer, setWaitTracking, startWaitTimers } from "./waiting.ts";

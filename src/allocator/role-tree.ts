@@ -1,11 +1,11 @@
 // Maintains the role tree and the sums that are aggregated along it.
 import { asId, type RoleName } from "../kernel/ids.ts";
-import { addQuantities, type Quantities, subtractQuantities } from "./amounts.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
 import { roleOf } from "./lookups.ts";
-import { isPlain, traitsOf } from "./meta.ts";
 import type { AllocatorState, RoleEntry } from "./model.ts";
-import { NO_RESOURCES, type Resource, type Resources } from "./resources.ts";
+import { isPlain, traitsOf } from "./resources/metadata.ts";
+import { addQuantities, type Quantities, subtractQuantities } from "./resources/quantities.ts";
+import { NO_RESOURCES, type Resource, type Resources } from "./resources/resources.ts";
 
 const SEPARATOR = "/";
 

@@ -1,27 +1,27 @@
 // The context that every API handler receives, and the leadership checks that the handlers share.
-import type { Trust } from "../contract/cluster-request.ts";
-import type { FileSource } from "../contract/file-shelf.ts";
-import type { Verbosity } from "../contract/verbosity.ts";
+import type { Trust } from "../http/client.ts";
+import type { FileSource } from "../http/file-source.ts";
+import type { Verbosity } from "../http/verbosity.ts";
 import type { MemberId, StreamId } from "../kernel/ids.ts";
 import { asId } from "../kernel/ids.ts";
 import { randomUuid } from "../kernel/random.ts";
 import type { Outcome } from "../master/types.ts";
 import type { Rejection } from "../state/commands.ts";
-import type { BuildResult } from "./answers/answers.ts";
-import type { Reads } from "./answers/reads.ts";
-import type { BaseContext } from "./basics.ts";
-import type { CallObserver, Gate } from "./entrance.ts";
-import type { Expiry } from "./expiries.ts";
+import type { Expiry } from "./auth/expiries.ts";
+import type { CallObserver, Gate } from "./auth/gate.ts";
+import type { BaseContext } from "./base-context.ts";
+import type { LiveUpdates } from "./endpoints/ui/live-updates.ts";
+import type { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import type { Backlog } from "./http/backlog.ts";
 import { badRequest, type Reply, redirect, text } from "./http/reply.ts";
+import type { BuildResult } from "./lists/build-queue.ts";
+import type { Reads } from "./lists/reads.ts";
 import type { MasterMetrics } from "./metrics/metrics.ts";
-import type { TerminalSessions } from "./passing/sessions.ts";
-import type { Tickets } from "./passing/tickets.ts";
+import type { TerminalSessions } from "./proxy/terminal-sessions.ts";
+import type { Tickets } from "./proxy/tickets.ts";
 import type { SecretBox } from "./store/secrets.ts";
 import type { StoreWatchers } from "./store/watchers.ts";
 import type { CertificateSigner, SignInProvider, UiFiles } from "./types.ts";
-import type { LiveUpdates } from "./ui/live.ts";
-import type { ResponseCache } from "./ui/shared-answers.ts";
 
 export interface ApiContext extends BaseContext {
   /** Serves cluster-wide list queries. */

@@ -1,20 +1,20 @@
 // The interfaces between the API and the composition root.
 import type { DnsContact } from "../contract/agent-protocol.ts";
-import type { Trust } from "../contract/cluster-request.ts";
-import type { Chunks } from "../contract/composed.ts";
-import type { TlsPort } from "../contract/http-server.ts";
-import type { DeflatedChunk } from "../contract/packed-pieces.ts";
-import type { AllowedHost } from "../contract/page-guard.ts";
-import type { Verbosity } from "../contract/verbosity.ts";
+import type { Chunks } from "../contract/codec/composer.ts";
+import type { Trust } from "../http/client.ts";
+import type { DeflatedChunk } from "../http/gzip-chunks.ts";
+import type { AllowedHost } from "../http/origin-guard.ts";
+import type { TlsPort } from "../http/server.ts";
+import type { Verbosity } from "../http/verbosity.ts";
 import type { LogIndex, MemberId } from "../kernel/ids.ts";
 import type { Clock, Connection, ConnectionHandler, Logger, Random } from "../kernel/ports.ts";
 import type { Result } from "../kernel/result.ts";
 import type { EffectSink, Master } from "../master/types.ts";
-import type { ListQuery } from "./answers/questions.ts";
-import type { ViewFilter } from "./answers/seen.ts";
-import type { CallObserver, Gate } from "./entrance.ts";
-import type { Expiry } from "./expiries.ts";
-import type { ThreadMonitor } from "./metrics/gathered.ts";
+import type { Expiry } from "./auth/expiries.ts";
+import type { CallObserver, Gate } from "./auth/gate.ts";
+import type { ViewFilter } from "./lists/filter-list.ts";
+import type { ListQuery } from "./lists/queries.ts";
+import type { ThreadMonitor } from "./metrics/sample.ts";
 import type { SecretBox } from "./store/secrets.ts";
 
 /** Signs the certificates of agents. */

@@ -1,7 +1,7 @@
 // Entry point of the `tepui` command. Does the work that must precede loading any slow module.
 import module from "node:module";
 import { relaunchMaster } from "../host/launcher.ts";
-import { disableSignalDebugger } from "../host/no-debugger.ts";
+import { disableSignalDebugger } from "../host/node/no-debugger.ts";
 import { packageVersion } from "../host/version.ts";
 
 /**

@@ -2,11 +2,11 @@
 import { Command, CommanderError } from "commander";
 import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
 import { packageVersion } from "../host/version.ts";
-import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands.ts";
-import { examplesFor, formatExamples } from "./help/examples.ts";
-import { errorLines } from "./problems.ts";
-import { redact } from "./redacted.ts";
-import { print, printNotice } from "./terminal.ts";
+import { examplesFor, formatExamples } from "./commands/examples.ts";
+import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands/registry.ts";
+import { errorLines } from "./output/multi-error.ts";
+import { redact } from "./output/redact.ts";
+import { print, printNotice } from "./output/terminal.ts";
 
 const DESCRIPTION =
   "Tepui is a cluster manager. It pools the resources of many machines and offers them to frameworks through the v1 HTTP " +

@@ -2,7 +2,7 @@
 // msgpack map with a `kind`, except for status frames (status-reports.ts). Mesos has no public protocol here, so this
 // one is specific to Tepui and versioned by PROTOCOL_VERSION. Embedded Mesos messages (snake_case) pass through
 // unchanged.
-import type { EncodedMessage } from "../kernel/encoded.ts";
+import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type {
   AgentInfo,
   DurationInfo,

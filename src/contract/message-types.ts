@@ -1,7 +1,8 @@
 // The message type descriptors that the codecs take: `decodeJson(messageTypes.SchedulerCall, text)`.
+
+import { linkSchema, type MessageType } from "./codec/schema.ts";
 import type { MessageShapes } from "./generated/messages.ts";
 import { enumNumbers, messageRows } from "./generated/schema.ts";
-import { linkSchema, type MessageType } from "./schema.ts";
 
 export type MessageTypes = { readonly [Name in keyof MessageShapes]: MessageType<MessageShapes[Name]> };
 

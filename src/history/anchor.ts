@@ -8,9 +8,9 @@ import { addUnit } from "../state/checkpoint/restore.ts";
 import { TAGS } from "../state/checkpoint/unit.ts";
 import { unitsOf } from "../state/checkpoint/units.ts";
 import { packValue, unpackValue } from "../state/codec/packing.ts";
-import { FORMAT_VERSION } from "../state/migrations/index.ts";
+import { FORMAT_VERSION } from "../state/format.ts";
 import type { ClusterState, Task } from "../state/model.ts";
-import { type ColumnarTable, decodeTable, encodeTable } from "./table.ts";
+import { type ColumnarTable, decodeTable, encodeTable } from "./columnar.ts";
 
 type Packed = readonly [
   version: number,

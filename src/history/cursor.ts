@@ -4,7 +4,7 @@ import { applyEntry, decodeLogEntry } from "../debugger/index.ts";
 import type { ClusterState } from "../state/model.ts";
 import { copyState } from "./copy-state.ts";
 import { decodeSegmentAnchor } from "./follower.ts";
-import type { LoggedEntry, Segment } from "./stretch.ts";
+import type { LoggedEntry, Segment } from "./segment.ts";
 
 interface ReplayPosition {
   readonly state: ClusterState;

@@ -8,7 +8,7 @@ import type { ClusterState } from "../state/model.ts";
 import { decodeAnchor, encodeAnchor } from "./anchor.ts";
 import { MARKS_PER_SEGMENT_MAX, SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
 import { downsampleMarks, type Mark, toMark } from "./marks.ts";
-import type { LoggedEntry, Segment } from "./stretch.ts";
+import type { LoggedEntry, Segment } from "./segment.ts";
 
 export interface MemorySegment {
   readonly segment: Segment;

@@ -4,7 +4,7 @@ import { describeEvent } from "../debugger/index.ts";
 import { isTerminal } from "../kernel/task-states.ts";
 import { formatUserRequest } from "../kernel/user-request.ts";
 import type { Event, EventOf } from "../state/events.ts";
-import { auditSubjects } from "../state/evolve/orders.ts";
+import { auditSubjects } from "../state/evolve/audit-log.ts";
 import type { AgentSpec, ClusterState } from "../state/model.ts";
 import { storeIdOf } from "../state/stores.ts";
 

@@ -1,7 +1,7 @@
 // Process exit codes. Each cause has its own code, so that a supervisor can distinguish them.
 import { InvariantError } from "../kernel/assert.ts";
 import { LogCorruptionError, LogIoError } from "../log/errors.ts";
-import { DirInUse } from "./folder-in-use.ts";
+import { DirInUse } from "./lock/dir-in-use.ts";
 
 export { parseShellExitCode, toShellExitCode } from "../agents/wait-status.ts";
 

@@ -1,11 +1,11 @@
 // Stores the id of the log's Raft group in a separate one-sector file, so that it survives log corruption. The file is
 // replaced atomically and ignored if unreadable. The log treats the id as opaque.
-import { toEncodedMessage } from "../kernel/encoded.ts";
+import { toEncodedMessage } from "../kernel/encoded-message.ts";
 import type { Disk } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
-import { SECTOR_BYTES } from "./format.ts";
 import { GROUP_CHARACTERS_MAX } from "./limits.ts";
-import { TEMPORARY_SUFFIX } from "./snapshot-format.ts";
+import { TEMPORARY_SUFFIX } from "./snapshots/format.ts";
+import { SECTOR_BYTES } from "./wal/format.ts";
 
 const MAGIC = asciiBytes("TEPUIGRP");
 const GROUP_VERSION = 1;

@@ -5,6 +5,8 @@ import { assert } from "../kernel/assert.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
 import { crc32c } from "./crc32c.ts";
 import { UnsupportedLogFormatError } from "./errors.ts";
+import { salvage } from "./recovery/salvage.ts";
+import type { HardState } from "./types.ts";
 import {
   decodeHardState,
   encodeHardState,
@@ -14,9 +16,7 @@ import {
   SECTOR_BYTES,
   setUint53,
   viewOf,
-} from "./format.ts";
-import { salvage } from "./salvage.ts";
-import type { HardState } from "./types.ts";
+} from "./wal/format.ts";
 
 /** A position up to which the log was durable. Sequence 0 means unknown. */
 export interface DurableEnd {

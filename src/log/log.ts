@@ -3,19 +3,19 @@ import { assert } from "../kernel/assert.ts";
 import type { LogIndex, Term } from "../kernel/ids.ts";
 import { asIndex } from "../kernel/ids.ts";
 import type { Disk, Logger } from "../kernel/ports.ts";
-import type { Archive } from "./archive.ts";
-import type { ArchiveHealth } from "./archive-health.ts";
+import type { Archive } from "./archive/archive.ts";
+import type { ArchiveHealth } from "./archive/health.ts";
 import { LogIoError } from "./errors.ts";
 import { isGroupName, writeGroupFile } from "./group-file.ts";
 import type { LogLimits } from "./limits.ts";
 import { MEMBER_ID_UNITS_MAX } from "./limits.ts";
-import { createSerialQueue } from "./one-at-a-time.ts";
-import type { TermIndex } from "./position.ts";
-import type { Segment } from "./recovery.ts";
-import type { LogWriteStats, SegmentWriter } from "./segment-writer.ts";
-import type { SnapshotReader } from "./snapshot-reader.ts";
-import type { SnapshotSink, Snapshots } from "./snapshots.ts";
+import type { Segment } from "./recovery/replay-segments.ts";
+import { createSerialQueue } from "./serial-queue.ts";
+import type { SnapshotReader } from "./snapshots/reader.ts";
+import type { SnapshotSink, Snapshots } from "./snapshots/snapshots.ts";
+import type { TermIndex } from "./term-index.ts";
 import type { HardState, HardStateUpdate, LogEntry, LogPoint, SnapshotMeta } from "./types.ts";
+import type { LogWriteStats, SegmentWriter } from "./wal/segment-writer.ts";
 
 export interface AppendRequest {
   /** Consecutive entries. If the first index is already in the log, that entry and all later ones are replaced. */

@@ -4,29 +4,34 @@ import { assert, InvariantError } from "../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../kernel/ids.ts";
 import type { Disk, DiskFile, Logger } from "../kernel/ports.ts";
 import { silentLogger } from "../kernel/ports.ts";
-import type { ArchiveOptions } from "./archive.ts";
-import { Archive } from "./archive.ts";
-import type { ScannedLog } from "./assess.ts";
-import { findCorruption, hasGapAfterSnapshot, newestHardState, withoutEntries } from "./assess.ts";
-import { SMALL_RECORD_BYTES_MAX } from "./batch.ts";
+import type { ArchiveOptions } from "./archive/archive.ts";
+import { Archive } from "./archive/archive.ts";
 import { LogCorruptionError, LogIoError } from "./errors.ts";
-import { BATCH_HEADER_BYTES, SECTOR_BYTES } from "./format.ts";
 import { readGroupFile } from "./group-file.ts";
 import { HardStateFile, NO_END, readHardStateFile } from "./hard-state-file.ts";
 import type { LogLimits } from "./limits.ts";
 import { DEFAULT_LOG_LIMITS } from "./limits.ts";
 import { Log } from "./log.ts";
-import { findLostEnd } from "./lost-end.ts";
-import { Quarantine } from "./put-aside.ts";
-import type { Recovered } from "./recovery.ts";
-import { recoverSegments } from "./recovery.ts";
-import type { WriterContext } from "./segment-writer.ts";
-import { SegmentWriter } from "./segment-writer.ts";
-import { SnapshotReader } from "./snapshot-reader.ts";
-import type { FoundSnapshots } from "./snapshot-store.ts";
-import { findSnapshot, removeTemporaries, snapshotPath } from "./snapshot-store.ts";
-import { Snapshots } from "./snapshots.ts";
+import type { ScannedLog } from "./recovery/detect-corruption.ts";
+import {
+  findCorruption,
+  hasGapAfterSnapshot,
+  newestHardState,
+  withoutEntries,
+} from "./recovery/detect-corruption.ts";
+import { findLostEnd } from "./recovery/lost-end.ts";
+import { Quarantine } from "./recovery/quarantine.ts";
+import type { Recovered } from "./recovery/replay-segments.ts";
+import { recoverSegments } from "./recovery/replay-segments.ts";
+import type { FoundSnapshots } from "./snapshots/files.ts";
+import { findSnapshot, removeTemporaries, snapshotPath } from "./snapshots/files.ts";
+import { SnapshotReader } from "./snapshots/reader.ts";
+import { Snapshots } from "./snapshots/snapshots.ts";
 import type { HardState, LogEntry, LogPoint, Repair, SnapshotMeta } from "./types.ts";
+import { SMALL_RECORD_BYTES_MAX } from "./wal/batch.ts";
+import { BATCH_HEADER_BYTES, SECTOR_BYTES } from "./wal/format.ts";
+import type { WriterContext } from "./wal/segment-writer.ts";
+import { SegmentWriter } from "./wal/segment-writer.ts";
 
 export interface OpenOptions {
   readonly disk: Disk;

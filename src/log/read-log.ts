@@ -1,21 +1,21 @@
 // Read-only access to a log for tools. Safe to use while a master is writing.
 import { asIndex, asTerm, type LogIndex } from "../kernel/ids.ts";
 import type { Disk, DiskFile } from "../kernel/ports.ts";
-import type { ArchivedFile } from "./archive-store.ts";
-import { listArchive, readArchived } from "./archive-store.ts";
+import type { ArchivedFile } from "./archive/files.ts";
+import { listArchive, readArchived } from "./archive/files.ts";
+import type { Compressor } from "./compression.ts";
 import { LogCorruptionError, UnsupportedLogFormatError } from "./errors.ts";
-import type { SegmentHeader } from "./format.ts";
-import { decodeSegmentHeader, isZero, SECTOR_BYTES, SEGMENT_FORMAT_VERSION } from "./format.ts";
-import type { Compressor } from "./packed.ts";
-import type { Segment } from "./recovery.ts";
-import { listSegments } from "./recovery.ts";
-import { type Salvaged, salvage } from "./salvage.ts";
-import type { ScanEnd } from "./segment-scan.ts";
-import { scanSegment } from "./segment-scan.ts";
-import { SnapshotReader } from "./snapshot-reader.ts";
-import { listSnapshots, snapshotPath } from "./snapshot-store.ts";
-import { findLaterBatch } from "./tail.ts";
+import type { Segment } from "./recovery/replay-segments.ts";
+import { listSegments } from "./recovery/replay-segments.ts";
+import { type Salvaged, salvage } from "./recovery/salvage.ts";
+import { findLaterBatch } from "./recovery/tail.ts";
+import { listSnapshots, snapshotPath } from "./snapshots/files.ts";
+import { SnapshotReader } from "./snapshots/reader.ts";
 import type { HardState, LogEntry, LogPoint } from "./types.ts";
+import type { SegmentHeader } from "./wal/format.ts";
+import { decodeSegmentHeader, isZero, SECTOR_BYTES, SEGMENT_FORMAT_VERSION } from "./wal/format.ts";
+import type { ScanEnd } from "./wal/segment-scan.ts";
+import { scanSegment } from "./wal/segment-scan.ts";
 
 /** Records are returned in write order. A later entry with the same or a lower index replaces an earlier one. */
 export type LogRecord =

@@ -12,15 +12,15 @@ import type { Command } from "../state/commands.ts";
 import type { Effect } from "../state/effects.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
-import { Checkpoints } from "./checkpoints.ts";
+import { Checkpoints } from "./checkpoints/checkpoints.ts";
+import { replay } from "./checkpoints/rebuild.ts";
+import { restoreState } from "./checkpoints/restore.ts";
 import { type Channel, channelPair } from "./consensus/channel.ts";
 import { type OpenedMember, openMember } from "./consensus/member.ts";
 import type { ToDecider, ToMember } from "./consensus/messages.ts";
+import { snapshotInterval } from "./consensus/raft-options.ts";
 import { type Decider, RemoteMember } from "./consensus/remote-member.ts";
-import type { ClusterCounts } from "./counts/cluster-counts.ts";
-import { CycleTimes } from "./counts/cycle-times.ts";
-import type { MasterMetrics, MemberMetrics } from "./counts/measures.ts";
-import { LeaderTerm } from "./leader-term.ts";
+import { LeaderTerm } from "./leader/leader-term.ts";
 import { METRICS_TIMEOUT_MS } from "./limits.ts";
 import {
   Members,
@@ -29,11 +29,11 @@ import {
   type MemberView,
   type TransferOutcome,
 } from "./members.ts";
+import type { ClusterCounts } from "./metrics/cluster-counts.ts";
+import { CycleTimes } from "./metrics/cycle-times.ts";
+import type { MasterMetrics, MemberMetrics } from "./metrics/types.ts";
 import type { DeciderOptions, FatalCause, MasterOptions } from "./options.ts";
-import { snapshotInterval } from "./raft-options.ts";
-import { replay } from "./rebuilding.ts";
 import { createReplica, type Replica, type ReplicaTuning } from "./replica.ts";
-import { restoreState } from "./restoring.ts";
 import type { EffectSink, HistoryEntry, Master, MasterStatus, Outcome } from "./types.ts";
 
 export type { FatalCause, MasterMember, MasterOptions } from "./options.ts";

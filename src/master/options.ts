@@ -1,6 +1,6 @@
 // A master's options: identity, injected I/O and tuning. `MemberOptions` configure the Raft thread and `DeciderOptions`
 // the main thread.
-import type { HistogramSnapshot } from "../kernel/durations.ts";
+import type { HistogramSnapshot } from "../kernel/histogram.ts";
 import type { MemberId } from "../kernel/ids.ts";
 import type { Clock, Disk, HashFactory, Logger, Network, Random } from "../kernel/ports.ts";
 import type { ArchiveOptions, LogLimits } from "../log/index.ts";

@@ -12,10 +12,10 @@ import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
 import type { ClusterState } from "../state/model.ts";
 import { createClusterState } from "../state/snapshot.ts";
-import { CheckpointSchedule } from "./checkpoint-schedule.ts";
+import { CheckpointSchedule } from "./checkpoints/schedule.ts";
 import { ClusterClock } from "./cluster-clock.ts";
-import { ClusterCounts } from "./counts/cluster-counts.ts";
 import { OWN_DIGESTS_MAX, SNAPSHOT_INTERVAL_ENTRIES } from "./limits.ts";
+import { ClusterCounts } from "./metrics/cluster-counts.ts";
 
 /** The state at one index, encoded incrementally while the replica keeps applying entries. */
 export interface Checkpoint {

@@ -7,9 +7,9 @@ import type { Reply } from "../state/decide.ts";
 import type { Effect } from "../state/effects.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
-import type { ClusterCounts } from "./counts/cluster-counts.ts";
-import type { MasterMetrics } from "./counts/measures.ts";
 import type { MembershipChange, MembersOutcome, MemberView, TransferOutcome } from "./members.ts";
+import type { ClusterCounts } from "./metrics/cluster-counts.ts";
+import type { MasterMetrics } from "./metrics/types.ts";
 
 export interface Master {
   start(): Promise<void>;

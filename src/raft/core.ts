@@ -2,6 +2,7 @@
 // and uses only the Random in the state. io.ts specifies the order in which effects must be executed.
 import { assert, assertNever } from "../kernel/assert.ts";
 import type { LogIndex } from "../kernel/ids.ts";
+import { recordDelay } from "./election/adaptive-timeout.ts";
 import {
   becomePreCandidate,
   bindOwnVoteToWrite,
@@ -14,7 +15,6 @@ import {
   onVoteReply,
   tickElection,
 } from "./election/election.ts";
-import { recordDelay } from "./election/failure-detection.ts";
 import { becomeFollower, hasLiveLeader, onSuspectedLeaderContact } from "./election/roles.ts";
 import { onTransfer } from "./election/transfer.ts";
 import { emptyOutput, type Input, type Output } from "./io.ts";
@@ -24,10 +24,12 @@ import { currentConfiguration } from "./membership/configurations.ts";
 import { detectExistingGroup, setExistingGroupPeer } from "./membership/group-id.ts";
 import { allMembers, isJoint } from "./membership/membership.ts";
 import type { Message } from "./messages.ts";
+import { onObjection } from "./repair/commit-guard.ts";
+import { LOSS_NOTICE_NONCE, onConnected, onLossNotice } from "./repair/disk-rollback.ts";
+import { bindRepairToWrite, finishRepair, onRepairTarget } from "./repair/log-repair.ts";
 import { issueWrite, lastDurableWrite, markPersisted } from "./replication/durability.ts";
 import { entriesBetween } from "./replication/entry-log.ts";
-import { onAppend, onHeartbeat, onTimeoutNow } from "./replication/following.ts";
-import { bindRepairToWrite, finishRepair, onRepairTarget } from "./replication/healing.ts";
+import { onAppend, onHeartbeat, onTimeoutNow } from "./replication/follower.ts";
 import {
   flushRound,
   maybeCommit,
@@ -38,10 +40,8 @@ import {
   onUnreachable,
   propose,
   tickLeader,
-} from "./replication/leading.ts";
-import { onObjection } from "./replication/promises.ts";
-import { onReadIndex } from "./replication/reads.ts";
-import { LOSS_NOTICE_NONCE, onConnected, onLossNotice } from "./replication/rollback.ts";
+} from "./replication/leader.ts";
+import { onReadIndex } from "./replication/read-index.ts";
 import {
   onChunkStored,
   onCompact,

@@ -9,12 +9,12 @@ export {
   unpackMembership,
 } from "./membership/membership-entry.ts";
 export { MembershipError } from "./membership/membership-error.ts";
-export { ReadIndexError } from "./node/gatherers.ts";
+export { ReadIndexError } from "./node/batchers.ts";
 export { createRaftNode } from "./node/node.ts";
-export type { ProposeResult, RaftNode, RaftNodeOptions, RoleStatus, StateMachine } from "./node/node-api.ts";
 export type { RaftStatus } from "./node/status.ts";
 export type { AppendBatch, RaftStorage, SnapshotSink } from "./node/storage.ts";
-export { HistoryConflictError } from "./replication/promises.ts";
+export type { ProposeResult, RaftNode, RaftNodeOptions, RoleStatus, StateMachine } from "./node/types.ts";
+export { HistoryConflictError } from "./repair/commit-guard.ts";
 export type { Recovered } from "./state.ts";
 export {
   type Contact,

@@ -9,7 +9,7 @@ import { packValue, packValueAfter, unpackValue } from "./codec/packing.ts";
 import { fromStatusRows, isEncodedUpdate, type StatusRows, toStatusRows } from "./codec/status-rows.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
 import type { Event } from "./events.ts";
-import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, WALL_TIME_SINCE } from "./migrations/index.ts";
+import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, WALL_TIME_SINCE } from "./format.ts";
 
 /** The payload of one Raft entry. */
 export interface Entry {

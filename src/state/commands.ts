@@ -2,8 +2,8 @@
 // validated. `decide` accepts or rejects them. Time and ids come from the context, so `decide` is deterministic.
 
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
-import type { Resources } from "../allocator/resources.ts";
-import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
+import type { Resources } from "../allocator/resources/resources.ts";
+import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
   ClusterId,

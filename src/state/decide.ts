@@ -6,11 +6,21 @@ import { assertNever } from "../kernel/assert.ts";
 import type { OfferId } from "../kernel/ids.ts";
 import { maxPackedBytes } from "./codec/packed-size.ts";
 import type { Command, Context } from "./commands.ts";
-import { decideAccept, decideDecline } from "./decide/accept.ts";
-import { decideDisconnectAgent, decideRegister, decideUnregister } from "./decide/agents.ts";
-import { decideDeactivate, decideDrain, decideMarkGone, decideReactivate } from "./decide/availability.ts";
+import {
+  decideDeactivate,
+  decideDrain,
+  decideMarkGone,
+  decideReactivate,
+} from "./decide/agents/availability.ts";
+import { decideCorrect } from "./decide/agents/corrections.ts";
+import { decideInverseOfferResponse } from "./decide/agents/inverse-offers.ts";
+import {
+  decideSchedule,
+  decideStartMaintenance,
+  decideStopMaintenance,
+} from "./decide/agents/maintenance.ts";
+import { decideDisconnectAgent, decideRegister, decideUnregister } from "./decide/agents/registration.ts";
 import { decideNoteCertificate, decideReleaseAgent, decideRevokeCertificate } from "./decide/certificates.ts";
-import { decideCorrect } from "./decide/corrections.ts";
 import { decideExpire } from "./decide/deadlines.ts";
 import { accepted, type Decision } from "./decide/decision.ts";
 import { decideRaiseFormat, enforceFormat } from "./decide/format.ts";
@@ -22,15 +32,17 @@ import {
   decideTeardown,
   decideUpdateFramework,
 } from "./decide/frameworks.ts";
-import { decideInverseOfferResponse } from "./decide/inverse-offers.ts";
 import { decideLead, decideSetPolicy } from "./decide/lead.ts";
-import { decideSchedule, decideStartMaintenance, decideStopMaintenance } from "./decide/maintenance.ts";
 import { messageExecutor, messageFramework, shutdownExecutor } from "./decide/messages.ts";
-import { decideOperate } from "./decide/operate.ts";
-import { decideAcknowledgeOperation, decideReconcileOperations } from "./decide/operations.ts";
+import { decideAccept, decideDecline } from "./decide/offers/accept.ts";
+import { withPrincipal } from "./decide/principal.ts";
 import { decideRemoveQuota, decideSetQuota, decideUpdateQuotas } from "./decide/quotas.ts";
 import { decideReconcile } from "./decide/reconcile.ts";
-import { withPrincipal } from "./decide/signed.ts";
+import {
+  decideAcknowledgeOperation,
+  decideReconcileOperations,
+} from "./decide/resources/operation-feedback.ts";
+import { decideOperate } from "./decide/resources/operator.ts";
 import { decideChangeStore, decideRemoveStore } from "./decide/stores.ts";
 import {
   decideAcknowledge,

@@ -1,7 +1,7 @@
 // Effects describe, as data, the messages that the leader sends to frameworks, agents and operators after an entry is
 // committed. They hold copies, because the state changes before they are sent. Each is idempotent or carries an id, so
 // a new leader may resend it. The API layer defines the wire format.
-import type { StoredTaskInfo } from "../kernel/encoded.ts";
+import type { StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
   ExecutorId,

@@ -1,8 +1,8 @@
 // Events are the content of the log. Each is a fact in the past tense and carries everything `evolve` needs, including
 // deadlines, so replay never reads settings or clocks. A new kind or a changed field needs a new format version.
 
-import type { Resources } from "../allocator/resources.ts";
-import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
+import type { Resources } from "../allocator/resources/resources.ts";
+import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
   ClusterId,

@@ -4,7 +4,7 @@ import { assert } from "../kernel/assert.ts";
 import type { Millis, WallMillis } from "../kernel/ids.ts";
 import { EVENT_KINDS } from "./event-kinds/index.ts";
 import type { Event } from "./events.ts";
-import { recordOperatorAction } from "./evolve/orders.ts";
+import { recordOperatorAction } from "./evolve/audit-log.ts";
 import type { ClusterState } from "./model.ts";
 
 /**

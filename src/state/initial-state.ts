@@ -1,7 +1,7 @@
 // The state before the first event.
 import { createAllocatorState } from "../allocator/index.ts";
 import { asMillis, asWallMillis } from "../kernel/ids.ts";
-import { OLDEST_FORMAT_WRITTEN } from "./migrations/index.ts";
+import { OLDEST_FORMAT_WRITTEN } from "./format.ts";
 import type { ClusterState } from "./model.ts";
 import { DEFAULT_POLICY } from "./policy.ts";
 import { createStores } from "./stores.ts";

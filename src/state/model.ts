@@ -9,8 +9,8 @@ import type {
   MinAllocatable,
   RoleConstraints,
 } from "../allocator/index.ts";
-import type { Resources } from "../allocator/resources.ts";
-import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded.ts";
+import type { Resources } from "../allocator/resources/resources.ts";
+import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type {
   AgentId,
   ClusterId,

@@ -1,5 +1,5 @@
 // Helpers that fill in and compare the messages that the state does not otherwise interpret.
-import type { StoredTaskInfo } from "../kernel/encoded.ts";
+import type { StoredTaskInfo } from "../kernel/encoded-message.ts";
 import type { FrameworkId, RoleName } from "../kernel/ids.ts";
 import type { Opaque } from "./model.ts";
 

@@ -2,9 +2,9 @@
 // they need no checks of their own.
 import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
-import type { Principal } from "../access/callers.ts";
+import { isAllowedForAll, isVisible } from "../access/authorizer.ts";
+import type { Principal } from "../access/principal.ts";
 import { pathOfJob } from "../access/service-rules.ts";
-import { isAllowedForAll, isVisible } from "../access/verdicts.ts";
 import { pathInId, taskAclObject, workloadsOf } from "../access/workloads.ts";
 import type { ClusterState, Framework, OperatorAction } from "./model.ts";
 import type { Store } from "./stores.ts";

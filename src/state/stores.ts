@@ -1,7 +1,8 @@
 // Frameworks' key-value stores. A store has an owner, a name and versioned keys. A revision is the cluster's event
 // count at the time of a change, so revisions are unique and increase across all stores.
+
+import { detachString } from "../kernel/detach-string.ts";
 import type { FrameworkId } from "../kernel/ids.ts";
-import { detachString } from "../kernel/own-text.ts";
 import { STORE_ENTRY_CHARACTERS } from "./limits.ts";
 
 /** msgpackr decodes longer strings into their own memory, so they need no copy. */

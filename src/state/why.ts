@@ -18,8 +18,8 @@ import { after, findExecutor } from "./lookups.ts";
 import { findMaintenance, machineText } from "./machines.ts";
 import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
 import { allocateOptions } from "./requirements.ts";
-import { explanationInWallTime, toWallTime } from "./shown-times.ts";
 import { groupOf } from "./task-groups.ts";
+import { explanationInWallTime, toWallTime } from "./wall-time.ts";
 
 export interface WhyReport {
   /** The wall-clock time of the explained state. */

@@ -4,7 +4,7 @@ import { afterAll, expect, test } from "vitest";
 import { Framework, runTasks, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../support/cluster.ts";
-import { ManualScheduler } from "../support/hand-scheduler.ts";
+import { ManualScheduler } from "../support/manual-scheduler.ts";
 import { commonIndex, type MemberLog, readMember, rebuild } from "../support/rebuild.ts";
 
 const MASTERS = ["m1", "m2", "m3"];

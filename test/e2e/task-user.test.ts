@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { startTestCluster } from "../support/cluster.ts";
-import { ManualScheduler } from "../support/hand-scheduler.ts";
+import { ManualScheduler } from "../support/manual-scheduler.ts";
 import { sandboxFile } from "../support/sandboxes.ts";
 
 test("with --no-switch-user, a task runs as the agent's user instead of the requested one", async () => {

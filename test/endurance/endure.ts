@@ -15,7 +15,7 @@ import {
   TEPUI_COMMAND,
   type TestCluster,
 } from "../support/cluster.ts";
-import { LongRunningTasks } from "./held-tasks.ts";
+import { LongRunningTasks } from "./long-running-tasks.ts";
 import type { EndurancePlan, EnduranceReport, IdleAgentsPlan } from "./plan.ts";
 
 const TASKS_PER_IDLE_AGENT = 500;

@@ -3,13 +3,13 @@
 
 import { createAgent } from "../../src/agents/agent.ts";
 import type { ContainerExit, Runtime } from "../../src/agents/runtime.ts";
-import { nodeClock } from "../../src/host/node-clock.ts";
-import { nodeRandom } from "../../src/host/node-random.ts";
-import { createUpgradeDialer } from "../../src/host/upgrade-network.ts";
+import { createUpgradeDialer } from "../../src/host/net/upgrade-dialer.ts";
+import { nodeClock } from "../../src/host/node/clock.ts";
+import { nodeRandom } from "../../src/host/node/random.ts";
 import type { ContainerId } from "../../src/kernel/ids.ts";
 import { silentLogger } from "../../src/kernel/ports.ts";
-import { agentStubs } from "../../src/simulation/virtual/absent-edges.ts";
-import { SimDisk } from "../../src/simulation/virtual/sim-disk.ts";
+import { agentStubs } from "../../src/testkit/virtual/agent-stubs.ts";
+import { SimDisk } from "../../src/testkit/virtual/sim-disk.ts";
 import type { IdleAgentsPlan } from "./plan.ts";
 
 const SHORT_MS = 20;

@@ -1,7 +1,7 @@
 // Stand-ins for the public images that the manual names, built from this machine's busybox and served by a real registry.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { buildBusyboxArchive } from "../../src/host/busybox-image.ts";
+import { buildBusyboxArchive } from "../../src/host/containers/busybox-image.ts";
 import { eventually } from "../support/cluster.ts";
 import { startRegistry } from "../support/registry.ts";
 import type { Machine } from "./machine.ts";

@@ -1,7 +1,7 @@
 // Starts the tests' secured three-machine cluster for manual testing, until Ctrl-C or SIGTERM. Needs root.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { untilStopped } from "../../src/cli/stopping.ts";
+import { untilStopped } from "../../src/cli/stop-signal.ts";
 import { startSetupCluster } from "./setup-cluster.ts";
 import { launcherScript } from "./site.ts";
 

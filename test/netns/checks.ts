@@ -5,9 +5,9 @@ import {
   checkLinearizable,
   type Operation,
   type Verdict,
-} from "../../simulations/checkers/linearizability.ts";
-import { flagsModel, registerModel, splitByFlag } from "../../simulations/checkers/linearizability-models.ts";
-import { formatWitness } from "../../simulations/checkers/linearizability-witness.ts";
+} from "../../simulations/checkers/linearizability/linearizability.ts";
+import { flagsModel, registerModel, splitByFlag } from "../../simulations/checkers/linearizability/models.ts";
+import { formatWitness } from "../../simulations/checkers/linearizability/witness.ts";
 import { hasEnded, type TaskStatus } from "../../src/frameworks/sdk/index.ts";
 import { EXIT } from "../../src/host/exit-codes.ts";
 import { commonIndex, type MemberLog, readMember, rebuild, stateAt } from "../support/rebuild.ts";

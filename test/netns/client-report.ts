@@ -1,6 +1,7 @@
 // The messages between the lab and its client processes.
-import type { FlagsInput, RegisterInput } from "../../simulations/checkers/linearizability-models.ts";
-import type { History } from "../../simulations/history.ts";
+
+import type { History } from "../../simulations/checkers/linearizability/history.ts";
+import type { FlagsInput, RegisterInput } from "../../simulations/checkers/linearizability/models.ts";
 
 export interface ClientPlan {
   readonly name: string;

@@ -2,7 +2,7 @@
 // history. A register is a framework that all clients resubscribe, with a label as its value. A flag is a framework
 // that is added and removed.
 import { setTimeout as sleep } from "node:timers/promises";
-import { History } from "../../simulations/history.ts";
+import { History } from "../../simulations/checkers/linearizability/history.ts";
 import { between, chance, pick, seededRandom } from "../../src/kernel/random.ts";
 import {
   type ClientPlan,

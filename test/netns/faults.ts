@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EXIT } from "../../src/host/exit-codes.ts";
 import { eventually } from "../support/cluster.ts";
+import type { Capabilities } from "./capabilities.ts";
 import type { FreezableDisk } from "./disks.ts";
 import { type Lab, MASTERS, MEMBER_WITH_SMALL_DISK, TIMEOUT_MS } from "./lab.ts";
 import type { Member } from "./member.ts";
 import type { Cut } from "./network.ts";
-import type { Capabilities } from "./permits.ts";
 
 export interface Fault {
   readonly name: string;

@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually, TEPUI_COMMAND } from "../support/cluster.ts";
 import { tepui } from "../support/tepui.ts";
+import type { Capabilities } from "./capabilities.ts";
 import type { ClientPlan, ClientReport } from "./client-report.ts";
 import { run } from "./commands.ts";
 import { ext4Disk, type FreezableDisk, type LabDisk, memoryDisk } from "./disks.ts";
@@ -13,7 +14,6 @@ import { labName } from "./leftovers.ts";
 import { Member } from "./member.ts";
 import { createNetwork, type LabNetwork } from "./network.ts";
 import type { ObserverRequest, ObserverResponse } from "./observer.ts";
-import type { Capabilities } from "./permits.ts";
 
 export const MASTERS = ["m1", "m2", "m3"];
 const AGENTS = ["a1", "a2"];

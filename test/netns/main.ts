@@ -3,9 +3,9 @@
 
 import { pick, seededRandom } from "../../src/kernel/random.ts";
 import { ensurePrograms } from "../support/programs.ts";
+import { detectCapabilities, LAB_PROGRAMS } from "./capabilities.ts";
 import { type Fault, possibleFaults } from "./faults.ts";
 import { removeOwn } from "./leftovers.ts";
-import { detectCapabilities, LAB_PROGRAMS } from "./permits.ts";
 import { runChaos } from "./run.ts";
 
 /** A lab is stopped and checked after this many faults, because long histories are slow to check. */

@@ -2,12 +2,12 @@
 
 import { mkdir, readdir } from "node:fs/promises";
 import { join } from "node:path";
+import type { Capabilities } from "./capabilities.ts";
 import { checkAll, type Findings } from "./checks.ts";
 import { tryRun } from "./commands.ts";
 import type { Fault } from "./faults.ts";
 import { startLab } from "./lab.ts";
 import { removeLeftovers, removeOwn } from "./leftovers.ts";
-import type { Capabilities } from "./permits.ts";
 
 export interface ChaosOptions {
   readonly seed: number;

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { chooseRuntime } from "../../src/host/prepare-runtime.ts";
+import { chooseRuntime } from "../../src/host/containers/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../support/cluster.ts";
 
 const root = join(import.meta.dirname, "..", "..");

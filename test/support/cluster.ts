@@ -4,14 +4,14 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { authorizationHeaders } from "../../src/contract/authorization.ts";
-import { launcherCommand } from "../../src/host/launcher.ts";
+import { authorizationHeaders } from "../../src/contract/auth/authorization-header.ts";
 import {
   type DnsPorts,
   type LocalCluster,
   type LocalProcess,
   startLocalCluster,
-} from "../../src/host/local-cluster.ts";
+} from "../../src/host/daemons/local-cluster.ts";
+import { launcherCommand } from "../../src/host/launcher.ts";
 
 const FIRST_PORT = 20_000;
 const LAST_PORT = 30_000;

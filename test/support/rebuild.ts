@@ -2,9 +2,9 @@
 
 import { join } from "node:path";
 import { replay } from "../../src/debugger/index.ts";
-import { createNodeDisk } from "../../src/host/node-disk.ts";
+import { createNodeDisk } from "../../src/host/node/disk.ts";
 import { type LogEntry, openLog, type SnapshotMeta } from "../../src/log/index.ts";
-import { decodeMembership } from "../../src/master/membership-header.ts";
+import { decodeMembership } from "../../src/master/storage/membership-header.ts";
 import { isInternalEntry } from "../../src/raft/index.ts";
 import { decodeEntry, type Entry } from "../../src/state/codec.ts";
 import type { ClusterState } from "../../src/state/model.ts";

@@ -1,9 +1,9 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 import type { ApiContext } from "../../../src/api/context.ts";
-import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/show.ts";
+import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
-import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-shape.ts";
+import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-schema.ts";
 import type {
   DayMatch,
   JobDefinition,
@@ -12,27 +12,27 @@ import type {
 } from "../../../src/frameworks/jobs/definitions/types.ts";
 import type { StoreChange, StoreChanged, StoreListing } from "../../../src/frameworks/sdk/store-types.ts";
 import type { VolumeView } from "../../../src/frameworks/services/api/handlers/volumes.ts";
-import type { AppRenderer } from "../../../src/frameworks/services/api/shown/apps.ts";
-import type { renderDeployment } from "../../../src/frameworks/services/api/shown/deployments.ts";
-import type { renderInstance } from "../../../src/frameworks/services/api/shown/instances.ts";
-import type { renderPodStatus } from "../../../src/frameworks/services/api/shown/pods.ts";
-import type { renderQueue } from "../../../src/frameworks/services/api/shown/queue.ts";
-import type { renderTasks } from "../../../src/frameworks/services/api/shown/tasks.ts";
-import type { RejectionBody } from "../../../src/frameworks/services/definitions/refusal.ts";
+import type { AppRenderer } from "../../../src/frameworks/services/api/render/apps.ts";
+import type { renderDeployment } from "../../../src/frameworks/services/api/render/deployments.ts";
+import type { renderInstance } from "../../../src/frameworks/services/api/render/instances.ts";
+import type { renderPodStatus } from "../../../src/frameworks/services/api/render/pods.ts";
+import type { renderQueue } from "../../../src/frameworks/services/api/render/queue.ts";
+import type { renderTasks } from "../../../src/frameworks/services/api/render/tasks.ts";
+import type { RejectionBody } from "../../../src/frameworks/services/definitions/rejection.ts";
 import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/definitions/types.ts";
 import type { agentDetail, agentRow } from "../../../src/history/views/agents.ts";
 import type { diagnoseByName } from "../../../src/history/views/diagnoses.ts";
-import type { searchObjects } from "../../../src/history/views/find.ts";
 import type { frameworkDetail, frameworkRow } from "../../../src/history/views/frameworks.ts";
 import type { jobDetail, jobRows } from "../../../src/history/views/jobs.ts";
 import type { maintenanceView } from "../../../src/history/views/maintenance.ts";
 import type { offerRows } from "../../../src/history/views/offers.ts";
 import type { overview } from "../../../src/history/views/overview.ts";
+import type { Page } from "../../../src/history/views/paginate.ts";
+import type { findPendingWorkload, pendingView } from "../../../src/history/views/pending.ts";
 import type { roleRows } from "../../../src/history/views/roles.ts";
-import type { Page } from "../../../src/history/views/rows.ts";
+import type { searchObjects } from "../../../src/history/views/search.ts";
 import type { serviceDetail, serviceRows } from "../../../src/history/views/services.ts";
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
-import type { findPendingWorkload, pendingView } from "../../../src/history/views/waiting.ts";
 import type {
   AccessToken,
   CertificateInfo,

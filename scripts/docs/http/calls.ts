@@ -1,6 +1,6 @@
 // Summaries of the calls of the Mesos v1 APIs. A call without a summary does not compile.
-import type { AgentCallName, ExecutorCallName } from "../../../src/contract/agent-calls.ts";
-import type { MASTER_CALLS, SCHEDULER_CALLS } from "../../../src/contract/master-calls.ts";
+import type { AgentCallName, ExecutorCallName } from "../../../src/contract/calls/agent-calls.ts";
+import type { MASTER_CALLS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 
 export const SCHEDULER_SUMMARIES: Readonly<Record<keyof typeof SCHEDULER_CALLS, string>> = {
   SUBSCRIBE: "Register a framework and open its event stream",

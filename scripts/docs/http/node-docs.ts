@@ -1,5 +1,5 @@
 // Documents the GET endpoints of agents, most of which masters serve too.
-import type { AgentPath } from "../../../src/contract/agent-calls.ts";
+import type { AgentPath } from "../../../src/contract/calls/agent-calls.ts";
 import { content, INTEGER, ok, type RouteDocs, STRING, TEXT, typed, UNSPECIFIED } from "./operation.ts";
 
 const FILE = {

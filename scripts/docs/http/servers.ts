@@ -1,7 +1,7 @@
 // Joins each server's route table with its documentation, and fails if they do not list the same routes.
-import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/agent-calls.ts";
-import type { CallSpec } from "../../../src/contract/call-rows.ts";
-import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/master-calls.ts";
+import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/calls/agent-calls.ts";
+import type { CallSpec } from "../../../src/contract/calls/call-spec.ts";
+import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
 import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import { DEFAULT_PORTS } from "../../../src/kernel/address.ts";

@@ -1,8 +1,8 @@
 // Converts the types in `Bodies`, and the Mesos messages, to JSON Schema.
 import { join } from "node:path";
 import ts from "typescript";
+import type { FieldRow } from "../../../src/contract/codec/schema.ts";
 import { enumNumbers, messageRows } from "../../../src/contract/generated/schema.ts";
-import type { FieldRow } from "../../../src/contract/schema.ts";
 import { docComment, exportsOf, isMesosMessage } from "../program.ts";
 import { arrayOf, BOOLEAN, INTEGER, oneOf, ref, type Schema, STRING } from "./operation.ts";
 

@@ -1,7 +1,7 @@
 // Storage bugs.
 import { type Mutant, often } from "../mutant.ts";
 
-const WRITER = "src/log/segment-writer.ts";
+const WRITER = "src/log/wal/segment-writer.ts";
 
 export const DISK_MUTANTS: readonly Mutant[] = [
   {
@@ -23,9 +23,9 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     why: "Zeros after the last batch, which any crash can leave, are treated as corruption.",
     edits: [
       {
-        file: "src/log/tail.ts",
+        file: "src/log/recovery/tail.ts",
         old: 'return { kind: "zeros" };',
-        new: 'return damage("zeros");',
+        new: 'return corruption("zeros");',
       },
     ],
     world: "raft",
@@ -37,9 +37,9 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     why: "A torn tail is treated as corruption, so the member cannot restart.",
     edits: [
       {
-        file: "src/log/tail.ts",
+        file: "src/log/recovery/tail.ts",
         old: 'return tornWrite("sectors of the last batch were not written");',
-        new: 'return damage("sectors of the last batch were not written");',
+        new: 'return corruption("sectors of the last batch were not written");',
       },
     ],
     world: "raft",
@@ -52,7 +52,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     why: "Record checksums are not verified, so a torn batch is read as valid.",
     edits: [
       {
-        file: "src/log/segment-scan.ts",
+        file: "src/log/wal/segment-scan.ts",
         old: "if (chain !== view.getUint32(offset, true)) return undefined;",
         new: "",
       },
@@ -82,7 +82,7 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     why: "A leader counts itself before its own write is durable. If the write fails, only a minority has the committed entry.",
     edits: [
       {
-        file: "src/raft/replication/leading.ts",
+        file: "src/raft/replication/leader.ts",
         old: "member === state.self ? state.durability.durableIndex :",
         new: "member === state.self ? lastIndex(state.log) :",
       },

@@ -1,5 +1,5 @@
 // Election bugs.
-import { hasFixedMembers } from "../../raft-world/options.ts";
+import { hasFixedMembers } from "../../worlds/raft/options.ts";
 import { type Mutant, often } from "../mutant.ts";
 
 export const ELECTION_MUTANTS: readonly Mutant[] = [
@@ -124,7 +124,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     why: "Without check-quorum, a partitioned leader stays in office and keeps its clients.",
     edits: [
       {
-        file: "src/raft/replication/leading.ts",
+        file: "src/raft/replication/leader.ts",
         old: "if (stalled || lacksQuorum(state, leader)) {",
         new: "if (stalled) {",
       },
@@ -170,7 +170,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     why: "A leader with a stalled disk does not step down, so writes stop.",
     edits: [
       {
-        file: "src/raft/replication/leading.ts",
+        file: "src/raft/replication/leader.ts",
         old: "const stalled = isStalled(state, state.tuning.storageStallTicks);",
         new: "const stalled = false;",
       },

@@ -85,7 +85,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     why: "A removed leader counts itself toward the quorum.",
     edits: [
       {
-        file: "src/raft/replication/leading.ts",
+        file: "src/raft/replication/leader.ts",
         old: "const quorumIndex = quorumValue(state.membership, (member) =>",
         new: "const { voters } = state.membership; const quorumIndex = quorumValue({ ...state.membership, voters: [...new Set([...voters, state.self])] }, (member) =>",
       },

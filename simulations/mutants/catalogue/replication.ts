@@ -4,7 +4,7 @@ import { canExposeStaleReads, type Edit, type Mutant, often } from "../mutant.ts
 /** The follower trusts any heartbeat's commit index if its log is long enough. */
 const TRUSTS_HEARTBEATS: readonly Edit[] = [
   {
-    file: "src/raft/replication/rollback.ts",
+    file: "src/raft/repair/disk-rollback.ts",
     old: "if (lastTerm(log) === term) return lastIndex(log);",
     new: "if (lastTerm(log) <= term) return lastIndex(log);",
   },
@@ -16,7 +16,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     why: "Entries of earlier terms are committed by counting replicas (Raft paper, figure 8).",
     edits: [
       {
-        file: "src/raft/replication/leading.ts",
+        file: "src/raft/replication/leader.ts",
         old: "quorumIndex <= state.commit || termAt(state.log, quorumIndex) !== state.term",
         new: "quorumIndex <= state.commit",
       },
@@ -32,7 +32,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     why: "A new leader serves reads before it has committed an entry of its own term.",
     edits: [
       {
-        file: "src/raft/replication/reads.ts",
+        file: "src/raft/replication/read-index.ts",
         old: "if (state.commit < leader.termStart) leader.earlyReads.push(id);",
         new: "if (state.commit < 0) leader.earlyReads.push(id);",
       },
@@ -47,7 +47,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     why: "Round numbers are reused, so a response for one read confirms a later one.",
     edits: [
       {
-        file: "src/raft/replication/reads.ts",
+        file: "src/raft/replication/read-index.ts",
         old: "leader.round++;",
         new: "leader.round = Math.max(1, leader.round);",
       },
@@ -78,14 +78,14 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     edits: [
       ...TRUSTS_HEARTBEATS,
       {
-        file: "src/raft/replication/rollback.ts",
+        file: "src/raft/repair/disk-rollback.ts",
         old: "if (progress !== undefined) progress.confirmed = asIndex(0);",
         new: "",
       },
       {
-        file: "src/raft/replication/leading.ts",
+        file: "src/raft/replication/leader.ts",
         old: "resetProgress(progress, asIndex(Math.max(below, 0) + 1));",
-        new: "progress.match = progress.confirmed = message.hintIndex; probe(progress, asIndex(message.hintIndex + 1), false);",
+        new: "progress.match = progress.confirmed = message.hintIndex; becomeProbe(progress, asIndex(message.hintIndex + 1), false);",
       },
     ],
     world: "raft",
@@ -117,7 +117,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     why: "A reordered append truncates entries that were acknowledged since.",
     edits: [
       {
-        file: "src/raft/replication/following.ts",
+        file: "src/raft/replication/follower.ts",
         old: "const position = firstDifference(state.log, entries);",
         new: "const position = firstDifference(state.log, entries) * 0;",
       },
@@ -201,7 +201,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     edits: [
       { file: "src/raft/node/node.ts", old: "< this.tuning.uncommittedBytesMax;", new: ">= 0;" },
       {
-        file: "src/raft/replication/leading.ts",
+        file: "src/raft/replication/leader.ts",
         old: "leader.uncommittedBytes >= state.tuning.uncommittedBytesMax",
         new: "leader.uncommittedBytes < 0",
       },

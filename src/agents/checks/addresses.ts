@@ -1,9 +1,9 @@
 // Resolves the network address and the container path that a task's checks target.
 import type { NetworkInfoProtocol } from "../../contract/types.ts";
-import type { ContainerPath } from "../container-orders.ts";
-import type { Core } from "../core.ts";
-import type { ContainerRecord } from "../records.ts";
-import type { NetworkProbe } from "./question.ts";
+import type { ContainerRecord } from "../checkpoints/records.ts";
+import type { ContainerPath } from "../supervisor/container-call-types.ts";
+import type { Core } from "../supervisor/core.ts";
+import type { NetworkProbe } from "./probe.ts";
 
 /**
  * As in Mesos, a check targets the loopback address of the task's own network, because some servers listen only there.

@@ -4,12 +4,19 @@
 import type { CheckInfo, CheckStatusInfo, CommandInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { randomUuid } from "../../kernel/random.ts";
-import { type Core, emitEffect, saveTask, tasksIn } from "../core.ts";
-import { terminateContainer } from "../ending.ts";
-import type { ContainerRecord, TaskRecord } from "../records.ts";
-import { enqueueStatus } from "../status-streams.ts";
-import { commandStatus, type StatusFields } from "../statuses.ts";
+import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
+import { type Core, emitEffect, saveTask, tasksIn } from "../supervisor/core.ts";
+import { enqueueStatus } from "../supervisor/status-streams.ts";
+import { commandStatus, type StatusFields } from "../supervisor/statuses.ts";
+import { terminateContainer } from "../supervisor/termination.ts";
 import { containerPath, probeAddress } from "./addresses.ts";
+import {
+  type CheckConfig,
+  checkConfig,
+  type HealthCheckConfig,
+  healthCheckConfig,
+  type ProbeDefinition,
+} from "./config.ts";
 import { evaluateHealth } from "./health.ts";
 import {
   type CheckOutcome,
@@ -18,14 +25,7 @@ import {
   isSameResult,
   toCheckStatus,
 } from "./outcome.ts";
-import type { CheckKind, Probe } from "./question.ts";
-import {
-  type CheckConfig,
-  checkConfig,
-  type HealthCheckConfig,
-  healthCheckConfig,
-  type ProbeDefinition,
-} from "./terms.ts";
+import type { CheckKind, Probe } from "./probe.ts";
 
 const CHECK_KINDS: readonly CheckKind[] = ["health", "check"];
 

@@ -1,7 +1,7 @@
 // The health state machine: a pure function of each health check's outcome. Becoming healthy is reported once, every
 // counted failure is reported, and too many consecutive failures kill the task.
 import type { CheckStatusInfo } from "../../contract/types.ts";
-import type { HealthCheckConfig } from "./terms.ts";
+import type { HealthCheckConfig } from "./config.ts";
 
 export interface Health {
   /** The last reported health; absent until the first report. */

@@ -4,17 +4,17 @@ import type { IncomingMessage } from "node:http";
 import { request as requestSecure } from "node:https";
 import { connect } from "node:net";
 import { fileURLToPath } from "node:url";
-import { request as requestPlain } from "../../contract/node-http.ts";
+import { request as requestPlain } from "../../http/node-http.ts";
 import { runProgram } from "../networks/programs.ts";
 import type { Probes } from "../ports.ts";
 import { CHECK_BODY_BYTES_MAX } from "./limits.ts";
 import type { CheckOutcome } from "./outcome.ts";
-import type { NamespaceProbeRequest, ServerProbe } from "./question.ts";
+import type { NamespaceProbeRequest, ServerProbe } from "./probe.ts";
 
 type HttpProbe = Extract<ServerProbe, { readonly kind: "http" }>;
 
 /** The helper program's absolute location, which is also valid in an installed package. */
-const NAMESPACE_HELPER = new URL("./probe-inside.ts", import.meta.url);
+const NAMESPACE_HELPER = new URL("./namespace-probe.ts", import.meta.url);
 
 export const networkProbes: Probes = {
   probe: (probe, signal) => (probe.kind === "http" ? probeHttp(probe, signal) : probeTcp(probe, signal)),

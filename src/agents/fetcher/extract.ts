@@ -4,10 +4,10 @@ import { open } from "node:fs/promises";
 import { basename } from "node:path";
 import { Readable } from "node:stream";
 import zlib from "node:zlib";
+import { extractTar } from "./extract-tar.ts";
+import { extractZip } from "./extract-zip.ts";
 import { programOutput } from "./program-output.ts";
 import type { SandboxWriter } from "./sandbox-writer.ts";
-import { extractTar } from "./tar-entries.ts";
-import { extractZip } from "./zip-entries.ts";
 
 /**
  * Extracts into the sandbox root, as Mesos does.

@@ -3,19 +3,19 @@
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { redactUri } from "../../contract/shown-uri.ts";
+import { redactUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
 import type { Fetcher, FetchRequest } from "../ports.ts";
-import { WriteBudget, type WriteBudgetOptions } from "./allowance.ts";
 import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";
 import { type FileSource, fileSource, findHostAccount } from "./file-source.ts";
+import { createHttpSource, type HttpSource } from "./http-source.ts";
 import { FETCH_CACHE_BYTES_MAX, FETCH_STALL_MS } from "./limits.ts";
 import { chownContents, logToSandbox, removeFetched } from "./sandbox-files.ts";
 import { SandboxWriter } from "./sandbox-writer.ts";
 import { withProgress, withStallTimeout } from "./stall.ts";
 import { isArchive, outputPath, parseSource, redactQuery } from "./uris.ts";
-import { createHttpSource, type HttpSource } from "./web-source.ts";
+import { WriteBudget, type WriteBudgetOptions } from "./write-budget.ts";
 
 export interface FetcherOptions extends WriteBudgetOptions {
   /** The download cache's directory. Used only by this fetcher, which empties it. */

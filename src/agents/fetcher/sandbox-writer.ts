@@ -2,9 +2,9 @@
 // writes through a symlink.
 import { link, lstat, lutimes, mkdir, open, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../edge/empty-folder.ts";
-import type { WriteBudget } from "./allowance.ts";
+import { hasCode } from "../volumes/empty-dir.ts";
 import { FETCHED_FILE_BYTES_MIN } from "./limits.ts";
+import type { WriteBudget } from "./write-budget.ts";
 
 export interface FileAttributes {
   /** Permission bits. Group and other write access, setuid and setgid are cleared. */

@@ -1,5 +1,5 @@
 // Interprets a CommandInfo.URI: its source, and its file name in the sandbox.
-import { splitUri } from "../../contract/shown-uri.ts";
+import { splitUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
 
 export type Source =

@@ -9,9 +9,9 @@ import {
   type NetworkConfiguration,
   type PluginConfiguration,
 } from "./configurations.ts";
+import { protocolsOf } from "./network-spec.ts";
 import { findPlugin, runProgram } from "./programs.ts";
 import type { NetworkRequest } from "./types.ts";
-import { protocolsOf } from "./wishes.ts";
 
 /** Persisted before any plugin runs, because DEL needs the same input as ADD. */
 export interface Attachment {

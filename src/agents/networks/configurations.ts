@@ -1,7 +1,7 @@
 // Reads CNI network configurations from a directory of .conf, .json and .conflist files. Nothing is cached.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../edge/empty-folder.ts";
+import { hasCode } from "../volumes/empty-dir.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 

@@ -4,20 +4,20 @@ import { join, resolve } from "node:path";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { DnsServers, Networks } from "../ports.ts";
-import { Semaphore } from "../runtimes/slots.ts";
+import { Semaphore } from "../runtimes/semaphore.ts";
 import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
 import { type NetworkConfiguration, readConfigurations } from "./configurations.ts";
+import { defaultBridge, type Subnet } from "./default-bridge.ts";
 import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
+import { writeEtcFiles } from "./etc-files.ts";
 import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
-import { writeEtcFiles } from "./name-files.ts";
 import { createNamespace, isNamespace, releaseNamespace } from "./namespace.ts";
+import { BRIDGE, hasPorts } from "./network-spec.ts";
 import { MARKER_VARIABLE, stopOrphanedPlugins } from "./orphaned-plugins.ts";
-import { defaultBridge, type Subnet } from "./own-bridge.ts";
 import { type NetworkRecord, readRecord, recordedOwners, removeRecord, writeRecord } from "./records.ts";
 import { addressesIn, type Dns, dnsIn, gatewaysIn } from "./results.ts";
 import type { JoinedNetwork, NetworkRequest, NetworkSpec } from "./types.ts";
-import { BRIDGE, hasPorts } from "./wishes.ts";
 
 export interface NetworksOptions {
   /** Under the work directory. Must survive restarts and must not be shared with another agent. */

@@ -2,10 +2,10 @@
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
-import { type Core, saveContainer } from "../core.ts";
-import type { Input } from "../effects.ts";
+import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { Networks } from "../ports.ts";
-import type { ContainerRecord } from "../records.ts";
+import { type Core, saveContainer } from "../supervisor/core.ts";
+import type { Input } from "../supervisor/effects.ts";
 
 /** Records the container's IP addresses. */
 export function networkJoined(core: Core, id: ContainerId, networks: readonly NetworkInfo[]): void {

@@ -8,13 +8,13 @@ import type {
 } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
+import { type ContainerRecord, isTerminal } from "../checkpoints/records.ts";
 import { MEASUREMENTS_IN_FLIGHT_MAX } from "../limits.ts";
-import { type ContainerRecord, isTerminal } from "../records.ts";
-import { containerStatus } from "../statuses.ts";
-import { sumScalar } from "./amounts.ts";
+import { containerStatus } from "../supervisor/statuses.ts";
+import { type AgentState, isStandalone, tasksWithin } from "./agent-state.ts";
 import { executorInfoOf } from "./executor-info.ts";
-import { type AgentState, isStandalone, tasksWithin } from "./facts.ts";
-import { tasksOf } from "./lists.ts";
+import { sumScalar } from "./resources.ts";
+import { tasksOf } from "./v1-state.ts";
 
 const BYTES_PER_MB = 1024 * 1024;
 

@@ -1,8 +1,9 @@
 // Builds a container's ExecutorInfo. A command task has no executor, so it gets a synthetic one like Mesos' command
 // executor, and executor listings cover every task.
+
+import { withoutSecrets } from "../../contract/redact-secrets.ts";
 import type { ExecutorInfo, Task } from "../../contract/types.ts";
-import { withoutSecrets } from "../../contract/without-secrets.ts";
-import type { ContainerRecord } from "../records.ts";
+import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { ContainerSpec } from "../runtime.ts";
 
 /** A command that is longer than this is truncated to TRUNCATED_CHARACTERS in the executor's name. */

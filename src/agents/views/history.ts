@@ -3,18 +3,18 @@
 import type { FrameworkInfo, Task, TaskState } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import {
-  AGENT_COMPLETED_EXECUTORS_MAX,
-  AGENT_COMPLETED_FRAMEWORKS_MAX,
-  AGENT_COMPLETED_TASKS_MAX,
-} from "../limits.ts";
-import {
   type CompletedExecutorRecord,
   type CompletedRecord,
   type ContainerRecord,
   completedKey,
   kindOf,
   type TaskRecord,
-} from "../records.ts";
+} from "../checkpoints/records.ts";
+import {
+  AGENT_COMPLETED_EXECUTORS_MAX,
+  AGENT_COMPLETED_FRAMEWORKS_MAX,
+  AGENT_COMPLETED_TASKS_MAX,
+} from "../limits.ts";
 import { executorInfoOf } from "./executor-info.ts";
 import { toTask } from "./tasks.ts";
 

@@ -1,7 +1,8 @@
 // Converts a task record to the v1 API's Task, which omits the framework's command and data.
+
+import { withoutSecrets } from "../../contract/redact-secrets.ts";
 import type { Task, TaskStatus } from "../../contract/types.ts";
-import { withoutSecrets } from "../../contract/without-secrets.ts";
-import type { TaskRecord } from "../records.ts";
+import type { TaskRecord } from "../checkpoints/records.ts";
 
 export function toTask(record: TaskRecord, agentId: string): Task {
   const { info, frameworkId, taskId, state } = record;

@@ -3,10 +3,10 @@
 import { Unpackr } from "msgpackr";
 import type { DrainRequest, FromAgent, RegisterAgent, ToAgent } from "../../contract/agent-protocol.ts";
 import { STATUSES_FRAME_BYTES_MAX } from "../../contract/agent-protocol.ts";
-import { decodeProtobuf, encodeProtobuf } from "../../contract/codec.ts";
-import { taskInfoOf } from "../../contract/encoded.ts";
+import { decodeProtobuf, encodeProtobuf } from "../../contract/codec/codec.ts";
+import { taskInfoOf } from "../../contract/codec/encoded.ts";
+import { decodeReports, isReportsFrame, type ReceivedReport } from "../../contract/codec/status-reports.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import { decodeReports, isReportsFrame, type ReceivedReport } from "../../contract/status-reports.ts";
 import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/types.ts";
 import { enumNumbers } from "../../contract/types.ts";
 import type { AgentMessage } from "../../state/effects.ts";

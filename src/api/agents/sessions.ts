@@ -14,7 +14,7 @@ import { randomUuid } from "../../kernel/random.ts";
 import type { Outcome } from "../../master/types.ts";
 import type { Command, RegisterAgent as RegisterCommand, Rejection } from "../../state/commands.ts";
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
-import type { BaseContext } from "../basics.ts";
+import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import {
   AGENT_COMMANDS_IN_FLIGHT_MAX,
@@ -28,9 +28,9 @@ import {
 } from "../limits.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
+import { LaunchBatcher } from "./launch-batcher.ts";
+import { LivenessProbe } from "./liveness-probe.ts";
 import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
-import { LivenessProbe } from "./rivals.ts";
-import { LaunchBatcher } from "./run-gatherer.ts";
 
 interface Session {
   readonly id: string;

@@ -1,8 +1,8 @@
 // Converts agent registrations and reports to commands.
 import type { AgentProperties } from "../../allocator/index.ts";
 import type { RegisterAgent as RegisterFrame } from "../../contract/agent-protocol.ts";
-import type { EncodedStatus, StatusSummary } from "../../contract/encoded-status.ts";
-import type { ReceivedReport } from "../../contract/status-reports.ts";
+import type { EncodedStatus, StatusSummary } from "../../contract/codec/encoded-status.ts";
+import type { ReceivedReport } from "../../contract/codec/status-reports.ts";
 import type { AgentInfo, Attribute } from "../../contract/types.ts";
 import {
   type AgentId,
@@ -15,8 +15,8 @@ import {
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Command, RegisterAgent, StatusUpdate } from "../../state/commands.ts";
 import type { AgentSpec, TaskStatus } from "../../state/model.ts";
-import { limitStatusSize } from "../agents/bounded-statuses.ts";
 import type { AgentReport } from "../agents/messages.ts";
+import { limitStatusSize } from "../agents/truncate-status.ts";
 import { canonicalIp } from "./addresses.ts";
 import { resourcesFromWire } from "./resources.ts";
 import { millisOfSeconds } from "./times.ts";

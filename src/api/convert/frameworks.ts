@@ -5,7 +5,7 @@ import type { FrameworkInfo } from "../../contract/types.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
 import type { FrameworkCapability, FrameworkSpec } from "../../state/model.ts";
 import { validateId } from "./ids.ts";
-import { minimumsOf, validateOfferFilters } from "./minimums.ts";
+import { minimumsOf, validateOfferFilters } from "./offer-filters.ts";
 import { failoverMsOf } from "./times.ts";
 
 const CAPABILITIES: ReadonlySet<string> = new Set([

@@ -1,7 +1,7 @@
 // Converts RESERVE, UNRESERVE, CREATE, DESTROY, GROW_VOLUME and SHRINK_VOLUME operations to and from the wire format.
 import { add, type ConversionType, conversionsOf, type Resources } from "../../allocator/index.ts";
-import { toMillis } from "../../allocator/resource-parts.ts";
-import { NO_RESOURCES, type Resource } from "../../allocator/resources.ts";
+import { NO_RESOURCES, type Resource } from "../../allocator/resources/resources.ts";
+import { toMillis } from "../../allocator/resources/validate.ts";
 import type { OfferOperation, ValueScalar, Resource as WireResource } from "../../contract/types.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Conversion, ResizeType } from "../../state/commands.ts";

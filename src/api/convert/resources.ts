@@ -2,9 +2,14 @@
 // `reservation`, and `reservations[]`. Either is accepted, but not a mix. The state does not store a resource's
 // allocation role; it is added here for the clients that expect it.
 import { NAME_CHARACTERS_MAX } from "../../allocator/limits.ts";
-import { makeResources, type ResourcePart, toMillis } from "../../allocator/resource-parts.ts";
-import { isEmptyValue, NO_RESOURCES, type Resources, type ResourceValue } from "../../allocator/resources.ts";
-import { decodeJson, encodeJson } from "../../contract/codec.ts";
+import {
+  isEmptyValue,
+  NO_RESOURCES,
+  type Resources,
+  type ResourceValue,
+} from "../../allocator/resources/resources.ts";
+import { makeResources, type ResourcePart, toMillis } from "../../allocator/resources/validate.ts";
+import { decodeJson, encodeJson } from "../../contract/codec/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import { validateRole } from "../../contract/role-names.ts";
 import type { ResourceReservationInfo, Resource as WireResource } from "../../contract/types.ts";

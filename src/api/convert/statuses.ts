@@ -1,5 +1,5 @@
 // Converts a stored TaskStatus to Mesos' message. Statuses from agents stay encoded until their fields are needed.
-import { decodeStatus } from "../../contract/encoded-status.ts";
+import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import type { TaskStatus as WireStatus } from "../../contract/types.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { TaskStatus } from "../../state/model.ts";

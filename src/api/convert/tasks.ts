@@ -1,9 +1,9 @@
 // Converts a TaskInfo to the input of `decide`. Validation that needs no cluster state happens here, and `decide`
 // reports the error as TASK_ERROR.
-import { NO_RESOURCES, type Resources } from "../../allocator/resources.ts";
-import { encodedTaskInfo } from "../../contract/encoded.ts";
+import { NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
+import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
 import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.ts";
-import type { EncodedMessage } from "../../kernel/encoded.ts";
+import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { type AgentId, asId, type ExecutorId, type TaskId } from "../../kernel/ids.ts";
 import { ok, type Result } from "../../kernel/result.ts";
 import type { TaskSpec } from "../../state/commands.ts";

@@ -1,9 +1,9 @@
 // Decodes a call to a v1 API, checking the method, content type and body in Mesos' order.
 import type { IncomingMessage } from "node:http";
-import type { EncodedForms } from "../../contract/codec.ts";
-import { type Body, readBody } from "../../contract/request-body.ts";
-import type { MessageType } from "../../contract/schema.ts";
-import { findInvalidUtf8Line } from "../../contract/text-bytes.ts";
+import type { EncodedForms } from "../../contract/codec/codec.ts";
+import type { MessageType } from "../../contract/codec/schema.ts";
+import { findInvalidUtf8Line } from "../../contract/decode-text.ts";
+import { type Body, readBody } from "../../http/request-body.ts";
 import type { ApiLimits } from "../types.ts";
 import { decode, requestFormat } from "./formats.ts";
 import { badRequest, methodNotAllowed, type Reply, text, tooLarge } from "./reply.ts";

@@ -2,9 +2,9 @@
 // shared, either by the thread that built it or here. Here, replies are compressed one at a time, because log writes
 // use the same thread pool.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type Chunks, totalLength } from "../../contract/composed.ts";
-import { gzipChunks, shouldGzip } from "../../contract/gzip.ts";
-import { assembleGzip, type DeflatedChunk, deflateChunkAsync } from "../../contract/packed-pieces.ts";
+import { type Chunks, totalLength } from "../../contract/codec/composer.ts";
+import { gzipChunks, shouldGzip } from "../../http/gzip.ts";
+import { assembleGzip, type DeflatedChunk, deflateChunkAsync } from "../../http/gzip-chunks.ts";
 import type { LongBody, Reply } from "./reply.ts";
 
 /** Smaller pieces differ between responses, so they are compressed together with their neighbors. Bytes. */

@@ -2,7 +2,7 @@
 // identity of its buffer rather than by its contents.
 import { createHash, randomUUID } from "node:crypto";
 import type { IncomingMessage } from "node:http";
-import type { Chunks } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Reply } from "./reply.ts";
 
 /** Pieces up to this size are rebuilt for each response, so their contents are hashed. */

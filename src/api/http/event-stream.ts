@@ -1,7 +1,7 @@
 // A streaming response of RecordIO records, one per HTTP chunk. A client that falls too far behind is disconnected,
 // which bounds its memory use and keeps it from delaying others.
 import type { ServerResponse } from "node:http";
-import { type Chunks, totalLength } from "../../contract/composed.ts";
+import { type Chunks, totalLength } from "../../contract/codec/composer.ts";
 import { SEND_WINDOW_BYTES, STREAM_CLOSE_TIMEOUT_MS } from "../limits.ts";
 import type { Backlog } from "./backlog.ts";
 import { writeHead } from "./reply.ts";

@@ -5,11 +5,11 @@ import {
   type EncodedForms,
   encodeJson,
   encodeProtobuf,
-} from "../../contract/codec.ts";
-import { type Chunks, totalLength } from "../../contract/composed.ts";
-import { encodeRecord } from "../../contract/record-io.ts";
-import type { MessageType } from "../../contract/schema.ts";
-import { decodeText } from "../../contract/text-bytes.ts";
+} from "../../contract/codec/codec.ts";
+import { type Chunks, totalLength } from "../../contract/codec/composer.ts";
+import { encodeRecord } from "../../contract/codec/record-io.ts";
+import type { MessageType } from "../../contract/codec/schema.ts";
+import { decodeText } from "../../contract/decode-text.ts";
 import type { Result } from "../../kernel/result.ts";
 import { LONG_BODY_BYTES } from "../limits.ts";
 

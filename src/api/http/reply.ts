@@ -1,8 +1,8 @@
 // HTTP responses as values, and the function that writes them. Headers are in Mesos' order: text has Content-Type
 // before Content-Length, and the JSON of legacy endpoints has the reverse.
 import type { ServerResponse } from "node:http";
-import { type Chunks, totalLength } from "../../contract/composed.ts";
-import { whenSafeToRespond } from "../../contract/request-body.ts";
+import { type Chunks, totalLength } from "../../contract/codec/composer.ts";
+import { whenSafeToRespond } from "../../http/request-body.ts";
 import { LONG_BODY_BYTES } from "../limits.ts";
 import type { Backlog } from "./backlog.ts";
 import { SendQueue } from "./send-queue.ts";

@@ -1,10 +1,10 @@
 // Mesos' per-framework metrics: calls, events, offers, tasks and roles.
-import type { CommandKind } from "../../master/counts/command-counts.ts";
-import type { OfferTotals } from "../../master/counts/offer-counts.ts";
+import type { CommandKind } from "../../master/metrics/command-counts.ts";
+import type { OfferTotals } from "../../master/metrics/offer-counts.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
 import type { Framework } from "../../state/model.ts";
-import { ACTIVE_STATES, TERMINAL_STATES } from "./cluster-families.ts";
-import type { MetricsSample } from "./gathered.ts";
+import { ACTIVE_STATES, TERMINAL_STATES } from "./prometheus-cluster.ts";
+import type { MetricsSample } from "./sample.ts";
 
 const CALLS: Readonly<Record<string, readonly CommandKind[]>> = {
   accept: ["accept"],

@@ -1,5 +1,5 @@
 // Renders durations as Mesos timers: the last value in milliseconds, and percentiles of the recent values.
-import type { HistogramSnapshot } from "../../kernel/durations.ts";
+import type { HistogramSnapshot } from "../../kernel/histogram.ts";
 
 const QUANTILES = [
   ["p50", 0.5],

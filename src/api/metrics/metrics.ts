@@ -3,16 +3,16 @@
 import { CallTimes } from "../../contract/metrics/call-times.ts";
 import { type Exposition, PrometheusRenderer } from "../../contract/metrics/exposition.ts";
 import { diskSpace, machineLoad } from "../../contract/metrics/machine.ts";
-import type { BaseContext } from "../basics.ts";
-import type { Expiry } from "../expiries.ts";
+import type { Expiry } from "../auth/expiries.ts";
+import type { BaseContext } from "../base-context.ts";
 import type { Backlog } from "../http/backlog.ts";
-import { clusterMetrics } from "./cluster-families.ts";
-import { type MetricsSample, type ThreadMonitor, usageOf } from "./gathered.ts";
-import { masterMetrics } from "./master-families.ts";
 import { addFrameworkMetrics } from "./mesos-frameworks.ts";
-import { mesosMetrics } from "./mesos-names.ts";
-import { resourceMetrics } from "./resource-families.ts";
-import { createTimeSlicer } from "./rests.ts";
+import { mesosMetrics } from "./mesos-metrics.ts";
+import { clusterMetrics } from "./prometheus-cluster.ts";
+import { masterMetrics } from "./prometheus-master.ts";
+import { resourceMetrics } from "./prometheus-resources.ts";
+import { type MetricsSample, type ThreadMonitor, usageOf } from "./sample.ts";
+import { createTimeSlicer } from "./time-slicer.ts";
 
 export interface MetricsSources {
   readonly basics: BaseContext;

@@ -1,22 +1,22 @@
 // The operator API, POST /api/v1: decodes and validates a call, authorizes it and passes it to its handler. The checks
 // run in Mesos' order.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import { type KnownCallType, MASTER_CALLS } from "../../contract/master-calls.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import { type KnownCallType, MASTER_CALLS } from "../../contract/calls/master-calls.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import type { Principal } from "../../contract/permissions.ts";
 import type { MasterCall, MasterCallType } from "../../contract/types.ts";
-import { parseMaxAge, withFreshness } from "../answers/from-here.ts";
-import { filterIfRestricted, filterOperatorReply } from "../answers/visible-reply.ts";
-import { withPrincipal } from "../asked-by.ts";
+import { requestsForAll } from "../auth/gate.ts";
+import { withPrincipal } from "../auth/with-principal.ts";
 import { type ApiContext, rejectUnlessLeader } from "../context.ts";
-import { requestsForAll } from "../entrance.ts";
 import { decodeCall } from "../http/calls.ts";
 import { acceptsGzip } from "../http/compressor.ts";
 import { negotiateFormat } from "../http/formats.ts";
 import { badRequest, notAcceptable, type Reply } from "../http/reply.ts";
+import { filterIfRestricted, filterOperatorReply } from "../lists/filter-reply.ts";
+import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
+import { CALL_AUTHORIZATIONS } from "./authorization.ts";
 import type { OperatorExchange } from "./exchange.ts";
 import { CALL_HANDLERS } from "./handlers.ts";
-import { CALL_AUTHORIZATIONS } from "./needs.ts";
 import type { OperatorStreams } from "./subscribers.ts";
 
 export class OperatorEndpoint {

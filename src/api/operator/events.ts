@@ -1,6 +1,6 @@
 // Converts the cluster's operator events to the messages of the operator event stream.
-import { filterResponse, type Viewer } from "../../access/visible.ts";
-import { type Chunks, COMPOSERS } from "../../contract/composed.ts";
+import { filterResponse, type Viewer } from "../../access/response-filter.ts";
+import { type Chunks, COMPOSERS } from "../../contract/codec/composer.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { MasterEvent } from "../../contract/types.ts";
 import type { OperatorEvent } from "../../state/effects.ts";

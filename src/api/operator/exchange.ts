@@ -1,6 +1,6 @@
 // The request context that the handler of an operator call receives.
 import type { ServerResponse } from "node:http";
-import type { Principal } from "../../contract/permissions.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
 import type { MasterCall } from "../../contract/types.ts";
 import type { ApiContext } from "../context.ts";
 import type { Format } from "../http/formats.ts";

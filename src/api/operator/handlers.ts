@@ -1,22 +1,23 @@
 // The handler of each operator call. The table of master calls in src/contract declares each call's payload,
 // permissions and response type.
-import { listFiles, readFileChunk } from "../../contract/file-answers.ts";
-import type { KnownCallType } from "../../contract/master-calls.ts";
+
+import type { KnownCallType } from "../../contract/calls/master-calls.ts";
 import type { MasterCallType } from "../../contract/types.ts";
-import { setVerbosity } from "../../contract/verbosity.ts";
+import { listFiles, readFileChunk } from "../../http/files.ts";
+import { setVerbosity } from "../../http/verbosity.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
-import { masterInfo, versionInfo } from "../advertised.ts";
 import { confirmReply, replyIfConfirmed, replyToOutcome } from "../context.ts";
 import { scheduleToWire } from "../convert/maintenance.ts";
 import { secondsOf } from "../convert/times.ts";
 import { CONTENT_TYPES } from "../http/formats.ts";
 import { badRequest, empty, message, text } from "../http/reply.ts";
-import { deactivateAgent, drainAgent, markAgentGone, reactivateAgent } from "./agent-orders.ts";
-import { listHandler, localHandler, messageReply, stateHandler } from "./answers.ts";
+import { masterInfo, versionInfo } from "../master-info.ts";
+import { deactivateAgent, drainAgent, markAgentGone, reactivateAgent } from "./agent-calls.ts";
 import type { CallHandler } from "./exchange.ts";
 import { maintenanceStatus, setMaintenanceMode, updateSchedule } from "./maintenance.ts";
 import { applyAgentOperation, getOperations, growVolume, shrinkVolume } from "./operations.ts";
 import { quotaStatus, removeQuota, setQuota, updateQuota } from "./quotas.ts";
+import { listHandler, localHandler, messageReply, stateHandler } from "./read-handlers.ts";
 import { subscribe } from "./subscribe.ts";
 import { updateWeights, weightInfos } from "./weights.ts";
 

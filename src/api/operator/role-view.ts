@@ -1,5 +1,5 @@
 // Renders a role for GET_ROLES.
-import { add } from "../../allocator/resources.ts";
+import { add } from "../../allocator/resources/resources.ts";
 import type { Role } from "../../contract/types.ts";
 import { resourcesToWire } from "../convert/resources.ts";
 import type { RoleInfo } from "./roles.ts";

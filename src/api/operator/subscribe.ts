@@ -1,10 +1,10 @@
 // The operator API's SUBSCRIBE: sends the current state, followed by a stream of events.
-import { MASTER_CALLS } from "../../contract/master-calls.ts";
-import { freshnessHeaders } from "../answers/from-here.ts";
-import { filterIfRestricted, viewerIfRestricted } from "../answers/visible-reply.ts";
+import { MASTER_CALLS } from "../../contract/calls/master-calls.ts";
 import { unconfirmedReply } from "../context.ts";
 import { EventStream } from "../http/event-stream.ts";
 import type { Reply } from "../http/reply.ts";
+import { filterIfRestricted, viewerIfRestricted } from "../lists/filter-reply.ts";
+import { freshnessHeaders } from "../lists/follower-reads.ts";
 import { filterRecord, subscribedRecord } from "./events.ts";
 import type { OperatorExchange } from "./exchange.ts";
 import type { Subscriber } from "./subscribers.ts";

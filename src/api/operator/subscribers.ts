@@ -1,8 +1,8 @@
 // The operator event streams. Their events come from the leader's effects, or already encoded from the read replica. A
 // subscriber gets the state first. Events are buffered until that state is confirmed, so none is missed, but an event
 // may repeat what the state already shows.
-import type { Viewer } from "../../access/visible.ts";
-import type { Chunks } from "../../contract/composed.ts";
+import type { Viewer } from "../../access/response-filter.ts";
+import type { Chunks } from "../../contract/codec/composer.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { MasterEvent } from "../../contract/types.ts";
 import type { Timer } from "../../kernel/ports.ts";
@@ -12,7 +12,7 @@ import type { EventStream } from "../http/event-stream.ts";
 import { CONTENT_TYPES, encodeAsRecord, type Format } from "../http/formats.ts";
 import { HEARTBEAT_INTERVAL_MS, STALE_HEARTBEATS_MAX } from "../limits.ts";
 import type { Feed } from "../types.ts";
-import { EventFanout } from "./audience.ts";
+import { EventFanout } from "./event-fanout.ts";
 
 export interface Subscriber {
   readonly stream: EventStream;

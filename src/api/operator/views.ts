@@ -1,7 +1,8 @@
 // Renders frameworks, agents, tasks and executors for the operator API.
 import { MESOS_VERSION } from "../../contract/api-version.ts";
-import { taskInfoOf } from "../../contract/encoded.ts";
-import { redactCommandUris } from "../../contract/shown-uri.ts";
+import { taskInfoOf } from "../../contract/codec/encoded.ts";
+import { withoutSecrets } from "../../contract/redact-secrets.ts";
+import { redactCommandUris } from "../../contract/redact-uri.ts";
 import type {
   AgentInfo,
   AgentInfoCapability,
@@ -16,7 +17,6 @@ import type {
   Offer as WireOffer,
   Task as WireTask,
 } from "../../contract/types.ts";
-import { withoutSecrets } from "../../contract/without-secrets.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { agentTotal } from "../../state/agent-resources.ts";

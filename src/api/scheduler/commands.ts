@@ -6,7 +6,7 @@ import type {
   SchedulerCallAcceptInverseOffers,
   SchedulerCallReconcileTask,
 } from "../../contract/types.ts";
-import type { EncodedMessage } from "../../kernel/encoded.ts";
+import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import {
   type AgentId,
   asId,
@@ -18,7 +18,6 @@ import {
 } from "../../kernel/ids.ts";
 import type { Accept, Command, Operation } from "../../state/commands.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type GroupContext, toLaunchGroup } from "../convert/groups.ts";
 import {
   toConversion,
   toResizeConversion,
@@ -26,6 +25,7 @@ import {
   type WireResize,
 } from "../convert/operations.ts";
 import { createResourcesParser } from "../convert/resources.ts";
+import { type GroupContext, toLaunchGroup } from "../convert/task-groups.ts";
 import { taskSpec } from "../convert/tasks.ts";
 import { refuseMsOf } from "../convert/times.ts";
 import { hexOf } from "../convert/uuids.ts";

@@ -1,12 +1,12 @@
 // The scheduler API, POST /api/v1/scheduler: validates a call in Mesos' order, submits its command and responds with
 // the outcome.
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { EncodedForms } from "../../contract/codec.ts";
-import { SCHEDULER_CALLS } from "../../contract/master-calls.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
+import type { EncodedForms } from "../../contract/codec/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import type { Principal } from "../../contract/permissions.ts";
-import { type Body, collectBody } from "../../contract/request-body.ts";
 import type { FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
+import { type Body, collectBody } from "../../http/request-body.ts";
 import { asId, type FrameworkId } from "../../kernel/ids.ts";
 import type { Outcome } from "../../master/types.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
@@ -27,10 +27,10 @@ import { EventStream } from "../http/event-stream.ts";
 import { negotiateFormat } from "../http/formats.ts";
 import { badRequest, empty, notAcceptable, type Reply, send, text } from "../http/reply.ts";
 import { COMMAND_BYTES_MAX, UNMEASURED_BODY_BYTES_MAX } from "../limits.ts";
-import { authorizeSecrets } from "../task-secrets/permitted.ts";
+import { authorizeSecrets } from "../task-secrets/authorization.ts";
 import { withSealedSecrets } from "../task-secrets/seal.ts";
+import { type Authorize, authorizeAccept } from "./authorization.ts";
 import { type EncodedTasks, toCommand } from "./commands.ts";
-import { type Authorize, authorizeAccept } from "./permitted.ts";
 import type { FrameworkSessions, Subscription } from "./sessions.ts";
 import { updateCommand } from "./update-framework.ts";
 import { validateSchedulerCall } from "./validate.ts";

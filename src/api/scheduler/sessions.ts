@@ -5,11 +5,11 @@ import type { SchedulerEvent } from "../../contract/types.ts";
 import type { FrameworkId, StreamId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
-import { masterInfo } from "../advertised.ts";
 import type { ApiContext } from "../context.ts";
 import type { EventStream, RecordSource } from "../http/event-stream.ts";
 import { CONTENT_TYPES, encodeAsRecord, type Format } from "../http/formats.ts";
 import { FRAMEWORK_STREAMS_MAX, HEARTBEAT_INTERVAL_MS } from "../limits.ts";
+import { masterInfo } from "../master-info.ts";
 import { errorEvent, HEARTBEAT, schedulerEvent, subscribedEvent } from "./events.ts";
 import { updateRecord } from "./update-record.ts";
 

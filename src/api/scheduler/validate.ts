@@ -1,5 +1,5 @@
 // Validates a scheduler call, with Mesos' order of checks and error messages.
-import { SCHEDULER_CALLS } from "../../contract/master-calls.ts";
+import { SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
 import type { FrameworkID, FrameworkInfo, SchedulerCall } from "../../contract/types.ts";
 import { RECONCILED_OPERATIONS_MAX } from "../../state/limits.ts";
 import { isUuid } from "../convert/uuids.ts";

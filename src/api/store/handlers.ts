@@ -1,15 +1,15 @@
 // /tepui/v1/stores/NAME: the HTTP API of the key-value store for frameworks. GET lists entries or, with `watch`,
 // streams changes. POST changes several keys atomically. DELETE removes a store.
-import type { Chunks } from "../../contract/composed.ts";
-import { TASK_SECRETS_SINCE } from "../../state/migrations/index.ts";
+import type { Chunks } from "../../contract/codec/composer.ts";
+import { TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findStore, type Store, type StoreName, storeIdOf } from "../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
+import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
-import { createTimeSlicer } from "../metrics/rests.ts";
-import type { EndpointHandler, PathRequest } from "../paths/request.ts";
+import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
 import { type SecretBox, secretLocation } from "./secrets.ts";
-import { encodeEntries, matchingEntries, type StoreReader } from "./shown.ts";
+import { encodeEntries, matchingEntries, type StoreReader } from "./views.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =

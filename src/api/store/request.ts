@@ -1,6 +1,6 @@
 // Parses and validates store requests. Checks that need the cluster's state are left to `decide`.
 
-import type { Principal } from "../../contract/permissions.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX, type UserRequest } from "../../kernel/user-request.ts";
 import type { ChangeStore } from "../../state/commands.ts";
@@ -13,7 +13,7 @@ import {
   STORE_VALUE_CHARACTERS_MAX,
 } from "../../state/limits.ts";
 import type { StoreName, StoreValue } from "../../state/stores.ts";
-import { isString } from "../paths/json-body.ts";
+import { isString } from "../endpoints/json-body.ts";
 
 /** The change that a request body describes. */
 export type StoreChangeRequest = Omit<ChangeStore, "kind" | "store" | "adopts">;

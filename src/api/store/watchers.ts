@@ -1,14 +1,14 @@
 // Store watches. Each watcher gets every committed change once and in order, as JSON lines. Changes that occur while
 // the initial listing is built are buffered and sent after it.
 import type { ServerResponse } from "node:http";
-import type { Chunks } from "../../contract/composed.ts";
+import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { RecentChange } from "../../state/stores.ts";
-import type { BaseContext } from "../basics.ts";
+import type { BaseContext } from "../base-context.ts";
 import type { Backlog } from "../http/backlog.ts";
 import { EventStream } from "../http/event-stream.ts";
 import { HEARTBEAT_INTERVAL_MS, STORE_WATCHERS_MAX } from "../limits.ts";
-import { entryJson, type StoreReader } from "./shown.ts";
+import { entryJson, type StoreReader } from "./views.ts";
 
 type Basics = BaseContext & { readonly backlog: Backlog };
 

@@ -3,8 +3,8 @@
 // secrets of its own tasks.
 import { Packr } from "msgpackr";
 import { AGENT_FRAME_BYTES_MAX, type RunGroup, type RunTask } from "../../contract/agent-protocol.ts";
+import { mapSecrets } from "../../contract/redact-secrets.ts";
 import type { Secret, SecretReference, TaskInfo } from "../../contract/types.ts";
-import { mapSecrets } from "../../contract/without-secrets.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { AgentMessage } from "../../state/effects.ts";

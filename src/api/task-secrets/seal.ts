@@ -1,9 +1,10 @@
 // Prepares the secrets in an ACCEPT for the log: values are encrypted with the store key, references stay references.
+
+import { mapSecrets } from "../../contract/redact-secrets.ts";
 import type { ExecutorInfo, OfferOperation, SchedulerCall, Secret, TaskInfo } from "../../contract/types.ts";
-import { mapSecrets } from "../../contract/without-secrets.ts";
 import { type AgentId, asId, type ExecutorId } from "../../kernel/ids.ts";
+import { TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { findExecutor } from "../../state/lookups.ts";
-import { TASK_SECRETS_SINCE } from "../../state/migrations/index.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { openValue, sealValue } from "./sealed-values.ts";

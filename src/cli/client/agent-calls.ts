@@ -1,6 +1,6 @@
 // Calls of an agent's operator API in protobuf. A separate file, because the codec is slow to load.
 import type { IncomingMessage } from "node:http";
-import { decodeProtobuf, encodeProtobuf } from "../../contract/codec.ts";
+import { decodeProtobuf, encodeProtobuf } from "../../contract/codec/codec.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { AgentCall, AgentResponse } from "../../contract/types.ts";
 import { streamFromAgent } from "./agents.ts";

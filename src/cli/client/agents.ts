@@ -1,8 +1,8 @@
 // Requests to agents. An agent could reuse the user's password or token elsewhere, so the CLI sends a ticket instead: a
 // short-lived token from the masters that only agents accept. Client certificates need no ticket.
 import type { ClientRequest, IncomingMessage } from "node:http";
-import { authorizationHeaders } from "../../contract/authorization.ts";
-import { parseApiAddress } from "../common-settings.ts";
+import { authorizationHeaders } from "../../contract/auth/authorization-header.ts";
+import { parseApiAddress } from "../flags/common-settings.ts";
 import {
   expectOk,
   type HttpHeaders,

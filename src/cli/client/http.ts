@@ -2,8 +2,8 @@
 // functions on top of it. Redirects are not followed, because a client that gets one looks up the new leader instead.
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
-import { authorizationHeaders } from "../../contract/authorization.ts";
-import { requestCluster, trustFromEnvironment } from "../../contract/cluster-request.ts";
+import { authorizationHeaders } from "../../contract/auth/authorization-header.ts";
+import { requestCluster, trustFromEnvironment } from "../../http/client.ts";
 
 const DEFAULT_TIMEOUT_MS = 5_000;
 const RETRY_INTERVAL_MS = 200;

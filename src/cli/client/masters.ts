@@ -1,6 +1,5 @@
 // Requests to masters: finds the leader, and retries while the cluster elects a new one.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { MasterStatus } from "../status.ts";
 import {
   AccessDeniedError,
   expectOk,
@@ -12,6 +11,7 @@ import {
   request,
   retryUntil,
 } from "./http.ts";
+import type { MasterStatus } from "./master-status.ts";
 
 const STATUS_PATH = "/tepui/v1/status";
 const OPERATOR_PATH = "/api/v1";

@@ -1,7 +1,8 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Detail, RejectionBody } from "../../frameworks/services/definitions/index.ts";
-import { withFeatureHint } from "../feature-hint.ts";
+import type { ServiceFlags } from "../flags/client-settings.ts";
+import { withFeatureHint } from "./feature-hint.ts";
 import {
   AccessDeniedError,
   type HttpResponse,
@@ -11,7 +12,6 @@ import {
   request,
 } from "./http.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
-import type { ServiceFlags } from "./settings.ts";
 
 const WRITE_TIMEOUT_MS = 15_000;
 /** How long to wait for a standby to take over. That is slowest when the leading master fails at the same time. */

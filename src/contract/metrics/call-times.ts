@@ -1,8 +1,8 @@
 // Measures the latency of each API call, from the start of its handler to the end of the response. Streaming calls are
 // excluded, because they last until the client disconnects.
 import type { ServerResponse } from "node:http";
-import { DurationHistogram } from "../../kernel/durations.ts";
-import { histogram, type MetricFamily } from "./families.ts";
+import { DurationHistogram } from "../../kernel/histogram.ts";
+import { histogram, type MetricFamily } from "./metric.ts";
 
 interface CallHistogram {
   /** The API that the call belongs to. */

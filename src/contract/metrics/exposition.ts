@@ -1,7 +1,7 @@
 // Renders metrics in the Prometheus text format with prom-client, and adds its process metrics (CPU time, memory,
 // garbage collection). The library is loaded on the first scrape.
 import type { Metric, Registry } from "prom-client";
-import type { MetricFamily } from "./families.ts";
+import type { MetricFamily } from "./metric.ts";
 
 export interface Exposition {
   readonly contentType: string;

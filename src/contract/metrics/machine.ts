@@ -1,7 +1,7 @@
 // Host metrics, shared by masters and agents.
 import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
-import { gauge, type MetricFamily } from "./families.ts";
+import { gauge, type MetricFamily } from "./metric.ts";
 
 /** Timeout for statfs, which never returns on a hung disk. Milliseconds. */
 const STATFS_TIMEOUT_MS = 500;

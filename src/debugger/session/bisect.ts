@@ -1,9 +1,9 @@
 // Finds the log entry at which a condition changed, by binary search like `git bisect`.
 import type { Event } from "../../state/events.ts";
 import { inspect } from "../replay.ts";
+import { findBreakpointHit } from "./breakpoints.ts";
+import { type DebugLog, entriesAfter } from "./debug-log.ts";
 import { type Expression, isTruthy } from "./expression.ts";
-import { type DebugLog, entriesAfter } from "./past.ts";
-import { findBreakpointHit } from "./stops.ts";
 
 export interface Transition {
   readonly index: number;

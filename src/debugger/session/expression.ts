@@ -1,7 +1,8 @@
 // Compiles debugger expressions such as `tasks.running >= 3`, `task("web").state == "failed"` and
 // `agents[state != "connected"].cpus` into functions over the tables of tables.ts. The input is never run as code.
-import { closestMatch } from "../../kernel/nearest.ts";
+
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { closestMatch } from "../../kernel/suggest.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { ExpressionError, findTable, parseSyntax, type SyntaxNode } from "./expression-parser.ts";
 import {

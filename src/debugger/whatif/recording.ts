@@ -11,9 +11,9 @@ import { evolve } from "../../state/evolve.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";
-import { type RunResult, StatsCollector } from "./figures.ts";
-import { type OfferBehavior, OfferBehaviorReader } from "./habits.ts";
 import { DECLINES_RETAINED_MAX, STEPS_PER_REPORT } from "./limits.ts";
+import { type OfferBehavior, OfferBehaviorReader } from "./offer-behavior.ts";
+import { type RunResult, StatsCollector } from "./stats.ts";
 
 export interface RecordedTask {
   readonly frameworkId: FrameworkId;

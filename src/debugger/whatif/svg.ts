@@ -2,7 +2,7 @@
 // policy and the simulated other policy. The similarity of the first two shows how reliable the third is.
 
 import { maxOf } from "../../kernel/lists.ts";
-import type { RunStats, StatsRow } from "./figures.ts";
+import type { RunStats, StatsRow } from "./stats.ts";
 import type { WhatifReport } from "./whatif.ts";
 
 const WIDTH = 1_240;

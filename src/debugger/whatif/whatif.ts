@@ -7,13 +7,13 @@ import type { Entry } from "../../state/codec.ts";
 import type { Event, RoleQuota, RoleWeight } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyChanges, type RecordedPolicy, recordedSettings } from "../../state/policy.ts";
-import { toWallTime } from "../../state/shown-times.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 import { stateFromSnapshot } from "../replay.ts";
-import { simulate } from "./arm.ts";
-import type { OfferRecord, RunResult, RunStats } from "./figures.ts";
 import { EVENTS_MAX } from "./limits.ts";
-import { diffOffers, type OfferDifferences } from "./offers-that-differ.ts";
+import { diffOffers, type OfferDifferences } from "./offer-diff.ts";
 import { record } from "./recording.ts";
+import { simulate } from "./simulator.ts";
+import type { OfferRecord, RunResult, RunStats } from "./stats.ts";
 
 export interface PolicyOverride {
   /** Ignores the recorded weights and quotas: all weights are 1, and there are no guarantees or limits. */

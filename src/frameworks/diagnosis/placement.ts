@@ -3,8 +3,8 @@ import type { Resource } from "../../contract/types.ts";
 import type { AppConstraint, AppDefinition } from "../services/definitions/types.ts";
 import type { Instance, Place } from "../services/model.ts";
 import { Constraints } from "../services/placement/constraints.ts";
-import { containsPort } from "../services/placement/port-ranges.ts";
-import { ownerOf, roleOf, UNRESERVED } from "../services/placement/reservations.ts";
+import { containsPort } from "../services/placement/resources/port-ranges.ts";
+import { ownerOf, roleOf, UNRESERVED } from "../services/placement/resources/reservations.ts";
 import type { AbsentAgent, Cause, QuotaBound } from "./model.ts";
 
 /** The information about the cluster that a diagnosis needs. */

@@ -1,18 +1,18 @@
 // Diagnoses a service from the records that its scheduler persists. The injected environment supplies the cluster's
 // state.
-import type { RecordedFailure } from "../services/core/failures.ts";
-import { isServing } from "../services/core/serving.ts";
+import type { RecordedFailure } from "../services/core/instances/failures.ts";
+import { isServing } from "../services/core/instances/serving.ts";
 import {
   configVersionOf,
   hasHealthChecks,
   healthChecksOf,
   instanceCountOf,
   isOnEveryAgent,
-} from "../services/core/spec.ts";
+} from "../services/core/run-spec.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
-import { resourceRequestsOf } from "../services/placement/needs.ts";
+import { resourceRequestsOf } from "../services/placement/resources/requests.ts";
+import { volumesOf } from "../services/placement/resources/volumes.ts";
 import { portsOf } from "../services/placement/spec-ports.ts";
-import { volumesOf } from "../services/placement/volumes.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
 import { type ClusterView, type Requirements, roundAmount } from "./placement.ts";

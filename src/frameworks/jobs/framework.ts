@@ -2,12 +2,12 @@
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
-import type { SecretCache } from "../services/keeper/secrets.ts";
-import { createCalendar } from "./calendar.ts";
-import { type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/kept.ts";
+import type { SecretCache } from "../services/store/secret-cache.ts";
 import type { RunningJobs } from "./core/ports.ts";
 import { startJobs } from "./core/start.ts";
+import { type JobsStoreEntry, parseStoreEntry, storeKeyOf } from "./core/store-entries.ts";
 import { newTaskPlacement } from "./place-task.ts";
+import { createCalendar } from "./schedule/calendar.ts";
 
 const FRAMEWORK_NAME = "jobs";
 

@@ -2,16 +2,16 @@
 // that jobs and services share the code that builds tasks.
 import type { TaskInfo } from "../../contract/types.ts";
 import type { AppDefinition, AppVolume, Container } from "../services/definitions/types.ts";
-import { killPolicyOf } from "../services/placement/app-task.ts";
-import { commandOfApp } from "../services/placement/command.ts";
 import { Constraints } from "../services/placement/constraints.ts";
-import { containerOfApp } from "../services/placement/container.ts";
-import { omitUndefined } from "../services/placement/given.ts";
-import { takeScalars } from "../services/placement/needs.ts";
 import { placeOf } from "../services/placement/place-of.ts";
-import { ownerOf, roleOf, UNRESERVED } from "../services/placement/reservations.ts";
-import { type Preference, ResourcePool } from "../services/placement/rest.ts";
+import { takeScalars } from "../services/placement/resources/requests.ts";
+import { ownerOf, roleOf, UNRESERVED } from "../services/placement/resources/reservations.ts";
+import { type Preference, ResourcePool } from "../services/placement/resources/resource-pool.ts";
 import { type FindSecret, type SecretOf, secretsOf } from "../services/placement/secrets.ts";
+import { killPolicyOf } from "../services/placement/task-info/app-task.ts";
+import { commandOfApp } from "../services/placement/task-info/command.ts";
+import { containerOfApp } from "../services/placement/task-info/container.ts";
+import { omitUndefined } from "../services/placement/task-info/omit-undefined.ts";
 import type { PlaceTask, TaskToPlace } from "./core/ports.ts";
 import type { RunSpec } from "./definitions/types.ts";
 

@@ -1,8 +1,8 @@
 // One-off requests from a built-in framework to the masters.
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import { STORE_TIMEOUT_MS } from "../sdk/limits.ts";
-import type { Platform } from "../sdk/outside.ts";
-import { LeaderClient } from "../sdk/store-link.ts";
+import type { Platform } from "../sdk/platform.ts";
+import { LeaderClient } from "../sdk/transport/leader-client.ts";
 
 const CAN_I = { method: "POST", path: "/tepui/v1/can-i", body: '{"words":["run_tasks"]}' } as const;
 const STORES = { method: "GET", path: "/tepui/v1/stores" } as const;

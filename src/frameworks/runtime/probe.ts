@@ -1,5 +1,5 @@
 // Probes the lease holder's API over HTTP.
-import { requestCluster, type Trust } from "../../contract/cluster-request.ts";
+import { requestCluster, type Trust } from "../../http/client.ts";
 import type { ProbeResult } from "./lease.ts";
 import { LEASE_PROBE_TIMEOUT_MS } from "./limits.ts";
 

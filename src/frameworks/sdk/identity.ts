@@ -1,6 +1,6 @@
 // The credentials and TLS settings for requests to masters and agents.
-import { authorizationHeaders, formatAuthorization } from "../../contract/authorization.ts";
-import { type Trust, trustFromEnvironment } from "../../contract/cluster-request.ts";
+import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
+import { type Trust, trustFromEnvironment } from "../../http/client.ts";
 
 /**
  * Credentials and TLS settings. Omitted fields default to the environment variables `TEPUI_TOKEN`, `TEPUI_PRINCIPAL`

@@ -3,7 +3,7 @@ export type {
   MessageInit,
   /** @deprecated Use `MessageInit`. */
   MessageInit as Given,
-} from "../../contract/given.ts";
+} from "../../contract/message-init.ts";
 export type {
   FrameworkInfo,
   KillPolicy,
@@ -17,13 +17,6 @@ export type {
   TaskStatus,
 } from "../../contract/types.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
-export { Framework, type FrameworkEvents, type FrameworkOptions } from "./framework.ts";
-export type {
-  HealthCheckProbe,
-  /** @deprecated Use `HealthCheckProbe`. */
-  HealthCheckProbe as HealthQuestion,
-  TaskHealthCheck,
-} from "./health-check.ts";
 export type { Identity } from "./identity.ts";
 export type {
   BodyReader,
@@ -44,12 +37,16 @@ export type {
   TransportResponse,
   /** @deprecated Use `TransportResponse`. */
   TransportResponse as TransportAnswer,
-} from "./outside.ts";
-export { amountOf } from "./placement.ts";
-export { launchGroup, type PodOptions } from "./pod.ts";
-export type { PublishedPort } from "./ports.ts";
-export { hasEnded, isOver, type RunTasksOptions, runTasks, type TaskOutcome } from "./run-tasks.ts";
-export { readSandboxFile } from "./sandbox.ts";
+} from "./platform.ts";
+export { Framework, type FrameworkEvents, type FrameworkOptions } from "./scheduler/framework.ts";
+export type {
+  OfferConstraint,
+  OfferConstraintSubject,
+  OfferConstraintTest,
+  OfferPreferences,
+  /** @deprecated Use `OfferPreferences`. */
+  OfferPreferences as OfferWishes,
+} from "./scheduler/offer-preferences.ts";
 export { Store, type StoreOptions } from "./store.ts";
 export type {
   KeyStore,
@@ -65,12 +62,15 @@ export type {
   /** @deprecated Use `StoreWatchEvent`. */
   StoreWatchEvent as StoreNews,
 } from "./store-types.ts";
-export { type SandboxAddress, type TaskRequest, taskInfo } from "./task-request.ts";
 export type {
-  OfferConstraint,
-  OfferConstraintSubject,
-  OfferConstraintTest,
-  OfferPreferences,
-  /** @deprecated Use `OfferPreferences`. */
-  OfferPreferences as OfferWishes,
-} from "./wishes.ts";
+  HealthCheckProbe,
+  /** @deprecated Use `HealthCheckProbe`. */
+  HealthCheckProbe as HealthQuestion,
+  TaskHealthCheck,
+} from "./tasks/health-check.ts";
+export { amountOf } from "./tasks/placement.ts";
+export { launchGroup, type PodOptions } from "./tasks/pod.ts";
+export type { PublishedPort } from "./tasks/ports.ts";
+export { hasEnded, isOver, type RunTasksOptions, runTasks, type TaskOutcome } from "./tasks/run-tasks.ts";
+export { readSandboxFile } from "./tasks/sandbox.ts";
+export { type SandboxAddress, type TaskRequest, taskInfo } from "./tasks/task-request.ts";

@@ -3,15 +3,11 @@
 import { compareText } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX } from "../../kernel/user-request.ts";
-import { readResponseText } from "./answers.ts";
+import { resolvePlatform } from "./default-platform.ts";
 import { FrameworkError } from "./errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "./identity.ts";
 import { STORE_IDLE_TIMEOUT_MS, STORE_TIMEOUT_MS } from "./limits.ts";
-import { parseMasters } from "./masters.ts";
-import type { Platform, Transport } from "./outside.ts";
-import { resolvePlatform } from "./real-outside.ts";
-import { LineReader } from "./store-body.ts";
-import { LeaderClient } from "./store-link.ts";
+import type { Platform, Transport } from "./platform.ts";
 import type {
   KeyStore,
   StoreChange,
@@ -21,6 +17,10 @@ import type {
   StoreRejection,
   StoreWatchEvent,
 } from "./store-types.ts";
+import { LineReader } from "./transport/body.ts";
+import { LeaderClient } from "./transport/leader-client.ts";
+import { parseMasters } from "./transport/master-addresses.ts";
+import { readResponseText } from "./transport/responses.ts";
 
 /** Options of a `Store`. */
 export interface StoreOptions extends Identity {

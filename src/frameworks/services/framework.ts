@@ -3,13 +3,13 @@ import type { Logger } from "../../kernel/ports.ts";
 import type { BuiltInFramework } from "../runtime/runner.ts";
 import type { SchedulerSettings } from "../runtime/scheduler.ts";
 import type { KeyStore } from "../sdk/index.ts";
-import type { Prober } from "./checks/ask.ts";
 import { Checker } from "./checks/checker.ts";
-import { keyOf, type StateEntry } from "./core/kept.ts";
-import { startServices } from "./core/start.ts";
-import { decodeEntries, encodeValue } from "./keeper/entries.ts";
-import type { SecretCache } from "./keeper/secrets.ts";
-import type { PlaceInstance, Services } from "./parts.ts";
+import type { Prober } from "./checks/prober.ts";
+import { startServices } from "./core/driver.ts";
+import { keyOf, type StateEntry } from "./core/state/entries.ts";
+import type { PlaceInstance, Services } from "./interfaces.ts";
+import { decodeEntries, encodeValue } from "./store/codec.ts";
+import type { SecretCache } from "./store/secret-cache.ts";
 
 /** Mesos-DNS and load balancers look for this name. */
 const FRAMEWORK_NAME = "marathon";

@@ -3,7 +3,7 @@ import { formatResources } from "../../allocator/index.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
 import { countTasks } from "./maintenance.ts";
-import { agentUsage } from "./uses.ts";
+import { agentUsage } from "./usage.ts";
 
 export type AgentRow = ReturnType<typeof agentRow>;
 

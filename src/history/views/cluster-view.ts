@@ -1,7 +1,7 @@
 // Adapts the cluster's state to the interface that the diagnosis of services and jobs uses.
 import { NO_RESOURCES, type Resources, scalarOf, sum, withAncestors } from "../../allocator/index.ts";
-import { isInRoleSubtree, parseMeta } from "../../allocator/meta.ts";
-import { consumedQuota } from "../../allocator/quota.ts";
+import { consumedQuota } from "../../allocator/quota/quota.ts";
+import { isInRoleSubtree, parseMeta } from "../../allocator/resources/metadata.ts";
 import type { QuotaBound } from "../../frameworks/diagnosis/model.ts";
 import { type AgentView, type ClusterView, placementCauses } from "../../frameworks/diagnosis/placement.ts";
 import type { Environment } from "../../frameworks/diagnosis/service.ts";

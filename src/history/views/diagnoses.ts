@@ -1,13 +1,14 @@
 // Diagnoses services and jobs from their stores and the cluster's state, which works at any point in the log.
+
+import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
 import { diagnoseJob } from "../../frameworks/diagnosis/job.ts";
 import { diagnoseService } from "../../frameworks/diagnosis/service.ts";
-import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/text.ts";
 import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
 import type { Delay, Deployment, Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
-import { groupBy } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/group-by.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { createDiagnosisEnvironment } from "./cluster-view.ts";
-import { type Inflate, readRecords } from "./kept.ts";
+import { type Inflate, readRecords } from "./store-records.ts";
 
 /**
  * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service

@@ -1,7 +1,7 @@
 // The framework list and details views.
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { sumOf } from "./amounts.ts";
-import { frameworkUsage } from "./uses.ts";
+import { frameworkUsage } from "./usage.ts";
 
 export type FrameworkRow = ReturnType<typeof frameworkRow>;
 

@@ -1,7 +1,7 @@
 // The job list and details views, read from the jobs framework's store.
-import { groupBy } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/group-by.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type Inflate, readRecords } from "./kept.ts";
+import { type Inflate, readRecords } from "./store-records.ts";
 
 const STORE = "jobs";
 

@@ -1,6 +1,6 @@
 // The list view of outstanding offers.
 import type { ClusterState, Offer } from "../../state/model.ts";
-import { toWallTime } from "../../state/shown-times.ts";
+import { toWallTime } from "../../state/wall-time.ts";
 import { amountsOf } from "./amounts.ts";
 
 export type OfferRow = ReturnType<typeof offerRow>;

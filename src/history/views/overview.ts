@@ -1,8 +1,8 @@
 // The cluster overview: leader, agent and task counts, and resource totals.
 import type { ClusterState } from "../../state/model.ts";
 import { amountsOf, sumOf } from "./amounts.ts";
-import { clusterUsage } from "./uses.ts";
-import { isWaitingForOffers } from "./waiting.ts";
+import { isWaitingForOffers } from "./pending.ts";
+import { clusterUsage } from "./usage.ts";
 
 /** Limits the list of frameworks that are waiting for offers. */
 const WAITING_SHOWN_MAX = 20;

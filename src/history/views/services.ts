@@ -1,13 +1,13 @@
 // The service list and details views, with instances, versions and deployments, read from the services framework's
 // store.
 
+import type { DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
 import { isTransient } from "../../frameworks/diagnosis/model.ts";
-import type { DiagnosisReport } from "../../frameworks/diagnosis/text.ts";
-import { groupBy } from "../../kernel/grouped.ts";
+import { groupBy } from "../../kernel/group-by.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { serviceDiagnoser } from "./diagnoses.ts";
-import { type Inflate, readRecords } from "./kept.ts";
+import { type Inflate, readRecords } from "./store-records.ts";
 
 const STORE = "marathon";
 

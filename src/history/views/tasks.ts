@@ -1,7 +1,7 @@
 // The task list and details views, covering active, unreachable and recently completed tasks.
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
-import { type Cell, type ListQuery, paginateItems } from "./rows.ts";
+import { type Cell, type ListQuery, paginateItems } from "./paginate.ts";
 
 /** A task with the context that its row needs. */
 interface TaskContext {

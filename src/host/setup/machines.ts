@@ -1,6 +1,6 @@
 // Generates the settings, certificates and systemd units for each machine of a new secured cluster.
 import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
-import { issueCertificate, type KeyPair } from "../tls/authority.ts";
+import { issueCertificate, type KeyPair } from "../tls/ca.ts";
 
 export interface Machine {
   readonly name: string;

@@ -2,7 +2,7 @@
 // as failed connections.
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
-import { decodeText } from "../../contract/text-bytes.ts";
+import { decodeText } from "../../contract/decode-text.ts";
 
 export interface TlsPaths {
   readonly cert: string;

@@ -3,10 +3,10 @@
 import { createHash, X509Certificate } from "node:crypto";
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { detectMachine } from "../../agents/edge/detect.ts";
-import { authorizationHeaders, formatAuthorization } from "../../contract/authorization.ts";
-import { certificateInfo } from "../../contract/certificate-facts.ts";
-import { requestCluster, type Trust } from "../../contract/cluster-request.ts";
+import { detectMachine } from "../../agents/detect-machine.ts";
+import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
+import { certificateInfo } from "../../contract/auth/certificate-info.ts";
+import { requestCluster, type Trust } from "../../http/client.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { readTlsFiles, type TlsPaths } from "./files.ts";
 import { type Invitation, parseInvitation } from "./invitation.ts";
@@ -146,7 +146,7 @@ async function renew(
   trust: Trust,
   headers: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const { requestCertificate } = await import("./authority.ts");
+  const { requestCertificate } = await import("./ca.ts");
   const { request, key } = await requestCertificate(self.name);
   const body = JSON.stringify({ request, ...self });
   const cert = await tryEachMaster(masters, (master) =>

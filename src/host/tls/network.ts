@@ -4,7 +4,7 @@
 import { connect, createServer, type TLSSocket } from "node:tls";
 import { parseAddress } from "../../kernel/address.ts";
 import type { Logger, Network } from "../../kernel/ports.ts";
-import { acceptSocket, dialedConnection, failedDial, listenOn } from "../tcp-network.ts";
+import { acceptSocket, dialedConnection, failedDial, listenOn } from "../net/tcp-network.ts";
 import { certificateNames, type TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 

@@ -2,8 +2,8 @@
 import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { createServer, type SecureContextOptions, type Server, type TLSSocket } from "node:tls";
-import type { TlsPort } from "../../contract/http-server.ts";
-import { usedCertificate } from "../../contract/shown-proof.ts";
+import { usedCertificate } from "../../contract/auth/request-credential.ts";
+import type { TlsPort } from "../../http/server.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { TlsFiles } from "./files.ts";
 import type { LiveTlsFiles } from "./live-files.ts";

@@ -1,7 +1,7 @@
 // Makes a client reject a master or agent with a revoked certificate, before it sends any data.
 import { X509Certificate } from "node:crypto";
 import { checkServerIdentity, type PeerCertificate } from "node:tls";
-import { certificateId } from "../../contract/certificate-facts.ts";
+import { certificateId } from "../../contract/auth/certificate-info.ts";
 
 /**
  * Returns a `checkServerIdentity` function for a TLS connection.

@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import type { CertificateSigner } from "../../api/index.ts";
 import { err, ok } from "../../kernel/result.ts";
-import type { KeyPair } from "./authority.ts";
+import type { KeyPair } from "./ca.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
 
 const ROLE = "agent";
@@ -47,7 +47,7 @@ export async function openSigner(
       for (const host of hosts.filter(isMasterHost))
         if (!(await resolveHost(host)).includes(from.replace(/^::ffff:/, "")))
           return err(`${host} belongs to a master: only an agent on that machine may use this name`);
-      const { signRequest } = await import("./authority.ts");
+      const { signRequest } = await import("./ca.ts");
       try {
         const ca = await loadCa();
         return ok(await signRequest(ca, request, { name, role: ROLE, hosts }, Date.now()));

@@ -13,12 +13,10 @@ import {
   type SnapshotMeta,
 } from "../../raft/index.ts";
 import { MAIN_THREAD_TIMEOUT_MS, MEMBER_STATUS_MS, OPEN_LOG_POLL_MS } from "../limits.ts";
-import { LogStorage } from "../log-storage.ts";
 import type { FatalCause, MemberOptions } from "../options.ts";
-import { raftOptions } from "../raft-options.ts";
-import { repairWithPeers } from "../repair-choice.ts";
+import { LogStorage } from "../storage/log-storage.ts";
+import { repairWithPeers } from "../storage/repair-choice.ts";
 import { TimerGroup } from "../timers.ts";
-import { ThreadRpc } from "./calls.ts";
 import type { Channel } from "./channel.ts";
 import { readCommittedPage } from "./committed-page.ts";
 import type {
@@ -32,6 +30,8 @@ import type {
 } from "./messages.ts";
 import { Outbox } from "./outbox.ts";
 import { ProposalQueue } from "./proposals.ts";
+import { raftOptions } from "./raft-options.ts";
+import { ThreadRpc } from "./thread-rpc.ts";
 
 /** The information that the main thread needs in order to start, available once the log is open. */
 export interface OpenedMember {

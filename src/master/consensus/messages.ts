@@ -3,10 +3,10 @@
 import type { LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import type { ArchiveHealth } from "../../log/index.ts";
 import type { Entry, Membership, MembershipChange, RaftStatus, RoleStatus } from "../../raft/index.ts";
-import type { MemberMetrics } from "../counts/measures.ts";
+import type { MemberMetrics } from "../metrics/types.ts";
 import type { FatalCause } from "../options.ts";
-import type { RpcMessage, StreamId } from "./calls.ts";
 import type { EntryBundle } from "./entry-bundle.ts";
+import type { RpcMessage, StreamId } from "./thread-rpc.ts";
 
 /**
  * Permits the main thread to propose entries after `last`. The main thread assigns indexes itself, so it must be the

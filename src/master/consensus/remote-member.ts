@@ -2,9 +2,8 @@
 // state can run ahead of the log without a round trip.
 import { asIndex, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Entry, Membership, MembershipChange, RoleStatus } from "../../raft/index.ts";
-import type { MemberMetrics } from "../counts/measures.ts";
+import type { MemberMetrics } from "../metrics/types.ts";
 import type { FatalCause } from "../options.ts";
-import { ThreadRpc } from "./calls.ts";
 import { type Channel, copyForTransfer } from "./channel.ts";
 import { unbundleEntries } from "./entry-bundle.ts";
 import {
@@ -16,6 +15,7 @@ import {
   type ToMember,
   transitBytes,
 } from "./messages.ts";
+import { ThreadRpc } from "./thread-rpc.ts";
 
 /** Callbacks from the Raft thread, in the order of the events. */
 export interface Decider {

@@ -6,6 +6,8 @@ import { hasUncommittedConfiguration, previousMembership } from "../membership/c
 import { isBootstrapBlocked, termStartPayload } from "../membership/group-id.ts";
 import { allMembers, electionResult, isVoter, type VoteResult } from "../membership/membership.ts";
 import type { PreVote, PreVoteReply, Vote, VoteReply } from "../messages.ts";
+import { lacksCommitted, objectIfBehind } from "../repair/commit-guard.ts";
+import { isAmnesiac, restartRepair } from "../repair/log-repair.ts";
 import { isStalled, sendDurable } from "../replication/durability.ts";
 import {
   entriesBetween,
@@ -14,12 +16,10 @@ import {
   lastTerm,
   totalMemoryBytes,
 } from "../replication/entry-log.ts";
-import { isAmnesiac, restartRepair } from "../replication/healing.ts";
 import { newProgress } from "../replication/progress.ts";
-import { lacksCommitted, objectIfBehind } from "../replication/promises.ts";
 import { appendAsLeader, broadcastAppends } from "../replication/sending.ts";
 import type { Candidate, Leader, LostEnd, PreCandidate, RaftState } from "../state.ts";
-import { updateTimeoutExtension } from "./failure-detection.ts";
+import { updateTimeoutExtension } from "./adaptive-timeout.ts";
 import { abortReceive, becomeFollower, hasLiveLeader, resetElectionTimer, suspectLeader } from "./roles.ts";
 
 /** Advances the election timer of a non-leader. */

@@ -2,9 +2,9 @@
 import { assert } from "../../kernel/assert.ts";
 import type { MemberId, Term } from "../../kernel/ids.ts";
 import type { Output } from "../io.ts";
-import { restartRepair } from "../replication/healing.ts";
+import { restartRepair } from "../repair/log-repair.ts";
 import type { Leader, RaftState } from "../state.ts";
-import { recordSilence, updateTimeoutExtension } from "./failure-detection.ts";
+import { recordSilence, updateTimeoutExtension } from "./adaptive-timeout.ts";
 import { randomElectionTimeout } from "./timeouts.ts";
 
 /** Becomes a follower in the given term. A new term clears the vote (Raft paper, figure 2, "all servers"). */

@@ -10,7 +10,7 @@ import type { ChangeOutcome, Output } from "../io.ts";
 import { MEMBERS_MAX, MESSAGE_ENTRIES_MAX } from "../limits.ts";
 import { entriesBetween, lastIndex, totalBytes } from "../replication/entry-log.ts";
 import { newProgress } from "../replication/progress.ts";
-import { completeReads } from "../replication/reads.ts";
+import { completeReads } from "../replication/read-index.ts";
 import { appendAsLeader, broadcastAppends } from "../replication/sending.ts";
 import type { Leader, RaftState } from "../state.ts";
 import type { Contact, Membership, MembershipChange, MembershipRejection } from "../types.ts";

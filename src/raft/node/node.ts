@@ -21,19 +21,19 @@ import { MembershipError } from "../membership/membership-error.ts";
 import { PendingMembershipChange } from "../membership/pending-membership-change.ts";
 import { OLDEST_FORMAT } from "../peers/formats.ts";
 import { type PeerAddress, Peers } from "../peers/peers.ts";
-import { validateMessage } from "../peers/plausible.ts";
+import { validateMessage } from "../peers/validate-message.ts";
+import { HistoryConflictError } from "../repair/commit-guard.ts";
 import { entriesBetween, lastIndex, termAt, trailingBase } from "../replication/entry-log.ts";
-import { HistoryConflictError } from "../replication/promises.ts";
-import { type SnapshotData, SnapshotQueue } from "../snapshots/snapshot-lane.ts";
+import { type SnapshotData, SnapshotQueue } from "../snapshots/snapshot-queue.ts";
 import { lowestNeededIndex, snapshotsBeingSent } from "../snapshots/snapshots.ts";
 import { continuesSnapshot, createState, knownLeader, type RaftState } from "../state.ts";
 import type { Entry, Membership, MembershipChange, SnapshotMeta } from "../types.ts";
 import { Applier } from "./applier.ts";
-import { ProposalBatcher, ReadBatcher, ReadIndexError } from "./gatherers.ts";
-import type { ProposeResult, RaftNode, RaftNodeOptions, RoleStatus } from "./node-api.ts";
-import { idleTicks, skipIdleTicks } from "./quiet.ts";
+import { ProposalBatcher, ReadBatcher, ReadIndexError } from "./batchers.ts";
+import { idleTicks, skipIdleTicks } from "./idle-ticks.ts";
 import { buildStatus, type RaftStatus } from "./status.ts";
 import { Ticker } from "./ticker.ts";
+import type { ProposeResult, RaftNode, RaftNodeOptions, RoleStatus } from "./types.ts";
 import { WriteQueue } from "./write-queue.ts";
 
 export function createRaftNode(options: RaftNodeOptions): RaftNode {

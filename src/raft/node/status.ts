@@ -1,8 +1,8 @@
 // A Raft member's status, as shown to operators.
 import type { GroupId, LogIndex, MemberId, Term } from "../../kernel/ids.ts";
 import { groupIdOf } from "../membership/group-id.ts";
+import { lacksCommitted } from "../repair/commit-guard.ts";
 import { lastIndex } from "../replication/entry-log.ts";
-import { lacksCommitted } from "../replication/promises.ts";
 import { knownLeader, type RaftState } from "../state.ts";
 import type { Membership } from "../types.ts";
 

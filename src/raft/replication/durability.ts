@@ -6,11 +6,11 @@ import type { Output } from "../io.ts";
 import { WITHHELD_MESSAGES_MAX } from "../limits.ts";
 import { setConfigurations, trackTruncated } from "../membership/configurations.ts";
 import type { Message } from "../messages.ts";
+import { checkRepairTarget, repairFlagToPersist } from "../repair/log-repair.ts";
 import type { RaftState, WithheldMessage } from "../state.ts";
 import type { SnapshotMeta } from "../types.ts";
-import { isCommitFlushDue } from "./committing.ts";
+import { isCommitFlushDue } from "./commit.ts";
 import { entriesBetween, lastIndex, truncateFrom } from "./entry-log.ts";
-import { checkRepairTarget, repairFlagToPersist } from "./healing.ts";
 
 /** A placeholder for the last write as of the end of this step. `issueWrite` resolves it. */
 const THIS_STEP = Number.POSITIVE_INFINITY;

@@ -7,12 +7,12 @@ import type { Output } from "../io.ts";
 import { SENT_SNAPSHOTS_MAX } from "../limits.ts";
 import { trackCompacted } from "../membership/configurations.ts";
 import type { SnapshotChunk, SnapshotProgress } from "../messages.ts";
-import { advanceCommit, knownCommitIndex } from "../replication/committing.ts";
+import { conflictsAt, reportConflict } from "../repair/commit-guard.ts";
+import { mustNotAcknowledge, prepareToStoreSnapshot, requestRepairOnce } from "../repair/log-repair.ts";
+import { advanceCommit, knownCommitIndex } from "../replication/commit.ts";
 import { acknowledge, resetLog, sendDurable } from "../replication/durability.ts";
 import { compactTo, termAt } from "../replication/entry-log.ts";
-import { mustNotAcknowledge, prepareToStoreSnapshot, requestRepairOnce } from "../replication/healing.ts";
 import { becomeSnapshot, type Progress } from "../replication/progress.ts";
-import { conflictsAt, reportConflict } from "../replication/promises.ts";
 import type { RaftState } from "../state.ts";
 import type { SnapshotMeta } from "../types.ts";
 

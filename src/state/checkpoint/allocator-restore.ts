@@ -1,5 +1,5 @@
 // Restores the allocator's state from snapshot units. See restore.ts.
-import { internResources } from "../../allocator/filters.ts";
+import { internResources } from "../../allocator/filters/filters.ts";
 import type {
   AgentEntry,
   Client,
@@ -8,8 +8,8 @@ import type {
   OfferFilter,
   RoleEntry,
 } from "../../allocator/model.ts";
-import { updateOfferableSums } from "../../allocator/offerable-sums.ts";
-import { equal, NO_RESOURCES, type Resources } from "../../allocator/resources.ts";
+import { updateOfferableSums } from "../../allocator/quota/offerable-sums.ts";
+import { equal, NO_RESOURCES, type Resources } from "../../allocator/resources/resources.ts";
 import { parentOf } from "../../allocator/role-tree.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";

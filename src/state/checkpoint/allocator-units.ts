@@ -9,7 +9,7 @@ import type {
 } from "../../allocator/model.ts";
 import { type AgentId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
 import type { BeforeImages } from "./before-images.ts";
-import { entriesOf, keysOf } from "./parts.ts";
+import { entriesOf, keysOf } from "./copy.ts";
 import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 
 /** Yields everything except the agents. */

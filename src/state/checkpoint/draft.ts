@@ -4,7 +4,7 @@ import type { FrameworkId } from "../../kernel/ids.ts";
 import { createClusterState } from "../initial-state.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
 import type { RecentChange, Store, StoredEntry } from "../stores.ts";
-import { TaskInterner } from "./common-parts.ts";
+import { TaskInterner } from "./task-interner.ts";
 
 export interface Draft {
   readonly state: ClusterState;

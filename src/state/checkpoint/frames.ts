@@ -2,7 +2,7 @@
 // followed by that many bytes. A length of 0 ends the snapshot.
 
 import { packValueAfter } from "../codec/packing.ts";
-import { concatChunks } from "./joined.ts";
+import { concatChunks } from "./concat.ts";
 
 /** The only byte that msgpack never uses, so a snapshot cannot be mistaken for a packed value. */
 export const FRAMES_MARK = 0xc1;

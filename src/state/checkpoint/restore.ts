@@ -1,8 +1,8 @@
 // Restores a state from snapshot units: the inverse of units.ts. The file's checksum protects the units' contents, so
 // they are not validated here, but units that are out of order cause an error.
-import { emptyCapabilityCounts } from "../../allocator/access.ts";
+import { emptyCapabilityCounts } from "../../allocator/capabilities.ts";
+import { detachString } from "../../kernel/detach-string.ts";
 import type { ExecutorId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import { detachString } from "../../kernel/own-text.ts";
 import type {
   AccessToken,
   Agent,

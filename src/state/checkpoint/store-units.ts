@@ -10,8 +10,8 @@ import {
   storeIdOf,
 } from "../stores.ts";
 import type { BeforeImages } from "./before-images.ts";
+import { entriesOf, valuesOf } from "./copy.ts";
 import { type Draft, requireParent, type UnitReader } from "./draft.ts";
-import { entriesOf, valuesOf } from "./parts.ts";
 import { TAGS, type Unit, unit } from "./unit.ts";
 
 type Head = Pick<Store, "owner" | "name" | "frameworkId">;

@@ -1,13 +1,14 @@
 // Serializes the state as a sequence of small units in canonical order; restore.ts reads them back. Units that belong
 // to a framework or an agent follow that parent's unit. Small, frequently changing tables come first and tasks last
 // (see before-images.ts).
-import { WALL_TIME_SINCE } from "../migrations/index.ts";
+
+import { compactStatuses, withCompactStatuses } from "../compact-statuses.ts";
+import { WALL_TIME_SINCE } from "../format.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStatus } from "../model.ts";
-import { compactStatuses, withCompactStatuses } from "../own-bytes.ts";
 import { DEFAULT_POLICY, type Policy, policyChanges } from "../policy.ts";
 import { allocatorAgentUnits, allocatorUnits, liveValue } from "./allocator-units.ts";
 import { type BeforeImages, SECTIONS } from "./before-images.ts";
-import { entriesOf, executorsOf, itemsOf, keyPairsOf, keysOf, valuesOf } from "./parts.ts";
+import { entriesOf, executorsOf, itemsOf, keyPairsOf, keysOf, valuesOf } from "./copy.ts";
 import { storeUnits } from "./store-units.ts";
 import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
 

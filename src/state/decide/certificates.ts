@@ -3,8 +3,8 @@ import type { AgentId } from "../../kernel/ids.ts";
 import type { Context, RegisterAgent } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { firstToExpire, isLongExpired } from "../evolve/certificates.ts";
+import { CERTIFICATES_SINCE } from "../format.ts";
 import { CERTIFICATES_REVOKED_MAX } from "../limits.ts";
-import { CERTIFICATES_SINCE } from "../migrations/index.ts";
 import type { Agent, CertificateInfo, ClusterState } from "../model.ts";
 import { accepted, type Decision, dropped, rejected } from "./decision.ts";
 

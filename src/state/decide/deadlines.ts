@@ -13,13 +13,13 @@ import {
 } from "../limits.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
-import { countTasksAndExecutors } from "./agent-end.ts";
-import { agentExpiryEvents } from "./agents.ts";
-import { drainedEvents, hasDrained } from "./availability.ts";
+import { drainedEvents, hasDrained } from "./agents/availability.ts";
+import { hasDueInverseOffers, inverseOffersDue } from "./agents/inverse-offers.ts";
+import { agentExpiryEvents } from "./agents/registration.ts";
+import { countTasksAndExecutors } from "./agents/removal.ts";
 import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
-import { hasDueInverseOffers, inverseOffersDue } from "./inverse-offers.ts";
-import { operationsDue } from "./operations.ts";
-import { decideFrameworkRemoval, frameworkRemovalEvents, taskCount } from "./removal.ts";
+import { decideFrameworkRemoval, frameworkRemovalEvents, taskCount } from "./framework-removal.ts";
+import { operationsDue } from "./resources/operation-feedback.ts";
 
 /** Handles frameworks first. If their tasks do not fit in one entry, a follow-up `expire` continues. */
 export function decideExpire(state: ClusterState, context: Context): Accepted {

@@ -1,7 +1,7 @@
 // Raises the log format during a rolling upgrade, once the last old master is gone. Until then, commands whose events
 // an old master cannot read are rejected.
 import { EVENT_KINDS } from "../event-kinds/index.ts";
-import { FORMAT_VERSION } from "../migrations/index.ts";
+import { FORMAT_VERSION } from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 

@@ -7,7 +7,7 @@ import { after } from "../lookups.ts";
 import type { ClusterState, Framework, FrameworkSpec, Offer } from "../model.ts";
 import { unlistedRoles } from "../policy.ts";
 import { accepted, type Decision, dropped, rejected } from "./decision.ts";
-import { decideFrameworkRemoval } from "./removal.ts";
+import { decideFrameworkRemoval } from "./framework-removal.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 

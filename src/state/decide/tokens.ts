@@ -1,9 +1,9 @@
 // Creates and revokes the access tokens that API clients authenticate with.
 import type { Context, CreateToken } from "../commands.ts";
 import { isExpired } from "../evolve/tokens.ts";
+import { CERTIFICATES_SINCE } from "../format.ts";
 import { TOKENS_MAX, TOKENS_PER_PRINCIPAL_MAX } from "../limits.ts";
 import { after } from "../lookups.ts";
-import { CERTIFICATES_SINCE } from "../migrations/index.ts";
 import type { ClusterState } from "../model.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 import { mastersTooOld } from "./format.ts";

@@ -3,7 +3,7 @@ import { formatResources } from "../../allocator/index.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import type { CopyOnWrite } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { AgentMessage, Effect } from "../effects.ts";
 import type {
   AgentCorrections,

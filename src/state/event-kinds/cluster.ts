@@ -1,6 +1,6 @@
 // Cluster-wide events: leadership, log format, policy, role weights, quotas and access tokens.
 import { expireFilters, formatMillis } from "../../allocator/index.ts";
-import type { CopyOnWrite } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { EventOf, RoleQuota } from "../events.ts";
 import {
   clusterFounded,

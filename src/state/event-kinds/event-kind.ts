@@ -1,6 +1,6 @@
 // The definition of an event kind. To add one, declare its type in events.ts and add an entry of this shape.
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
-import type { CopyOnWrite } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect } from "../effects.ts";
 import type { Event, EventOf } from "../events.ts";
 import type { ClusterState, TaskStatus } from "../model.ts";

@@ -1,7 +1,7 @@
 // Framework events: subscription, updates, removal, suppress and revive.
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import type { CopyOnWrite } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, FrameworkView } from "../effects.ts";
 import type { FrameworkRemoved, FrameworkSubscribed, FrameworkUpdated } from "../events.ts";
 import {

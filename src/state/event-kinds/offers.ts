@@ -1,7 +1,7 @@
 // Offer events.
 import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
-import type { CopyOnWrite } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, OfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
 import {

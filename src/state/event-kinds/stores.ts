@@ -1,6 +1,6 @@
 // Key-value store events.
 import { formatUserRequest } from "../../kernel/user-request.ts";
-import type { CopyOnWrite } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect } from "../effects.ts";
 import type { StoreChanged } from "../events.ts";
 import { storeAdopted, storeChanged, storeRemoved } from "../evolve/stores.ts";

@@ -1,7 +1,7 @@
 // Task events.
 import { formatResources, sum } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
-import type { CopyOnWrite } from "../checkpoint/keeper.ts";
+import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { AgentMessage, Effect } from "../effects.ts";
 import type { EventOf, TaskGroupLaunched, TaskLaunched } from "../events.ts";
 import {

@@ -1,7 +1,7 @@
 // Compares the status, headers and body of a response with the recording. Returns one line per difference.
 
+import type { MessageType } from "../../../src/contract/codec/schema.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
-import type { MessageType } from "../../../src/contract/schema.ts";
 import type { TestResponse } from "../../unit/api/support/client.ts";
 import { fromProtobuf, type Ids, type Json, type Recording, withIds } from "./recordings.ts";
 import { shapeDifferences } from "./shape.ts";

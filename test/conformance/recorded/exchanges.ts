@@ -1,5 +1,5 @@
 // Sends recorded requests to a cluster and collects the differences from Mesos. The caller decides which are expected.
-import { decodeJson, decodeProtobuf, encodeJson } from "../../../src/contract/codec.ts";
+import { decodeJson, decodeProtobuf, encodeJson } from "../../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type { SchedulerCall } from "../../../src/contract/types.ts";
 import type { TestResponse } from "../../unit/api/support/client.ts";

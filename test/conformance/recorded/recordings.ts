@@ -1,9 +1,9 @@
 // Loads the exchanges recorded from Mesos and replaces their ids with those of the cluster under test.
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec.ts";
+import { decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec/codec.ts";
+import type { MessageType } from "../../../src/contract/codec/schema.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
-import type { MessageType } from "../../../src/contract/schema.ts";
 
 const root = join(import.meta.dirname, "..", "..", "recorded");
 

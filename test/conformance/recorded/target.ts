@@ -1,7 +1,7 @@
 // The cluster under test, and a framework like the one in the recordings.
 
+import type { MessageType } from "../../../src/contract/codec/schema.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
-import type { MessageType } from "../../../src/contract/schema.ts";
 import { call, RecordStream, sendRequest } from "../../unit/api/support/client.ts";
 import type { Ids, Json } from "./recordings.ts";
 import { fromProtobuf, recordingOf } from "./recordings.ts";

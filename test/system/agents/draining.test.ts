@@ -1,7 +1,7 @@
 // Tests agent draining and machine maintenance on a real cluster, across a leader failover and an agent restart.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { tepui } from "../../support/tepui.ts";
 
 interface Agents {

@@ -5,9 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { chooseRuntime } from "../../../src/host/prepare-runtime.ts";
+import { chooseRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { startTestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { sandboxFile, sandboxOf } from "../../support/sandboxes.ts";
 
 const run = promisify(execFile);

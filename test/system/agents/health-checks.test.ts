@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { TaskInfo } from "../../../src/frameworks/sdk/index.ts";
-import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 
 const small = { cpus: 0.1, mem: 64 };
 const often = { delaySeconds: 0, intervalSeconds: 0.1 };

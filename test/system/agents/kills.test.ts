@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { hasEnded } from "../../../src/frameworks/sdk/index.ts";
-import { chooseRuntime } from "../../../src/host/prepare-runtime.ts";
+import { chooseRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, startTestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
 import { cgroupDirs, leftovers } from "../../support/leftovers.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { readInAllRuns } from "../../support/sandboxes.ts";
 
 /** Delays from the launch to the kill, in milliseconds. */

@@ -12,7 +12,7 @@ import {
   TEPUI_COMMAND,
   type TestCluster,
 } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 
 describe("a misconfigured agent with a running task", () => {
   let cluster: TestCluster;

@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { hasEnded, type TaskStatus } from "../../../src/frameworks/sdk/index.ts";
-import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { readInAllRuns, sandboxFile, sandboxOf } from "../../support/sandboxes.ts";
 
 /** Runs until the test writes an exit code to the file `go`. */

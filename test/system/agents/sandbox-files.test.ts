@@ -7,8 +7,8 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
-import { createHostSandboxes } from "../../../src/agents/edge/sandboxes.ts";
 import { createFetcher } from "../../../src/agents/fetcher/fetcher.ts";
+import { createHostSandboxes } from "../../../src/agents/sandboxes/host-sandboxes.ts";
 import { type Entry, tarOf } from "../../unit/agents/fetcher/archives.ts";
 
 const NOBODY_UID = 65_534;

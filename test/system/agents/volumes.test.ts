@@ -14,10 +14,10 @@ import {
   type TaskStatus,
   taskInfo,
 } from "../../../src/frameworks/sdk/index.ts";
-import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
 
 type Resource = NonNullable<TaskInfo["resources"]>[number];

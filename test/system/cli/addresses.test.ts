@@ -3,7 +3,7 @@
 import { afterEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster | null = null;

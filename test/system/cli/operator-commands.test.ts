@@ -1,7 +1,7 @@
 // Tests `tepui roles`, `quota` and `weights` against a follower of a real cluster.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { startTepui, tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;

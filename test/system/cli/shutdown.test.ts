@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
-import { nodeClock } from "../../../src/host/node-clock.ts";
+import { nodeClock } from "../../../src/host/node/clock.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 import { eventually, freePorts, getJson } from "../../support/cluster.ts";
 import { type RunningCommand, startTepui } from "../../support/tepui.ts";

@@ -1,7 +1,8 @@
 // Sets up a container's network, or removes all networks left by earlier processes. The test may kill it partway.
 // Usage: node join-network.ts <dir> <plugin dir> <subnet> join <container> | leave
+
+import { parseSubnet } from "../../../src/agents/networks/default-bridge.ts";
 import { createNetworks } from "../../../src/agents/networks/networks.ts";
-import { parseSubnet } from "../../../src/agents/networks/own-bridge.ts";
 import { asId, type ContainerId } from "../../../src/kernel/ids.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 

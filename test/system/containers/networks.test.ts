@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { run, tryRun } from "../../netns/commands.ts";
 import { createNetwork, type LabNetwork } from "../../netns/network.ts";

@@ -11,7 +11,7 @@ import {
   type TaskInfo,
   taskInfo,
 } from "../../../src/frameworks/sdk/index.ts";
-import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { collectStatuses } from "../../support/task-ledger.ts";
 

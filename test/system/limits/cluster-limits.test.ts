@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkLimits } from "../../../scripts/check-limits.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 
 test("every limit that a client can reach matches the documentation", async () => {
   const findings = await checkLimits();

@@ -6,21 +6,21 @@ import { type Duplex, duplexPair } from "node:stream";
 import { connect as connectTls } from "node:tls";
 import { afterEach, expect, test, vi } from "vitest";
 import { findLimit } from "../../../scripts/limits.ts";
-import { startAgentHttp } from "../../../src/agents/edge/http.ts";
+import { startAgentHttp } from "../../../src/agents/http/server.ts";
 import { OPERATOR_STREAMS_MAX, STORE_WATCHERS_MAX } from "../../../src/api/limits.ts";
-import { createHttpServer } from "../../../src/contract/http-server.ts";
-import { createServicesApi } from "../../../src/frameworks/services/api/api.ts";
+import { startDnsServer } from "../../../src/dns/server.ts";
 import { EVENT_STREAMS_MAX, SERVICES_REQUESTS_MAX } from "../../../src/frameworks/services/api/limits.ts";
+import { createServicesApi } from "../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
-import { nodeClock } from "../../../src/host/node-clock.ts";
-import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
+import { nodeClock } from "../../../src/host/node/clock.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
 import { createTlsPort } from "../../../src/host/tls/port.ts";
+import { createHttpServer } from "../../../src/http/server.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
-import { startDnsServer } from "../../../src/names/server.ts";
 import { staticTlsFiles } from "../../support/certificates.ts";
 import { Rig } from "../../unit/agents/rig/rig.ts";
 import { startApi } from "../../unit/api/support/fixture.ts";
-import { FakeLeadership, FakeServices, stateOf } from "../../unit/frameworks/services/api/stand-in.ts";
+import { FakeLeadership, FakeServices, stateOf } from "../../unit/frameworks/services/api/fake-services.ts";
 
 const HOST = "127.0.0.1";
 const cleanups: (() => unknown)[] = [];
@@ -81,7 +81,7 @@ test.each([
   ["CONNECTIONS_MAX", "api", () => startApi()],
   ["AGENT_CONNECTIONS_MAX", "agents", startAgent],
   ["SERVICES_CONNECTIONS_MAX", "frameworks/services/api", startServices],
-  ["DNS_HTTP_CONNECTIONS_MAX", "names", startDns],
+  ["DNS_HTTP_CONNECTIONS_MAX", "dns", startDns],
 ])("%s", async (name, module, start) => {
   const server = await serverOf(start);
   for (let left = await findLimit(module, name); left > 1; left--) server.emit("connection", new Socket());

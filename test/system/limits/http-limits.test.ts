@@ -7,7 +7,7 @@ import { connect as connectTls } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { findLimit } from "../../../scripts/limits.ts";
 import { REQUEST_HEAD_BYTES_MAX } from "../../../src/contract/limits.ts";
-import { createCa, issueCertificate } from "../../../src/host/tls/authority.ts";
+import { createCa, issueCertificate } from "../../../src/host/tls/ca.ts";
 import { eventually, freePorts } from "../../support/cluster.ts";
 import { type RunningCommand, startTepui } from "../../support/tepui.ts";
 
@@ -21,7 +21,7 @@ const PORTS = [
     path: "/v2/apps",
     body: ["frameworks/services/api", "SERVICES_BODY_BYTES_MAX"],
   },
-  { name: "DNS", offset: 4, path: "/v1/version", body: ["names", "DNS_HTTP_BODY_BYTES_MAX"] },
+  { name: "DNS", offset: 4, path: "/v1/version", body: ["dns", "DNS_HTTP_BODY_BYTES_MAX"] },
 ] as const;
 const CASES = PORTS.flatMap((port) =>
   (port.name === "DNS" ? [false] : [false, true]).map((tls) => ({ ...port, tls })),

@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { openSlowClients } from "../../../bench/connections/crowd.ts";
+import { openSlowClients } from "../../../bench/connections/slow-clients.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 const SIZES = { idle: 300, unfinished: 100, deaf: 30 };

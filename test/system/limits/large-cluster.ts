@@ -6,7 +6,7 @@ import type { Command } from "../../../src/state/commands.ts";
 import type { Effect } from "../../../src/state/effects.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { MasterCluster } from "../../unit/master/cluster.ts";
-import { agentSpec, frameworkSpec, scalars } from "../../unit/state/cluster.ts";
+import { agentSpec, frameworkSpec, scalars } from "../../unit/state/support/cluster.ts";
 
 const COMMANDS_AT_ONCE = 2_000;
 const VIRTUAL_MS_MAX = 600_000;

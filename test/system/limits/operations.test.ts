@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import type { Command, Conversion } from "../../../src/state/commands.ts";
 import { OPERATIONS_MAX, OPERATIONS_PER_FRAMEWORK_MAX } from "../../../src/state/limits.ts";
-import { scalars } from "../../unit/state/cluster.ts";
+import { scalars } from "../../unit/state/support/cluster.ts";
 import { LargeCluster } from "./large-cluster.ts";
 
 const meta = JSON.stringify({ name: "", type: "SCALAR", reservations: [{ type: "DYNAMIC", role: "dev" }] });

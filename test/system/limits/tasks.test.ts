@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { type AgentId, asId, type FrameworkId, type TaskId } from "../../../src/kernel/ids.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import { TASKS_PER_ACCEPT_MAX, TASKS_PER_FRAMEWORK_MAX } from "../../../src/state/limits.ts";
-import { sentStates, statusOf, taskSpec } from "../../unit/state/cluster.ts";
+import { sentStates, statusOf, taskSpec } from "../../unit/state/support/cluster.ts";
 import { LargeCluster } from "./large-cluster.ts";
 
 const PER_AGENT = 4_000;

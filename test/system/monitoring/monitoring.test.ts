@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { AGENT_METRICS, MASTER_METRICS } from "./mesos-collectors.ts";
 import { panelQueries, seriesOf } from "./queries.ts";

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { launcherCommand } from "../../../src/host/launcher.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 
 const HOUR_MS = 3_600_000;
 

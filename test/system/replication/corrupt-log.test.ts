@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { EXIT } from "../../../src/host/exit-codes.ts";
-import { createNodeDisk } from "../../../src/host/node-disk.ts";
+import { createNodeDisk } from "../../../src/host/node/disk.ts";
 import { readHardStateFile } from "../../../src/log/index.ts";
 import { eventually, startTestCluster, type TestCluster, waitUntilCaughtUp } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";

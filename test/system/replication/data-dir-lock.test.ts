@@ -5,11 +5,11 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { DirInUse } from "../../../src/host/folder-in-use.ts";
-import { lockDir, warnIfNoFlock } from "../../../src/host/folder-lock.ts";
+import { DirInUse } from "../../../src/host/lock/dir-in-use.ts";
+import { lockDir, warnIfNoFlock } from "../../../src/host/lock/dir-lock.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 
-const module = new URL("../../../src/host/folder-lock.ts", import.meta.url).href;
+const module = new URL("../../../src/host/lock/dir-lock.ts", import.meta.url).href;
 let dir = "";
 const children: ChildProcess[] = [];
 

@@ -1,7 +1,7 @@
 // The simulation detects a sample of the mutants, starting from their known seeds. `npm run sim:mutants` runs all of them.
 import { expect, test } from "vitest";
 import { MUTANTS } from "../../../simulations/mutants/catalogue.ts";
-import { runMutant } from "../../../simulations/mutants/hunting.ts";
+import { runMutant } from "../../../simulations/mutants/run-mutant.ts";
 
 /** One each for durability, membership, reads, rollback, replication and storage. */
 const SAMPLE = ["3a", "4a", "6a", "8b", "9a", "17a"];

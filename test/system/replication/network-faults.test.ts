@@ -1,9 +1,9 @@
 // Injects real network faults into real processes. This is the short form of `npm run chaos`. A fault that the machine
 // does not support becomes a test that states the reason and fails if the fault is supported after all.
 import { expect, test } from "vitest";
+import { detectCapabilities } from "../../netns/capabilities.ts";
 import { tryRun } from "../../netns/commands.ts";
 import { FAULTS, possibleFaults } from "../../netns/faults.ts";
-import { detectCapabilities } from "../../netns/permits.ts";
 import { runChaos } from "../../netns/run.ts";
 
 const SEED = 1;

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
 import { EXIT } from "../../../src/host/exit-codes.ts";
-import { inspectSurvivor } from "../../../src/host/recover-log.ts";
+import { inspectSurvivor } from "../../../src/host/log-tools/recover.ts";
 import {
   eventually,
   getJson,

@@ -4,8 +4,8 @@ import { cp, mkdtemp, readFile, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
-import type { LocalProcess } from "../../../src/host/local-cluster.ts";
-import { effectiveEntries } from "../../../src/host/log-folder.ts";
+import type { LocalProcess } from "../../../src/host/daemons/local-cluster.ts";
+import { effectiveEntries } from "../../../src/host/log-tools/log-dir.ts";
 import {
   eventually,
   getJson,

@@ -3,9 +3,9 @@
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import type { LocalProcess } from "../../../src/host/daemons/local-cluster.ts";
 import { EXIT } from "../../../src/host/exit-codes.ts";
-import type { LocalProcess } from "../../../src/host/local-cluster.ts";
-import { createNodeDisk } from "../../../src/host/node-disk.ts";
+import { createNodeDisk } from "../../../src/host/node/disk.ts";
 import { readHardStateFile } from "../../../src/log/index.ts";
 import {
   eventually,

@@ -6,16 +6,16 @@ import { access, constants, mkdir, readFile, writeFile } from "node:fs/promises"
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import {
-  CONTROLLERS,
-  type Hierarchy,
-  parseCgroupMounts,
-} from "../../../src/agents/runtimes/cgroup-mounts.ts";
-import {
   cgroupPids,
   createCgroups,
   prepareParent,
   removeCgroups,
-} from "../../../src/agents/runtimes/cgroups.ts";
+} from "../../../src/agents/runtimes/cgroups/cgroups.ts";
+import {
+  CONTROLLERS,
+  type Hierarchy,
+  parseCgroupMounts,
+} from "../../../src/agents/runtimes/cgroups/mounts.ts";
 import { eventually, newContainerId } from "./support.ts";
 
 const LIMITS = { cpuMillis: 500, cpuHard: true, memoryBytes: 64 * 1024 * 1024, pids: 50 } as const;

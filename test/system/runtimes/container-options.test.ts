@@ -3,13 +3,13 @@ import { chmod, mkdir, mkdtemp, readdir, readFile, readlink, rm, stat, writeFile
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { commandSpec } from "../../../src/agents/container-spec.ts";
+import { commandSpec } from "../../../src/agents/container-spec/container-spec.ts";
+import { unsupportedFeatures } from "../../../src/agents/container-spec/unsupported.ts";
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
-import { cdiGpus } from "../../../src/agents/runtimes/containerd/cdi.ts";
 import { type ContainerdDaemon, startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
-import { unsupportedFeatures } from "../../../src/agents/unsupported.ts";
+import { cdiGpus } from "../../../src/agents/runtimes/containerd/devices/cdi.ts";
 import type { CommandInfo, ContainerInfo, Parameter, TaskInfo } from "../../../src/contract/types.ts";
-import { buildBusyboxArchive } from "../../../src/host/busybox-image.ts";
+import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { makeRuntime } from "./make-runtime.ts";

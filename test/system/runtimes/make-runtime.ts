@@ -1,7 +1,7 @@
 // Creates a runtime from serializable values, so that a child process can create the same one.
 import type { Runtime, RuntimeName } from "../../../src/agents/runtime.ts";
 import { createContainerdRuntime } from "../../../src/agents/runtimes/containerd/containerd-runtime.ts";
-import type { Isolation } from "../../../src/agents/runtimes/containerd/isolation.ts";
+import type { Isolation } from "../../../src/agents/runtimes/containerd/spec/isolation.ts";
 import { createProcessRuntime } from "../../../src/agents/runtimes/process/process-runtime.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 import { realClock } from "./support.ts";

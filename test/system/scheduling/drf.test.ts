@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, type Offer, type TaskRequest, taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { offeredAmount } from "../../support/hand-scheduler.ts";
+import { offeredAmount } from "../../support/manual-scheduler.ts";
 
 const TOTAL = { cpus: 9, mem: 18 * 1024 };
 const DEMANDS = { A: { cpus: 1, mem: 4 * 1024 }, B: { cpus: 3, mem: 1024 } } as const;

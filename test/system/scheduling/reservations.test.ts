@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 
 const RESERVED = {
   name: "cpus",

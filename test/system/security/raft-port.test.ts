@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { parseAddress } from "../../../src/host/tcp-network.ts";
+import { parseAddress } from "../../../src/host/net/tcp-network.ts";
 import { readTlsFiles, type TlsPaths } from "../../../src/host/tls/files.ts";
 import { createTlsNetwork } from "../../../src/host/tls/network.ts";
 import { asId, type MemberId } from "../../../src/kernel/ids.ts";

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
-import { formatAuthorization } from "../../../src/contract/authorization.ts";
+import { formatAuthorization } from "../../../src/contract/auth/authorization-header.ts";
 import type { Secret } from "../../../src/contract/types.ts";
 import { Store } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, TEPUI_COMMAND, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { tepui } from "../../support/tepui.ts";
 
 const BY_REFERENCE = "referenced-sesame-4711";

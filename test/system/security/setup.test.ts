@@ -3,8 +3,8 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { trustFromEnvironment } from "../../../src/contract/cluster-request.ts";
 import { Store } from "../../../src/frameworks/sdk/index.ts";
+import { trustFromEnvironment } from "../../../src/http/client.ts";
 import { eventually, freePorts } from "../../support/cluster.ts";
 import { type CommandResult, type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connect } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { parseAddress, tcpNetwork } from "../../../src/host/tcp-network.ts";
+import { parseAddress, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
 import { certificateNames, readTlsFiles, type TlsPaths } from "../../../src/host/tls/files.ts";
 import { createTlsNetwork } from "../../../src/host/tls/network.ts";
 import { type Listener, type Network, silentLogger } from "../../../src/kernel/ports.ts";

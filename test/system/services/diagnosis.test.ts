@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { DiagnosisReport } from "../../../src/frameworks/diagnosis/text.ts";
-import { chooseRuntime, type PreparedRuntime } from "../../../src/host/prepare-runtime.ts";
+import type { DiagnosisReport } from "../../../src/frameworks/diagnosis/format.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 

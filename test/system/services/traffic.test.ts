@@ -3,7 +3,7 @@ import { Resolver } from "node:dns/promises";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { findDnsPorts } from "../../../src/host/local-cluster.ts";
+import { findDnsPorts } from "../../../src/host/daemons/local-cluster.ts";
 import { eventually, freePorts, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { type RunningCommand, startTepui } from "../../support/tepui.ts";
 

@@ -3,8 +3,8 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { createCalendar } from "../../../src/frameworks/jobs/calendar.ts";
-import { parseSchedule } from "../../../src/frameworks/jobs/definitions/read.ts";
+import { parseSchedule } from "../../../src/frameworks/jobs/definitions/parse.ts";
+import { createCalendar } from "../../../src/frameworks/jobs/schedule/calendar.ts";
 import { unpackVersion } from "../../support/old-version.ts";
 
 test("dc2333f2 runs a new schedule at the same times, or not at all if five fields cannot express it", async () => {

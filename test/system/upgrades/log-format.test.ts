@@ -4,10 +4,10 @@ import { mkdtemp, rename, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { decodeLogEntry, effectiveEntries } from "../../../src/host/log-folder.ts";
-import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { decodeLogEntry, effectiveEntries } from "../../../src/host/log-tools/log-dir.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { eventually, startTestCluster, statusOf, type TestCluster } from "../../support/cluster.ts";
-import { ManualScheduler } from "../../support/hand-scheduler.ts";
+import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
 
 const OLD_VERSION = "af42ffb";

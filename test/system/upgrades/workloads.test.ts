@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
-import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, startUnit } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";

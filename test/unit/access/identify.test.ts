@@ -1,10 +1,14 @@
 // Authentication: which principal a credential resolves to, and the responses to a missing or invalid one.
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
+import {
+  type Authenticator,
+  authenticate,
+  type PresentedCredential,
+} from "../../../src/access/authenticator.ts";
 import { principalFromClaims } from "../../../src/access/claims.ts";
 import { parseCredentialsJson } from "../../../src/access/credentials.ts";
 import { authenticateRequest, findDenial, type RequestCredential } from "../../../src/access/gate.ts";
-import { type Authenticator, authenticate, type PresentedCredential } from "../../../src/access/identify.ts";
 import { generateToken } from "../../../src/access/tokens.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 

@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import { type Acls, parseAcls } from "../../../src/access/acls.ts";
 import type { AclObject, Permission } from "../../../src/access/actions.ts";
-import type { Principal } from "../../../src/access/callers.ts";
+import { authorize, isAllowedForAll, isVisible } from "../../../src/access/authorizer.ts";
+import type { Principal } from "../../../src/access/principal.ts";
 import { pathOfSecret } from "../../../src/access/service-rules.ts";
-import { authorize, isAllowedForAll, isVisible } from "../../../src/access/verdicts.ts";
 import { executorAclObject, taskAclObject, workloadsOf } from "../../../src/access/workloads.ts";
 
 function parse(json: unknown): Acls {

@@ -6,8 +6,8 @@ import {
   PROTOCOL_VERSION,
   TASKS_PER_RUN_MAX,
 } from "../../../src/contract/agent-protocol.ts";
-import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
-import type { EncodedMessage } from "../../../src/kernel/encoded.ts";
+import { encodedTaskInfo } from "../../../src/contract/codec/encoded.ts";
+import type { EncodedMessage } from "../../../src/kernel/encoded-message.ts";
 import { commandTask, FRAMEWORK, framework, Rig, runCommand } from "./rig/rig.ts";
 
 const masters = ["m1:5050", "m2:5050", "m3:5050"];

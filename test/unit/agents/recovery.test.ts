@@ -1,7 +1,7 @@
 // An agent that is killed and restarted recovers its tasks, loses no status update and runs nothing twice.
 
 import { describe, expect, test } from "vitest";
-import { isTerminal } from "../../../src/agents/records.ts";
+import { isTerminal } from "../../../src/agents/checkpoints/records.ts";
 import type { RegisterAgent, ToAgent } from "../../../src/contract/agent-protocol.ts";
 import type { TaskState } from "../../../src/contract/types.ts";
 import { fc } from "../../support/seeded.ts";

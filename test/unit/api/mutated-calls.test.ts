@@ -2,7 +2,7 @@
 // explanation and change nothing, and none may cause an internal error. TEPUI_MUTANTS=2000 sets the number of mutations
 // for each.
 import { expect, it } from "vitest";
-import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/master-calls.ts";
+import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import type { Event } from "../../../src/state/events.ts";
 import {
@@ -16,7 +16,7 @@ import { registeredAgent, TestFramework, withoutLength } from "../../conformance
 import { requestHead, type TestRequest } from "./support/client.ts";
 import { FakeAgent } from "./support/fake-agent.ts";
 import { startApi } from "./support/fixture.ts";
-import { mayContainAddress, mutateRequest } from "./support/mutants.ts";
+import { mayContainAddress, mutateRequest } from "./support/mutate-request.ts";
 
 const MUTANTS = Number(process.env.TEPUI_MUTANTS ?? 12);
 /** Tepui's own calls, for which there are no recordings. */

@@ -4,10 +4,10 @@ import { expect, test, vi } from "vitest";
 import { parseAcls } from "../../../src/access/acls.ts";
 import { parseCredentialsJson } from "../../../src/access/credentials.ts";
 import { createAccessGate } from "../../../src/api/index.ts";
-import { formatAuthorization } from "../../../src/contract/authorization.ts";
+import { formatAuthorization } from "../../../src/contract/auth/authorization-header.ts";
 import { Store, type StoreWatchEvent } from "../../../src/frameworks/sdk/index.ts";
-import { createSecretBox } from "../../../src/host/store-key.ts";
-import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { createSecretBox } from "../../../src/host/auth/store-key.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { sendRequest } from "./support/client.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 

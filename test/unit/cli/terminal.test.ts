@@ -3,8 +3,8 @@ import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it, vi } from "vitest";
-import { table } from "../../../src/cli/table.ts";
-import { escapeControls, print, printJson } from "../../../src/cli/terminal.ts";
+import { table } from "../../../src/cli/output/table.ts";
+import { escapeControls, print, printJson } from "../../../src/cli/output/terminal.ts";
 
 function printed(action: () => void): string {
   const out = vi.spyOn(process.stdout, "write").mockImplementation(() => true);
@@ -56,17 +56,17 @@ const ENTRY_POINT = new URL("../../../src/cli/main.ts", import.meta.url);
  * files escape them for a terminal themselves.
  */
 const RAW_WRITERS = [
-  new URL("../../../src/cli/session.ts", import.meta.url),
-  new URL("../../../src/cli/attached-task.ts", import.meta.url),
-  new URL("../../../src/cli/copied-file.ts", import.meta.url),
-  new URL("../../../src/cli/shown-output.ts", import.meta.url),
-  new URL("../../../src/cli/service-logs.ts", import.meta.url),
-  new URL("../../../src/cli/store.ts", import.meta.url),
+  new URL("../../../src/cli/commands/task/container-session.ts", import.meta.url),
+  new URL("../../../src/cli/commands/task/attached-task.ts", import.meta.url),
+  new URL("../../../src/cli/commands/task/file-follower.ts", import.meta.url),
+  new URL("../../../src/cli/output/sanitize.ts", import.meta.url),
+  new URL("../../../src/cli/commands/service/logs.ts", import.meta.url),
+  new URL("../../../src/cli/commands/cluster/store.ts", import.meta.url),
 ];
 
 it("no other file writes to the terminal directly", () => {
   const dir = dirname(fileURLToPath(ENTRY_POINT));
-  const terminal = new URL("../../../src/cli/terminal.ts", import.meta.url);
+  const terminal = new URL("../../../src/cli/output/terminal.ts", import.meta.url);
   const allowed = [terminal, ENTRY_POINT, ...RAW_WRITERS].map((url) => fileURLToPath(url));
   const others = readdirSync(dir, { recursive: true, encoding: "utf8" }).filter(
     (file) => file.endsWith(".ts") && !allowed.includes(join(dir, file)),

@@ -5,8 +5,8 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { supportsColor } from "../../../src/cli/colours.ts";
-import { captureOutput, print, renderScreen } from "../../../src/cli/terminal.ts";
+import { supportsColor } from "../../../src/cli/output/colors.ts";
+import { captureOutput, print, renderScreen } from "../../../src/cli/output/terminal.ts";
 
 test("uses color on terminals unless the environment overrides it", () => {
   const terminal = { isTTY: true };

@@ -5,7 +5,7 @@ import { describeEvent } from "../../../src/debugger/describe.ts";
 import { inspect, replay, stateFromSnapshot } from "../../../src/debugger/replay.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { createClusterState, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { Cluster, customExecutor, taskSpec } from "../state/cluster.ts";
+import { Cluster, customExecutor, taskSpec } from "../state/support/cluster.ts";
 
 function sampleCluster() {
   const cluster = new Cluster();

@@ -14,7 +14,7 @@ import {
 } from "../../../src/debugger/index.ts";
 import type { Entry } from "../../../src/state/codec.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
-import { Cluster, taskSpec } from "../state/cluster.ts";
+import { Cluster, taskSpec } from "../state/support/cluster.ts";
 
 const matchTaskName: DebugLog["matchTaskName"] = (name) => (task) => `name of ${task.id}` === name;
 let entries: readonly Entry[];

@@ -11,7 +11,7 @@ import type { Entry } from "../../../src/state/codec.ts";
 import type { Offer } from "../../../src/state/model.ts";
 import type { Policy } from "../../../src/state/policy.ts";
 import { createClusterState, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { Cluster, scalars, taskSpec } from "../state/cluster.ts";
+import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
 
 const SAME: PolicyOverride = { plain: false, settings: {}, weights: [], quotas: [] };
 const RANDOM: Partial<Policy> = { roleSorter: "random", frameworkSorter: "random" };

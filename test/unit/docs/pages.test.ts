@@ -4,10 +4,10 @@ import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { allLimits } from "../../../scripts/limits.ts";
 import { currentPage, pageWithLimits } from "../../../scripts/limits-table.ts";
-import { COMMANDS } from "../../../src/cli/commands.ts";
-import { AGENT_PATHS } from "../../../src/contract/agent-calls.ts";
+import { COMMANDS } from "../../../src/cli/commands/registry.ts";
+import { AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
+import { MASTER_PATHS } from "../../../src/contract/calls/master-calls.ts";
 import { enumNumbers } from "../../../src/contract/generated/schema.ts";
-import { MASTER_PATHS } from "../../../src/contract/master-calls.ts";
 
 const root = join(import.meta.dirname, "..", "..", "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");

@@ -5,7 +5,7 @@ import { expect, test } from "vitest";
 import { applyEntry, decodeLogEntry } from "../../../src/debugger/index.ts";
 import { decodeAnchor, encodeAnchor } from "../../../src/history/anchor.ts";
 import { copyState } from "../../../src/history/copy-state.ts";
-import { effectiveEntries } from "../../../src/host/log-folder.ts";
+import { effectiveEntries } from "../../../src/host/log-tools/log-dir.ts";
 import type { Entry } from "../../../src/state/codec.ts";
 import { createClusterState, digest } from "../../../src/state/snapshot.ts";
 

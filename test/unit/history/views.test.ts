@@ -11,15 +11,15 @@ import {
   LogFollower,
   SegmentCache,
 } from "../../../src/history/index.ts";
-import { paginate } from "../../../src/history/views/rows.ts";
-import { compressors } from "../../../src/host/compression.ts";
-import { historyQueryHelpers } from "../../../src/host/history-words.ts";
-import { createNodeDisk } from "../../../src/host/node-disk.ts";
+import { paginate } from "../../../src/history/views/paginate.ts";
+import { compressors } from "../../../src/host/node/compression.ts";
+import { createNodeDisk } from "../../../src/host/node/disk.ts";
+import { historyQueryHelpers } from "../../../src/host/read-replica/query-helpers.ts";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
-import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
-import { Cluster, scalars, taskSpec } from "../state/cluster.ts";
+import { Cluster, scalars, taskSpec } from "../state/support/cluster.ts";
 
 /** Dedicated to the segment cache, which removes files that it does not recognize. */
 let dir: string;

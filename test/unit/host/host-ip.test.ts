@@ -1,6 +1,6 @@
 // The addresses that agents and masters advertise.
 import { expect, test } from "vitest";
-import { advertisedIp, resolveHostIp } from "../../../src/host/host-ip.ts";
+import { advertisedIp, resolveHostIp } from "../../../src/host/net/host-ip.ts";
 
 /** Too long for a DNS label, so no query is sent. */
 const NOWHERE = "x".repeat(64);

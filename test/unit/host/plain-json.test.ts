@@ -1,8 +1,8 @@
 // Dumps and exports decode encoded messages, and fall back to base64.
 import { expect, it } from "vitest";
-import { encodeStatus } from "../../../src/contract/encoded-status.ts";
-import { plainJson } from "../../../src/host/plain-json.ts";
-import { toEncodedMessage } from "../../../src/kernel/encoded.ts";
+import { encodeStatus } from "../../../src/contract/codec/encoded-status.ts";
+import { plainJson } from "../../../src/host/format/plain-json.ts";
+import { toEncodedMessage } from "../../../src/kernel/encoded-message.ts";
 
 const { bytes } = encodeStatus({ task_id: { value: "t" }, state: "TASK_RUNNING", message: "é" });
 const unreadable = new Uint8Array(10).fill(9);

@@ -1,8 +1,8 @@
 // The conflicts that prevent a restarted agent from recovering its tasks.
 import { describe, expect, it } from "vitest";
-import type { RunningWorkload } from "../../../src/agents/running-work.ts";
+import type { RunningWorkload } from "../../../src/agents/running-workloads.ts";
 import type { Resource } from "../../../src/contract/types.ts";
-import { findRestartConflict } from "../../../src/host/restart-check.ts";
+import { findRestartConflict } from "../../../src/host/daemons/restart-check.ts";
 
 const cpus = (value: number, more: Partial<Resource> = {}): Resource => ({
   name: "cpus",

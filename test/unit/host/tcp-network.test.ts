@@ -2,7 +2,7 @@
 import { createConnection, createServer, type Socket } from "node:net";
 import { expect, test } from "vitest";
 import { createFrameReader } from "../../../src/api/agents/frames.ts";
-import { parseAddress, tcpNetwork } from "../../../src/host/tcp-network.ts";
+import { parseAddress, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
 import type { Connection } from "../../../src/kernel/ports.ts";
 import { fc } from "../../support/seeded.ts";
 

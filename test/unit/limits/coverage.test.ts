@@ -7,18 +7,18 @@ import { currentPage } from "../../../scripts/limits-table.ts";
 
 /** Limits that are tested with their feature. Paths are relative to test/unit. */
 const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
-  BODY_DEPTH_MAX: "frameworks/services/api/api.test.ts",
-  COMPLETED_FRAMEWORKS_MAX: "state/frameworks.test.ts",
-  COMPLETED_TASKS_MAX: "state/tasks.test.ts",
+  BODY_DEPTH_MAX: "frameworks/services/api/server.test.ts",
+  COMPLETED_FRAMEWORKS_MAX: "state/decide/frameworks.test.ts",
+  COMPLETED_TASKS_MAX: "state/decide/tasks.test.ts",
   CONTAINER_PIDS_MAX: "agents/runtimes/system-files.test.ts",
-  CONVERSIONS_PER_ACCEPT_MAX: "state/operations.test.ts",
-  DEFINITION_CHARACTERS_MAX: "frameworks/services/api/api.test.ts",
-  MEMBERS_MAX: "raft/changes.test.ts",
-  NESTED_DEPTH_MAX: "agents/containers.test.ts",
-  OPERATIONS_PER_FRAMEWORK_MAX: "state/operation-feedback.test.ts",
-  PROTOBUF_DEPTH_MAX: "contract/codec.test.ts",
-  REGEXES_CHARACTERS_MAX: "api/offer-policy.test.ts",
-  STORE_OWNER_CHARACTERS_MAX: "state/stores.test.ts",
+  CONVERSIONS_PER_ACCEPT_MAX: "state/decide/operations.test.ts",
+  DEFINITION_CHARACTERS_MAX: "frameworks/services/api/server.test.ts",
+  MEMBERS_MAX: "raft/membership/changes.test.ts",
+  NESTED_DEPTH_MAX: "agents/supervisor/container-calls.test.ts",
+  OPERATIONS_PER_FRAMEWORK_MAX: "state/decide/operation-feedback.test.ts",
+  PROTOBUF_DEPTH_MAX: "contract/codec/codec.test.ts",
+  REGEXES_CHARACTERS_MAX: "api/scheduler/offer-policy.test.ts",
+  STORE_OWNER_CHARACTERS_MAX: "state/decide/stores.test.ts",
 };
 
 function read(path: string): string {

@@ -1,8 +1,8 @@
 // An agent removes its oldest sandboxes when it exceeds the limit.
 import { expect, test } from "vitest";
-import type { Core } from "../../../src/agents/core.ts";
 import { SANDBOXES_KEPT_MAX } from "../../../src/agents/limits.ts";
-import { sweepSandboxes } from "../../../src/agents/supervisor.ts";
+import type { Core } from "../../../src/agents/supervisor/core.ts";
+import { sweepSandboxes } from "../../../src/agents/supervisor/supervisor.ts";
 import { Rig } from "../agents/rig/rig.ts";
 
 test("SANDBOXES_KEPT_MAX", async () => {

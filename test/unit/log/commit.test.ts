@@ -1,7 +1,7 @@
 // Persistence of the commit index, and detection of the last entry of a corrupt log.
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
-import { SECTOR_BYTES } from "../../../src/log/format.ts";
+import { SECTOR_BYTES } from "../../../src/log/wal/format.ts";
 import { entries, entry, Machine, point, stateAt, vote } from "./fixture.ts";
 
 async function reopened(machine: Machine) {

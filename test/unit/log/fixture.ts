@@ -11,8 +11,8 @@ import type {
   RepairChoice,
 } from "../../../src/log/index.ts";
 import { openLog } from "../../../src/log/index.ts";
-import type { DiskFaults } from "../../../src/simulation/virtual/sim-disk.ts";
-import { SimDisk } from "../../../src/simulation/virtual/sim-disk.ts";
+import type { DiskFaults } from "../../../src/testkit/virtual/sim-disk.ts";
+import { SimDisk } from "../../../src/testkit/virtual/sim-disk.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 
 export const directory = "log";

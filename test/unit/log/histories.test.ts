@@ -4,13 +4,13 @@ import { cp, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
-import { decodeLogEntry, effectiveEntries, stateBefore } from "../../../src/host/log-folder.ts";
-import { createNodeDisk } from "../../../src/host/node-disk.ts";
-import { verifyLog } from "../../../src/host/verify-log.ts";
+import { decodeLogEntry, effectiveEntries, stateBefore } from "../../../src/host/log-tools/log-dir.ts";
+import { verifyLog } from "../../../src/host/log-tools/verify.ts";
+import { createNodeDisk } from "../../../src/host/node/disk.ts";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { openLog } from "../../../src/log/index.ts";
 import { EVENT_KINDS } from "../../../src/state/event-kinds/index.ts";
-import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../../src/state/format.ts";
 import { digest } from "../../../src/state/snapshot.ts";
 
 const dir = join(import.meta.dirname, "../../histories");

@@ -3,10 +3,10 @@ import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises"
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
-import { createNodeDisk } from "../../../src/host/node-disk.ts";
+import { createNodeDisk } from "../../../src/host/node/disk.ts";
 import { crc32c } from "../../../src/log/crc32c.ts";
-import { SECTOR_BYTES } from "../../../src/log/format.ts";
 import { openLog } from "../../../src/log/index.ts";
+import { SECTOR_BYTES } from "../../../src/log/wal/format.ts";
 
 it.each([
   [1, "development build"],

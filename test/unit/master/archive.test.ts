@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import zlib from "node:zlib";
 import { afterEach, expect, test } from "vitest";
-import { type VerifyResult, verifyLog } from "../../../src/host/verify-log.ts";
+import { type VerifyResult, verifyLog } from "../../../src/host/log-tools/verify.ts";
 import type { Compressor } from "../../../src/log/index.ts";
 import { MasterCluster, type Member } from "./cluster.ts";
-import { subscribe } from "./pipeline-rig.ts";
+import { subscribe } from "./leader/pipeline-rig.ts";
 
 /** Synchronous, so that virtual time does not advance during compression. */
 const gzip: Compressor = {

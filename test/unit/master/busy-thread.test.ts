@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { MAIN_THREAD_TIMEOUT_MS } from "../../../src/master/limits.ts";
 import { MasterCluster } from "./cluster.ts";
-import { subscribe } from "./pipeline-rig.ts";
+import { subscribe } from "./leader/pipeline-rig.ts";
 
 test("a leader that is busy for seconds stays the leader and then handles queued commands", async () => {
   const cluster = new MasterCluster(3);

@@ -3,7 +3,7 @@
 
 import { describe, expect, it } from "vitest";
 import { asId, asIndex } from "../../../src/kernel/ids.ts";
-import { CheckpointSchedule } from "../../../src/master/checkpoint-schedule.ts";
+import { CheckpointSchedule } from "../../../src/master/checkpoints/schedule.ts";
 import {
   CHECKPOINT_BYTES,
   CHECKPOINT_EVENTS,

@@ -1,14 +1,14 @@
 // Checkpoints are written after their commit, one at a time and with pauses, and report their digests.
 import { describe, expect, test } from "vitest";
 import { asId, asIndex, asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
-import { Checkpoints } from "../../../src/master/checkpoints.ts";
+import { Checkpoints } from "../../../src/master/checkpoints/checkpoints.ts";
 import { createReplica } from "../../../src/master/replica.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import type { Event } from "../../../src/state/events.ts";
-import { OLDEST_FORMAT_WRITTEN } from "../../../src/state/migrations/index.ts";
+import { OLDEST_FORMAT_WRITTEN } from "../../../src/state/format.ts";
 import { digest, digestOf } from "../../../src/state/snapshot.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
-import { frameworkSpec } from "../state/cluster.ts";
+import { frameworkSpec } from "../state/support/cluster.ts";
 
 class Rig {
   readonly clock = new VirtualClock();

@@ -6,14 +6,14 @@ import { seededRandom } from "../../../src/kernel/random.ts";
 import type { ArchiveOptions } from "../../../src/log/index.ts";
 import { createMaster, type MasterOptions } from "../../../src/master/master.ts";
 import type { EffectSink, Master, Outcome } from "../../../src/master/types.ts";
-import { SimDisk } from "../../../src/simulation/virtual/sim-disk.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import type { Effect } from "../../../src/state/effects.ts";
 import type { Policy } from "../../../src/state/policy.ts";
 import { digest } from "../../../src/state/snapshot.ts";
+import { SimDisk } from "../../../src/testkit/virtual/sim-disk.ts";
 import { MemoryNetwork } from "../raft/support/memory-network.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
-import { settings } from "../state/cluster.ts";
+import { settings } from "../state/support/cluster.ts";
 
 /** Records a master's calls to its effect sink. */
 export class RecordingSink implements EffectSink {

@@ -4,10 +4,10 @@ import { asId, asIndex, asTerm } from "../../../src/kernel/ids.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { openLog } from "../../../src/log/index.ts";
-import { LogStorage } from "../../../src/master/log-storage.ts";
-import { decodeMembership, encodeMembership } from "../../../src/master/membership-header.ts";
+import { LogStorage } from "../../../src/master/storage/log-storage.ts";
+import { decodeMembership, encodeMembership } from "../../../src/master/storage/membership-header.ts";
 import type { Membership, SnapshotMeta } from "../../../src/raft/index.ts";
-import { SimDisk } from "../../../src/simulation/virtual/sim-disk.ts";
+import { SimDisk } from "../../../src/testkit/virtual/sim-disk.ts";
 import { VirtualClock } from "../log/virtual-clock.ts";
 
 const membership: Membership = {

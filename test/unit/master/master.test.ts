@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { digest } from "../../../src/state/snapshot.ts";
 import { MasterCluster, type Member } from "./cluster.ts";
-import { subscribe } from "./pipeline-rig.ts";
+import { subscribe } from "./leader/pipeline-rig.ts";
 
 async function started(size: number, tuning?: ConstructorParameters<typeof MasterCluster>[1]) {
   const cluster = new MasterCluster(size, tuning);

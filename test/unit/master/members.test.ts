@@ -7,7 +7,7 @@ import type { Outcome } from "../../../src/master/types.ts";
 import { votersOnly } from "../../../src/raft/membership/membership.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
 import { MasterCluster } from "./cluster.ts";
-import { subscribe } from "./pipeline-rig.ts";
+import { subscribe } from "./leader/pipeline-rig.ts";
 
 const [m1, m2, m3, m9] = ["m1", "m2", "m3", "m9"].map((name) => asId<MemberId>(name)) as [
   MemberId,

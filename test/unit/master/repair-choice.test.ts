@@ -2,8 +2,8 @@
 import { expect, test } from "vitest";
 import { asId, asIndex, asTerm, type MemberId } from "../../../src/kernel/ids.ts";
 import { type CorruptLog, LogCorruptionError } from "../../../src/log/index.ts";
-import { encodeMembership } from "../../../src/master/membership-header.ts";
-import { repairWithPeers } from "../../../src/master/repair-choice.ts";
+import { encodeMembership } from "../../../src/master/storage/membership-header.ts";
+import { repairWithPeers } from "../../../src/master/storage/repair-choice.ts";
 import { packMembership } from "../../../src/raft/index.ts";
 import { Machine, point } from "../log/fixture.ts";
 

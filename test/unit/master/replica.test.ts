@@ -4,11 +4,11 @@ import { asId, asIndex, asMillis, asWallMillis } from "../../../src/kernel/ids.t
 import { type Checkpoint, createReplica } from "../../../src/master/replica.ts";
 import { encodeEntry } from "../../../src/state/codec.ts";
 import type { Event } from "../../../src/state/events.ts";
-import { OLDEST_FORMAT_WRITTEN } from "../../../src/state/migrations/index.ts";
+import { OLDEST_FORMAT_WRITTEN } from "../../../src/state/format.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { decodeSnapshot } from "../../../src/state/snapshot.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
-import { frameworkSpec } from "../state/cluster.ts";
+import { frameworkSpec } from "../state/support/cluster.ts";
 
 const clock = new VirtualClock();
 const time = asMillis(1_000);

@@ -23,7 +23,7 @@ import {
   preVote,
   SingleCore,
   vote,
-} from "./support/one-core.ts";
+} from "./support/single-core.ts";
 
 const propose = { kind: "propose", payloads: [bytes("x")] } as const;
 

@@ -12,7 +12,7 @@ import {
   preVote,
   SingleCore,
   vote,
-} from "./support/one-core.ts";
+} from "./support/single-core.ts";
 
 const payload = { kind: "propose", payloads: [bytes("x")] } as const;
 

@@ -4,8 +4,8 @@ import { describe, expect, it } from "vitest";
 import { pick, seededRandom } from "../../../src/kernel/random.ts";
 import { allMembers } from "../../../src/raft/membership/membership.ts";
 import { CoreCluster, formatEntry } from "./support/core-cluster.ts";
+import { Invariants } from "./support/invariants.ts";
 import { type FaultOptions, proposeAnywhere, randomStep, runTicks, stabilize } from "./support/schedule.ts";
-import { Invariants } from "./support/truth.ts";
 
 /** Set RAFT_SCHEDULES for a longer search. */
 const SEEDS = Number(process.env.RAFT_SCHEDULES ?? 25);

@@ -5,7 +5,7 @@ import { asMillis, asWallMillis } from "../../../src/kernel/ids.ts";
 import { createPreamble } from "../../../src/state/checkpoint/frames.ts";
 import { packValue } from "../../../src/state/codec/packing.ts";
 import { decodeEntry, type Entry, encodeEntry } from "../../../src/state/codec.ts";
-import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { Opaque } from "../../../src/state/model.ts";
 import {
   createClusterState,
@@ -15,8 +15,8 @@ import {
   encodeSnapshot,
 } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
-import { Cluster } from "./cluster.ts";
-import { clusterAfter, steps } from "./random-commands.ts";
+import { Cluster } from "./support/cluster.ts";
+import { clusterAfter, steps } from "./support/random-commands.ts";
 
 /** Messages as the API layer produces them: nested plain data with bytes and 64-bit integers. */
 const wire = fc.letrec<{ value: unknown; object: Record<string, unknown> }>((tie) => ({

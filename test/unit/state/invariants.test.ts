@@ -4,7 +4,7 @@ import { recoverResources } from "../../../src/allocator/index.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import { checkInvariants } from "../../../src/state/check-invariants.ts";
 import type { ClusterState, Framework, Task } from "../../../src/state/model.ts";
-import { Cluster, scalars, taskSpec } from "./cluster.ts";
+import { Cluster, scalars, taskSpec } from "./support/cluster.ts";
 
 function validState() {
   const cluster = new Cluster();

@@ -7,9 +7,9 @@ import { asId, type FrameworkId } from "../../../src/kernel/ids.ts";
 import type { Offer } from "../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
-import { Cluster, scalars, taskSpec } from "./cluster.ts";
-import { clusterAfter, runStep, steps } from "./random-commands.ts";
-import { StarvationCheckingCluster } from "./waiting.ts";
+import { Cluster, scalars, taskSpec } from "./support/cluster.ts";
+import { clusterAfter, runStep, steps } from "./support/random-commands.ts";
+import { StarvationCheckingCluster } from "./support/starvation-cluster.ts";
 
 const timeout = fc.constantFrom(0, 1_000, 5_000, 30_000);
 

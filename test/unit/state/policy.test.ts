@@ -20,8 +20,8 @@ import {
   encodeSnapshot,
 } from "../../../src/state/snapshot.ts";
 import { fc } from "../../support/seeded.ts";
-import { Cluster, scalars } from "./cluster.ts";
-import { clusterAfter, steps } from "./random-commands.ts";
+import { Cluster, scalars } from "./support/cluster.ts";
+import { clusterAfter, steps } from "./support/random-commands.ts";
 
 /** Every setting differs from its default. Add new settings here. */
 const OTHER: Policy = {

@@ -8,8 +8,8 @@ import { evolve } from "../../../src/state/evolve.ts";
 import { createClusterState, decodeSnapshot, digest, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { isTerminal } from "../../../src/state/statuses.ts";
 import { fc } from "../../support/seeded.ts";
-import { Cluster } from "./cluster.ts";
-import { clusterAfter, runStep, steps } from "./random-commands.ts";
+import { Cluster } from "./support/cluster.ts";
+import { clusterAfter, runStep, steps } from "./support/random-commands.ts";
 
 describe("every history", () => {
   it("keeps the invariants after each command", () => {

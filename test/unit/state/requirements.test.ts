@@ -8,7 +8,7 @@ import type { FrameworkSpec, OfferConstraints } from "../../../src/state/model.t
 import type { Policy } from "../../../src/state/policy.ts";
 import { decodeSnapshot, digestOf, encodeSnapshot } from "../../../src/state/snapshot.ts";
 import { why } from "../../../src/state/why.ts";
-import { agentSpec, Cluster, frameworkSpec, scalars } from "./cluster.ts";
+import { agentSpec, Cluster, frameworkSpec, scalars } from "./support/cluster.ts";
 
 const dev = asId<RoleName>("dev");
 const ops = asId<RoleName>("ops");

@@ -6,7 +6,14 @@ import type { AgentId } from "../../../src/kernel/ids.ts";
 import type { Conversion, Operation } from "../../../src/state/commands.ts";
 import type { Effect } from "../../../src/state/effects.ts";
 import { withKnownVolumes } from "../../../src/state/volumes.ts";
-import { agentMessages, allAgentMessages, Cluster, frameworkEvents, scalars, taskSpec } from "./cluster.ts";
+import {
+  agentMessages,
+  allAgentMessages,
+  Cluster,
+  frameworkEvents,
+  scalars,
+  taskSpec,
+} from "./support/cluster.ts";
 
 const OWN = scalars({ cpus: 2, disk: 100, mem: 4096 });
 const RESERVED = [{ type: "DYNAMIC", role: "dev" }];

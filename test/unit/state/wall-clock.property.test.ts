@@ -2,10 +2,10 @@
 // events at the same cluster times, apart from display timestamps.
 
 import { expect, it } from "vitest";
-import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { fc } from "../../support/seeded.ts";
-import { Cluster } from "./cluster.ts";
-import { populate, runStep, steps } from "./random-commands.ts";
+import { Cluster } from "./support/cluster.ts";
+import { populate, runStep, steps } from "./support/random-commands.ts";
 
 /** Display timestamps in statuses, tokens and inverse offer responses. */
 const DISPLAY_FIELDS: ReadonlySet<string> = new Set(["at", "createdAt", "timestamp", "unreachable_time"]);

@@ -1,12 +1,12 @@
 // How `tepui why` resolves its subject and explains quota effects.
 import { describe, expect, it } from "vitest";
-import { encodedTaskInfo } from "../../../src/contract/encoded.ts";
-import { taskNameMatcher } from "../../../src/contract/task-name.ts";
-import { formatWhyReport } from "../../../src/host/why-text.ts";
+import { encodedTaskInfo } from "../../../src/contract/codec/encoded.ts";
+import { taskNameMatcher } from "../../../src/contract/codec/task-name.ts";
+import { formatWhyReport } from "../../../src/host/format/why-report.ts";
 import { asId, asMillis, type FrameworkId, type RoleName, type TaskId } from "../../../src/kernel/ids.ts";
-import { FORMAT_VERSION } from "../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { findSubjects, why, whyJson } from "../../../src/state/why.ts";
-import { Cluster, launchGroup, scalars, taskSpec } from "./cluster.ts";
+import { Cluster, launchGroup, scalars, taskSpec } from "./support/cluster.ts";
 
 function textOf(cluster: Cluster, frameworkId: FrameworkId): string {
   const report = why(cluster.state, asMillis(cluster.now), { frameworkId }, scalars({ cpus: 2 }));

@@ -15,8 +15,9 @@ import {
   type TerminalInput,
   type WithoutSlot,
 } from "../../runtime.ts";
-import { removeEmptyParents } from "../cgroups.ts";
-import { assertValidSpec } from "../check-spec.ts";
+import { removeEmptyParents } from "../cgroups/cgroups.ts";
+import { resizeContainer } from "../cgroups/resize.ts";
+import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage } from "../disk-usage.ts";
 import {
   RECONCILE_FIRST_MS,
@@ -27,14 +28,11 @@ import {
 } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { belongsToContainer, pidExists } from "../proc.ts";
-import { resizeContainer } from "../resize.ts";
-import { containerStatistics } from "../statistics.ts";
 import { openKeyboard, waitUntilFlushed } from "../terminals.ts";
+import { assertValidSpec } from "../validate-spec.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
-import { DEFAULT_CDI_DIRS, DEFAULT_HOSTS_DIR } from "./address.ts";
-import type { LifecycleRecord } from "./bookkeeping.ts";
-import { asRuntimeFailure, isStatus } from "./connection.ts";
-import { terminalDir } from "./container-streams.ts";
+import { asRuntimeFailure, isStatus } from "./client/connection.ts";
+import { snapshotUsage, type TaskProcess } from "./client/methods.ts";
 import {
   deleteStoppedTask,
   findTask,
@@ -46,14 +44,16 @@ import {
   signalContainer,
   startContainer,
 } from "./containers.ts";
-import { type ExitRecorder, startExitRecorder } from "./exit-keeper.ts";
-import { updateGpuNodes } from "./gpus.ts";
+import { DEFAULT_CDI_DIRS, DEFAULT_HOSTS_DIR } from "./default-paths.ts";
+import { updateGpuNodes } from "./devices/gpus.ts";
+import { ExecProcesses } from "./exec-processes.ts";
+import { type ExitRecorder, startExitRecorder } from "./exit-recorder.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
-import { ExecProcesses } from "./inside.ts";
-import type { Isolation } from "./isolation.ts";
-import { snapshotUsage, type TaskProcess } from "./methods.ts";
+import type { LifecycleRecord } from "./records.ts";
 import { openSession, type Session } from "./session.ts";
 import { killShims, queryShim, runningShims } from "./shim.ts";
+import type { Isolation } from "./spec/isolation.ts";
+import { terminalDir } from "./stdio.ts";
 import { listenToTasks } from "./task-events.ts";
 
 export interface ContainerdRuntimeOptions {

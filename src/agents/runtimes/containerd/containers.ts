@@ -5,18 +5,13 @@ import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
-import { cgroupPids, outOfMemoryKills, removeCgroups } from "../cgroups.ts";
+import { cgroupPids, outOfMemoryKills, removeCgroups } from "../cgroups/cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
 import { removeTerminalFiles } from "../terminals.ts";
 import { prepareVolumes } from "../volumes.ts";
-import { toExecFailure } from "./command-failure.ts";
-import { ignoreNotFound, isNotFound, isStatus } from "./connection.ts";
-import { containerOptions } from "./container-options.ts";
-import { prepareStdio, terminalDir } from "./container-streams.ts";
-import { prepareOutput, resolveUser } from "./image-accounts.ts";
-import type { ReadyImage } from "./images/image-store.ts";
+import { ignoreNotFound, isNotFound, isStatus } from "./client/connection.ts";
 import {
   createContainer,
   createTask,
@@ -33,11 +28,16 @@ import {
   startTask,
   streamContainers,
   type TaskProcess,
-} from "./methods.ts";
-import { checkSandboxMounts, removeMounts } from "./mounts.ts";
-import { OCI_SPEC_TYPE, ociSpec } from "./oci-spec.ts";
-import { removePodIpc } from "./pod-ipc.ts";
+} from "./client/methods.ts";
+import { toExecFailure } from "./exec-failure.ts";
+import type { ReadyImage } from "./images/image-store.ts";
 import { cgroupPathOf, type Session } from "./session.ts";
+import { containerOptions } from "./spec/container-options.ts";
+import { prepareOutput, resolveUser } from "./spec/image-accounts.ts";
+import { checkSandboxMounts, removeMounts } from "./spec/mounts.ts";
+import { OCI_SPEC_TYPE, ociSpec } from "./spec/oci-spec.ts";
+import { removePodIpc } from "./spec/pod-ipc.ts";
+import { prepareStdio, terminalDir } from "./stdio.ts";
 
 const RUNTIME_NAME = "io.containerd.runc.v2";
 const AGENT_LABEL = "tepui.agent";

@@ -9,8 +9,8 @@ import { DAEMON_POLL_MS, DAEMON_START_TIMEOUT_MS, DAEMON_STOP_TIMEOUT_MS } from 
 import { pause } from "../pause.ts";
 import { isAlive, type ProcessIdentity, readStat } from "../proc.ts";
 import { findProgram } from "../programs.ts";
-import { connect, unavailable } from "./connection.ts";
-import { getVersion } from "./methods.ts";
+import { connect, unavailable } from "./client/connection.ts";
+import { getVersion } from "./client/methods.ts";
 
 /** Identifies the daemon by PID and start time. */
 const PID_FILE = "containerd.pid.json";

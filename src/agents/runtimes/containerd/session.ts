@@ -4,11 +4,10 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import type { Hierarchy } from "../cgroup-mounts.ts";
-import { prepareParent } from "../cgroups.ts";
-import { podCgroup } from "../pod-cgroups.ts";
-import { openRecordStore, type RecordStore } from "./bookkeeping.ts";
-import { agentKeyOf, cgroupParent, memoryHierarchy } from "./cgroup-place.ts";
+import { prepareParent } from "../cgroups/cgroups.ts";
+import type { Hierarchy } from "../cgroups/mounts.ts";
+import { podCgroup } from "../cgroups/pods.ts";
+import { agentKeyOf, cgroupParent, memoryHierarchy } from "./cgroup-paths.ts";
 import {
   type Connection,
   connect,
@@ -16,12 +15,13 @@ import {
   isNotFound,
   isStatus,
   unavailable,
-} from "./connection.ts";
+} from "./client/connection.ts";
+import { createNamespace, getVersion, statSnapshot } from "./client/methods.ts";
 import { createImageStore, type ImageStore } from "./images/image-store.ts";
 import type { RegistrySettings } from "./images/registry/repository.ts";
-import { type Isolation, seccompFilterFor } from "./isolation.ts";
-import { createNamespace, getVersion, statSnapshot } from "./methods.ts";
 import { writeOutputScript } from "./output-script.ts";
+import { openRecordStore, type RecordStore } from "./records.ts";
+import { type Isolation, seccompFilterFor } from "./spec/isolation.ts";
 
 export interface SessionOptions {
   /** Absolute path of containerd's socket. */

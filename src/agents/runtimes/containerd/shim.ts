@@ -11,8 +11,8 @@ import {
 } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { processIds, sendSignal } from "../proc.ts";
-import type { Codec } from "./codec.ts";
-import type { TaskProcess } from "./methods.ts";
+import type { Codec } from "./client/codec.ts";
+import type { TaskProcess } from "./client/methods.ts";
 
 /** The ttrpc frame header: payload length, stream ID (odd for the client), type and flags. */
 const HEADER_BYTES = 10;

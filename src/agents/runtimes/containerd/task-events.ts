@@ -2,8 +2,8 @@
 // listener is then notified to reconcile.
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import { RECONNECT_FIRST_MS, RECONNECT_MAX_MS } from "../limits.ts";
-import type { Connection } from "./connection.ts";
-import { type Envelope, subscribe, type TaskExit } from "./methods.ts";
+import type { Connection } from "./client/connection.ts";
+import { type Envelope, subscribe, type TaskExit } from "./client/methods.ts";
 
 export interface TaskListener {
   onExit(containerId: string, exitStatus: number): void;

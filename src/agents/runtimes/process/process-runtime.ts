@@ -18,7 +18,6 @@ import {
   type TerminalSize,
   type VolumeMount,
 } from "../../runtime.ts";
-import type { Hierarchy } from "../cgroup-mounts.ts";
 import {
   cgroupDirs,
   createCgroups,
@@ -26,13 +25,14 @@ import {
   prepareParent,
   removeEmptyCgroups,
   removeEmptyParents,
-} from "../cgroups.ts";
-import { assertEnoughGpus, assertValidSpec } from "../check-spec.ts";
+} from "../cgroups/cgroups.ts";
+import type { Hierarchy } from "../cgroups/mounts.ts";
+import { createPodCgroup, podCgroup, podDirs } from "../cgroups/pods.ts";
+import { resizeContainer } from "../cgroups/resize.ts";
+import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage } from "../disk-usage.ts";
-import { RetainedStreams } from "../kept-streams.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
 import { pause } from "../pause.ts";
-import { createPodCgroup, podCgroup, podDirs } from "../pod-cgroups.ts";
 import {
   belongsToContainer,
   isAlive,
@@ -42,27 +42,27 @@ import {
   runningArguments,
 } from "../proc.ts";
 import { findProgram } from "../programs.ts";
-import { resizeContainer } from "../resize.ts";
-import { containerStatistics } from "../statistics.ts";
+import { RetainedStreams } from "../retained-streams.ts";
+import { SpawnThrottle } from "../spawn-throttle.ts";
 import { createTerminalFiles, openKeyboard, waitUntilFlushed } from "../terminals.ts";
-import { SpawnThrottle } from "../turnstile.ts";
+import { assertEnoughGpus, assertValidSpec } from "../validate-spec.ts";
 import { linkMounts, linkVolumes, prepareVolumes } from "../volumes.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
+import { type AttachedPipes, attachedStreams, attachPipes, resize } from "./attached-streams.ts";
+import { ExecCommands } from "./exec-commands.ts";
+import { type ExitWatch, type Watched, watchExit } from "./exit-watch.ts";
+import { networkPrefix } from "./network-prefix.ts";
 import {
   EXEC_DIR,
   type LaunchRecord,
   openRecordStore,
   type RecordStore,
   type StartedRecord,
-} from "./bookkeeping.ts";
-import { killTask, type TaskProcesses, terminateTask } from "./end-processes.ts";
-import { type ExitWatch, type Watched, watchExit } from "./exit-watch.ts";
-import { type AttachedPipes, attachedStreams, attachPipes, resize } from "./held-streams.ts";
-import { ExecCommands } from "./inside-commands.ts";
-import { networkPrefix } from "./network-words.ts";
+} from "./records.ts";
+import { ShimLauncher } from "./shim-launcher.ts";
 import { startShim } from "./shim-process.ts";
 import { type CommandOptions, shimScript } from "./shim-script.ts";
-import { ShimLauncher } from "./starter.ts";
+import { killTask, type TaskProcesses, terminateTask } from "./signal-processes.ts";
 import { removeTaskCgroups, usableHierarchies } from "./task-cgroups.ts";
 import { findIdentity, findTools, type Identity, rlimitPrefixOf, type Tools } from "./tools.ts";
 

@@ -9,10 +9,10 @@ import type { Clock } from "../../../kernel/ports.ts";
 import { RuntimeFailure, type TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
 import { SHIM_START_TIMEOUT_MS } from "../limits.ts";
+import type { SpawnThrottle } from "../spawn-throttle.ts";
 import type { TerminalFiles } from "../terminals.ts";
-import type { SpawnThrottle } from "../turnstile.ts";
+import type { ShimLauncher } from "./shim-launcher.ts";
 import { quote, SHIM_STATUS_FD } from "./shim-script.ts";
-import type { ShimLauncher } from "./starter.ts";
 
 export interface ShimStart {
   readonly id: ContainerId;

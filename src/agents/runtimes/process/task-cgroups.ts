@@ -1,7 +1,7 @@
 // Finds the cgroup hierarchies that the process runtime may use, and removes a task's cgroups once they are empty.
 import type { Clock, Logger } from "../../../kernel/ports.ts";
-import type { Hierarchy } from "../cgroup-mounts.ts";
-import { detectHierarchies, prepareParent, removeCgroups } from "../cgroups.ts";
+import { detectHierarchies, prepareParent, removeCgroups } from "../cgroups/cgroups.ts";
+import type { Hierarchy } from "../cgroups/mounts.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 

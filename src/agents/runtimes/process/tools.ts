@@ -1,8 +1,8 @@
 // Locates the system programs that the shim uses, once at startup.
 
 import { readFileSync } from "node:fs";
+import type { LinuxOptions } from "../../container-options/types.ts";
 import { RuntimeFailure } from "../../runtime.ts";
-import type { LinuxOptions } from "../../wishes/types.ts";
 import { type Account, currentUserName, findAccount } from "../accounts.ts";
 import { findProgram } from "../programs.ts";
 

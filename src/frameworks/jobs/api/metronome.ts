@@ -1,13 +1,13 @@
 // Handlers for Metronome's REST API.
 import { errorReply, json, message, type Reply } from "../../services/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../services/api/request.ts";
-import { isObject } from "../../services/definitions/reader.ts";
+import { isObject } from "../../services/definitions/schema/combinators.ts";
 import type { Job } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";
-import { parseJob, parseSchedule, validationRejection } from "../definitions/read.ts";
+import { parseJob, parseSchedule, validationRejection } from "../definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../definitions/types.ts";
-import { renderJob, renderRun, renderSchedule } from "./show.ts";
+import { renderJob, renderRun, renderSchedule } from "./render.ts";
 
 const EMBEDS = ["activeRuns", "schedules", "history", "historySummary"];
 

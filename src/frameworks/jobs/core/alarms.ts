@@ -2,11 +2,11 @@
 import { heapPop } from "../../../kernel/heap.ts";
 import { ALARMS_PER_STEP_MAX, ORPHAN_DELETES_PER_STEP_MAX } from "./limits.ts";
 import type { Alarm, RunState } from "./model.ts";
-import { reconcileUnconfirmed } from "./reconciling.ts";
+import { reconcileUnconfirmed } from "./reconciliation.ts";
 import { handleLaunchTimeout, refreshWaiting, reviveOffers } from "./runs.ts";
 import { runDueSchedule } from "./schedules.ts";
-import { isEarlier, type Step, setAlarm } from "./turn.ts";
-import { handleUnreachableTimeout } from "./updates.ts";
+import { handleUnreachableTimeout } from "./status-updates.ts";
+import { isEarlier, type Step, setAlarm } from "./step.ts";
 
 /** Handles one batch. If more alarms are due, the next step runs immediately. */
 export function handleAlarms(step: Step): void {

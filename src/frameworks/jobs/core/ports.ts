@@ -5,10 +5,10 @@ import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
-import type { RemainingOffer } from "../../services/parts.ts";
+import type { RemainingOffer } from "../../services/interfaces.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
-import type { JobsStoreEntry } from "./kept.ts";
 import type { Job, JobsState, Run } from "./model.ts";
+import type { JobsStoreEntry } from "./store-entries.ts";
 
 export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
   readonly calendar: Calendar;

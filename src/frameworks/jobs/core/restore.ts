@@ -1,12 +1,13 @@
 // Rebuilds the in-memory state from the store.
-import { linkJob } from "./definitions.ts";
-import type { JobsStoreEntry } from "./kept.ts";
+
 import type { JobsState, Run, RunState, Task } from "./model.ts";
+import { linkJob } from "./operations.ts";
 import type { JobsPorts } from "./ports.ts";
 import { addRun, canLaunch } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
-import { NO_PROGRESS, newState, roleOf, setAlarm, setTask } from "./turn.ts";
-import { setUnreachableAlarm } from "./updates.ts";
+import { setUnreachableAlarm } from "./status-updates.ts";
+import { NO_PROGRESS, newState, roleOf, setAlarm, setTask } from "./step.ts";
+import type { JobsStoreEntry } from "./store-entries.ts";
 
 /** @param entries in any order */
 export function restoreJobsState(

@@ -4,7 +4,7 @@ import { below } from "../../../kernel/random.ts";
 import type { RunSpec } from "../definitions/types.ts";
 import { FINISHED_RUNS_MAX, REVIVE_INTERVAL_MS } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
-import { roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./turn.ts";
+import { roleOf, type Step, saveProgress, saveRun, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
 const ID_ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";

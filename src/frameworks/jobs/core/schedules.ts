@@ -5,7 +5,7 @@ import { CATCH_UP_RUNS_PER_STEP_MAX, CLOCK_AHEAD_MS_MAX } from "./limits.ts";
 import type { Job, JobsState } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
 import { activeRuns, createRun, stopRun } from "./runs.ts";
-import { type Step, saveProgress, setAlarm } from "./turn.ts";
+import { type Step, saveProgress, setAlarm } from "./step.ts";
 
 const SECOND_MS = 1_000;
 

@@ -4,16 +4,16 @@ import type { Timer } from "../../../kernel/ports.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { Outbox } from "../../runtime/outbox.ts";
 import { handleAlarms } from "./alarms.ts";
-import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./definitions.ts";
-import type { JobsStoreEntry } from "./kept.ts";
-import { handleOffers } from "./launching.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
+import { handleOffers } from "./offers.ts";
+import { defineJob, markSucceeded, removeJob, startJob, stopJobRun } from "./operations.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
-import { onSubscribed } from "./reconciling.ts";
+import { onSubscribed } from "./reconciliation.ts";
 import { restoreJobsState } from "./restore.ts";
 import { resetFutureCheckpoints } from "./schedules.ts";
-import type { Step } from "./turn.ts";
-import { handleStatusUpdate } from "./updates.ts";
+import { handleStatusUpdate } from "./status-updates.ts";
+import type { Step } from "./step.ts";
+import type { JobsStoreEntry } from "./store-entries.ts";
 
 /** @param entries the whole store, in any order */
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {

@@ -1,15 +1,15 @@
 // Converts Chronos jobs to job definitions, and renders job definitions in Chronos' format.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { isDeepEqual } from "../../services/core/same-value.ts";
-import { detailsOf, isObject, newIssues } from "../../services/definitions/reader.ts";
+import { isDeepEqual } from "../../services/core/deep-equal.ts";
+import { detailsOf, isObject, newIssues } from "../../services/definitions/schema/combinators.ts";
 import type { Job } from "../core/model.ts";
-import { NO_PROGRESS } from "../core/turn.ts";
-import { hasOffset, periodMs } from "../interval.ts";
-import { type ChronosContainer, type ChronosJob, chronosJob } from "./chronos-shape.ts";
-import { toErrorMessage, unknownFieldErrors } from "./read.ts";
-import { validateJob } from "./rules.ts";
-import { DEFAULT_RESTART } from "./shape.ts";
+import { NO_PROGRESS } from "../core/step.ts";
+import { hasOffset, periodMs } from "../schedule/interval.ts";
+import { type ChronosContainer, type ChronosJob, chronosJob } from "./chronos-schema.ts";
+import { toErrorMessage, unknownFieldErrors } from "./parse.ts";
+import { DEFAULT_RESTART } from "./schema.ts";
 import type { JobDefinition, JobNetwork, RunSpec, Schedule } from "./types.ts";
+import { validateJob } from "./validate.ts";
 
 const SCHEDULE_ID = "default";
 /** Maps validation error paths to Chronos' field names. */

@@ -1,15 +1,15 @@
 // The dependencies that every handler receives.
-import type { Verbosity } from "../../../contract/verbosity.ts";
+import type { Verbosity } from "../../../http/verbosity.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { JobsApiContext } from "../../jobs/api/context.ts";
 import type { KeyStore } from "../../sdk/index.ts";
-import type { PlatformClock } from "../../sdk/outside.ts";
+import type { PlatformClock } from "../../sdk/platform.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
+import type { HandlerServices } from "./auth/restricted-services.ts";
+import type { Rights } from "./auth/rights.ts";
 import type { EventHub } from "./event-hub.ts";
-import type { HandlerServices } from "./restricted.ts";
-import type { Rights } from "./rights.ts";
-import { toTimestamp } from "./time-text.ts";
-import type { RequestCounter } from "./traffic.ts";
+import { toTimestamp } from "./render/timestamp.ts";
+import type { RequestCounter } from "./request-counter.ts";
 
 export interface ApiContext extends JobsApiContext {
   readonly services: HandlerServices;

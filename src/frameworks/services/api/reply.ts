@@ -1,7 +1,7 @@
 // The response type of handlers, and builders for Marathon's response formats.
 import { randomUUID } from "node:crypto";
 import type { Rejection } from "../definitions/index.ts";
-import type { ChangeResult, DeploymentConflict } from "../parts.ts";
+import type { ChangeResult, DeploymentConflict } from "../interfaces.ts";
 
 export interface Reply {
   readonly status: number;

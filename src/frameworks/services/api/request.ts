@@ -1,6 +1,6 @@
 // The request type of handlers, and accessors for its path parameters, query and body.
 import type { IncomingMessage } from "node:http";
-import { decodeText } from "../../../contract/text-bytes.ts";
+import { decodeText } from "../../../contract/decode-text.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { absolutePath, parseBody, type Rejection } from "../definitions/index.ts";
 import type { PathId } from "../definitions/types.ts";

@@ -1,6 +1,6 @@
 // Writes responses. Long responses are rendered in time slices, so that they do not block the event loop.
 import type { ServerResponse } from "node:http";
-import { gzipChunks, shouldGzip } from "../../../contract/gzip.ts";
+import { gzipChunks, shouldGzip } from "../../../http/gzip.ts";
 import { RESPONSE_SLICE_MS, RESPONSE_STALL_MS_MAX } from "./limits.ts";
 import type { Content, Reply } from "./reply.ts";
 

@@ -3,21 +3,21 @@
 import { formatAddress } from "../../../kernel/address.ts";
 import { minOf } from "../../../kernel/lists.ts";
 import type { Clock, Logger, Random, Timer } from "../../../kernel/ports.ts";
-import { Semaphore } from "../../sdk/turns.ts";
+import { Semaphore } from "../../sdk/semaphore.ts";
 import type { Input } from "../core/inputs.ts";
+import type { Services } from "../interfaces.ts";
 import type { Instance, InstanceTask, RunSpec, ServicesState } from "../model.ts";
-import type { Services } from "../parts.ts";
 import { throttledWarnings, type Warn } from "../throttled-warnings.ts";
-import type { Prober } from "./ask.ts";
-import { HealthTracker, type Verdict } from "./check-health.ts";
+import { HealthTracker, type Verdict } from "./health-tracker.ts";
 import { CHANGE_BATCH_MS, CONCURRENT_PROBES_MAX, FIRST_PROBE_DELAY_MS, RESULT_BATCH_MS } from "./limits.ts";
+import type { Prober } from "./prober.ts";
 import {
   type HealthProbe,
   healthProbes,
   type Probe,
   type ReadinessProbe,
   readinessProbes,
-} from "./questions.ts";
+} from "./probes.ts";
 
 export interface CheckerOptions {
   readonly services: Pick<Services, "state" | "listen">;

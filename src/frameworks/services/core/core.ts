@@ -3,17 +3,17 @@
 import type { Random } from "../../../kernel/ports.ts";
 import type { SchedulerAction, TaskRef } from "../../runtime/core.ts";
 import type { PathId } from "../definitions/types.ts";
+import type { MarathonEvent } from "../interfaces.ts";
 import type { Instance, RunSpec, ServicesState } from "../model.ts";
-import type { MarathonEvent } from "../parts.ts";
 import type { Action } from "./actions.ts";
-import { MutableState } from "./book.ts";
-import type { StateEntry } from "./kept.ts";
-import { OfferTallies } from "./offer-tally.ts";
+import { OfferTallies } from "./offers/offer-tally.ts";
+import { QueuedRoles } from "./offers/queued-roles.ts";
 import type { CorePorts } from "./ports.ts";
-import { ServicePorts } from "./service-ports.ts";
-import { QueuedRoles } from "./waiting-roles.ts";
-import { TimerQueue } from "./wakes.ts";
-import { formatTimestamp } from "./wall-time.ts";
+import type { StateEntry } from "./state/entries.ts";
+import { MutableState } from "./state/mutable-state.ts";
+import { ServicePorts } from "./state/service-ports.ts";
+import { TimerQueue } from "./timer-queue.ts";
+import { formatTimestamp } from "./timestamps.ts";
 
 export interface Core {
   readonly state: MutableState;

@@ -1,10 +1,10 @@
 // The core's injected dependencies: clock, randomness, placement, the scheduler connection and the store.
 
 import type { RuntimePorts } from "../../runtime/core.ts";
-import type { PlaceInstance, Services } from "../parts.ts";
+import type { PlaceInstance, Services } from "../interfaces.ts";
 import type { FindSecret } from "../placement/secrets.ts";
 import type { Input } from "./inputs.ts";
-import type { StateEntry } from "./kept.ts";
+import type { StateEntry } from "./state/entries.ts";
 
 export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly place: PlaceInstance;

@@ -1,23 +1,23 @@
 // One core step: applies inputs to the state, converges, and leaves its output in `entries` and `actions`.
 import { assertNever } from "../../../kernel/assert.ts";
-import { cancelDeployment } from "./change.ts";
 import { type Core, persist, snapshotOf } from "./core.ts";
-import { requestOffers, resetDemand, reviveOrSuppress } from "./demand.ts";
-import { rollbackAt } from "./deployments.ts";
-import { handleHealthResult, handleReadinessResult } from "./health.ts";
+import { cancelDeployment } from "./deployments/change.ts";
+import { rollbackAt } from "./deployments/deployments.ts";
+import { diagnoseDeployment } from "./deployments/diagnose.ts";
 import type { Input } from "./inputs.ts";
+import { convergeAll } from "./instances/converge.ts";
 import {
   detectReturnedAgents,
   handleInverseOffers,
   releaseVacatedAgents,
   restoreLeavingAgents,
-} from "./leaving.ts";
-import { handleOffers } from "./offers.ts";
-import { flushReconciliation, reconcileAll } from "./reconcile.ts";
-import { handleStatusUpdate } from "./statuses.ts";
-import { instanceIdOf } from "./tasks.ts";
-import { convergeAll } from "./tend.ts";
-import { diagnoseDeployment } from "./why.ts";
+} from "./instances/leaving-agents.ts";
+import { requestOffers, resetDemand, reviveOrSuppress } from "./offers/demand.ts";
+import { handleOffers } from "./offers/offers.ts";
+import { instanceIdOf } from "./tasks/find-task.ts";
+import { handleHealthResult, handleReadinessResult } from "./tasks/health.ts";
+import { flushReconciliation, reconcileAll } from "./tasks/reconcile.ts";
+import { handleStatusUpdate } from "./tasks/status-updates.ts";
 
 /**
  * Handles a batch of inputs. Converges between two updates of the same instance, so that a short-lived state still

@@ -1,6 +1,6 @@
 // Filters app lists by id substring, command substring and label selector.
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { createRejection, type Rejection } from "./refusal.ts";
+import { createRejection, type Rejection } from "./rejection.ts";
 import type { AppDefinition, KVLabels } from "./types.ts";
 
 export interface AppQuery {

@@ -1,16 +1,16 @@
 // Parses request JSON into edits of the desired state, and renders definitions as Marathon does. All functions are
 // pure.
 
-export { type ChangeAppOptions, changeApp, changeApps, createApp } from "./app-edits.ts";
-export { parseBody } from "./body.ts";
-export type { Edit, VersionHistory } from "./edit.ts";
+export { type ChangeAppOptions, changeApp, changeApps, createApp } from "./edits/app.ts";
+export type { Edit, VersionHistory } from "./edits/edit.ts";
+export { changeGroup, createGroup, patchGroup } from "./edits/group.ts";
+export { changePod, createPod } from "./edits/pod.ts";
+export { remove } from "./edits/remove.ts";
 export { type AppQuery, appFilter } from "./filter.ts";
-export { changeGroup, createGroup, patchGroup } from "./group-edits.ts";
-export { type FieldWarning, toFieldWarnings } from "./ignored.ts";
+export { parseBody } from "./parse-body.ts";
+export { parseGroupTree } from "./parse-group-tree.ts";
 export { absolutePath } from "./paths.ts";
-export { changePod, createPod } from "./pod-edits.ts";
-export type { Detail, Rejection, RejectionBody } from "./refusal.ts";
-export { remove } from "./remove.ts";
+export type { Detail, Rejection, RejectionBody } from "./rejection.ts";
+export { renderAppDefinition, renderPodDefinition } from "./render.ts";
 export { type DefinitionSettings, defaultSettings, type Feature } from "./settings.ts";
-export { renderAppDefinition, renderPodDefinition } from "./show.ts";
-export { parseGroupTree } from "./shown-tree.ts";
+export { type FieldWarning, toFieldWarnings } from "./validation/field-warnings.ts";

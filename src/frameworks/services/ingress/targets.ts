@@ -1,6 +1,6 @@
 // Maps the service ports of apps to their instances that are healthy and ready.
-import type { Backend } from "../api/shown/backends.ts";
-import { INGRESS_LABEL } from "../core/spec.ts";
+import type { Backend } from "../api/render/backends.ts";
+import { INGRESS_LABEL } from "../core/run-spec.ts";
 
 /** The fields of the response that the ingress reads. */
 export interface IngressApp {

@@ -4,7 +4,7 @@ import { RE2JS } from "re2js";
 import { minOf } from "../../../kernel/lists.ts";
 import type { AppConstraint, Constraint, VolumeConstraint } from "../definitions/types.ts";
 import type { Place, RunSpec } from "../model.ts";
-import { type Counts, fieldValueOf, PeerCounter, type Peers } from "./whereabouts.ts";
+import { type Counts, fieldValueOf, PeerCounter, type Peers } from "./peer-counts.ts";
 
 export class Constraints {
   /** Compiled regular expressions, by constraint. */

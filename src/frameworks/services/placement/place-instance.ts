@@ -1,19 +1,19 @@
 // Matches an instance against an offer. Returns the operations that launch it, or the first reject reason in Marathon's
 // order.
 import type { Offer } from "../../../contract/types.ts";
-import { configVersionOf, hasReadinessChecks } from "../core/spec.ts";
+import { configVersionOf, hasReadinessChecks } from "../core/run-spec.ts";
+import type { PlaceInstance, Placement, PlacementRequest, RemainingOffer } from "../interfaces.ts";
 import type { Place, RejectReason, RunSpec } from "../model.ts";
-import type { PlaceInstance, Placement, PlacementRequest, RemainingOffer } from "../parts.ts";
-import { launchApp } from "./app-task.ts";
 import { Constraints, hasRegionConstraint } from "./constraints.ts";
-import { resourceRequestsOf } from "./needs.ts";
 import { placeOf } from "./place-of.ts";
-import { launchPod } from "./pod-tasks.ts";
-import { roleOf, UNRESERVED } from "./reservations.ts";
-import { ResourcePool } from "./rest.ts";
+import { allocate, preferenceOf } from "./resources/allocate.ts";
+import { resourceRequestsOf } from "./resources/requests.ts";
+import { roleOf, UNRESERVED } from "./resources/reservations.ts";
+import { ResourcePool } from "./resources/resource-pool.ts";
+import { findVolumes } from "./resources/volumes.ts";
 import { secretsOf } from "./secrets.ts";
-import { allocate, preferenceOf } from "./take-parts.ts";
-import { findVolumes } from "./volumes.ts";
+import { launchApp } from "./task-info/app-task.ts";
+import { launchPod } from "./task-info/pod-tasks.ts";
 
 const NS_PER_MS = 1_000_000n;
 

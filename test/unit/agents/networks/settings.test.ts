@@ -1,8 +1,8 @@
 // Parsing of CNI configurations and results, the bridge subnet and default DNS settings.
 import { describe, expect, test } from "vitest";
 import { parseConfiguration } from "../../../../src/agents/networks/configurations.ts";
+import { parseRoutes, parseSubnet } from "../../../../src/agents/networks/default-bridge.ts";
 import { defaultDnsOf, parseDefaultDns } from "../../../../src/agents/networks/default-dns.ts";
-import { parseRoutes, parseSubnet } from "../../../../src/agents/networks/own-bridge.ts";
 import { addressesIn, dnsIn } from "../../../../src/agents/networks/results.ts";
 
 const read = (whole: object) => parseConfiguration(JSON.stringify(whole));

@@ -2,7 +2,7 @@
 import { createAgent } from "../../../../src/agents/agent.ts";
 import type { Agent, AgentSettings } from "../../../../src/agents/agent-types.ts";
 import type { CheckOutcome } from "../../../../src/agents/checks/outcome.ts";
-import type { ServerProbe } from "../../../../src/agents/checks/question.ts";
+import type { ServerProbe } from "../../../../src/agents/checks/probe.ts";
 import type { Fetcher, Sandboxes } from "../../../../src/agents/ports.ts";
 import type { RuntimeName } from "../../../../src/agents/runtime.ts";
 import type { RunTask } from "../../../../src/contract/agent-protocol.ts";

@@ -2,8 +2,8 @@
 import { unpack } from "msgpackr";
 import { packFrame } from "../../../../src/agents/frames.ts";
 import type { FromAgent, RegisterAgent, ToAgent } from "../../../../src/contract/agent-protocol.ts";
-import { decodeStatus } from "../../../../src/contract/encoded-status.ts";
-import { decodeReports, isReportsFrame } from "../../../../src/contract/status-reports.ts";
+import { decodeStatus } from "../../../../src/contract/codec/encoded-status.ts";
+import { decodeReports, isReportsFrame } from "../../../../src/contract/codec/status-reports.ts";
 import type { TaskStatus } from "../../../../src/contract/types.ts";
 import type { ConnectionHandler, Network } from "../../../../src/kernel/ports.ts";
 import type { VirtualClock } from "./virtual-clock.ts";

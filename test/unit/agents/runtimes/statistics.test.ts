@@ -1,7 +1,7 @@
 // Finding a container's cgroups from /proc/<pid>/cgroup. The runtime test suite covers the measurements.
 import { expect, test } from "vitest";
-import { parseCgroupMounts } from "../../../../src/agents/runtimes/cgroup-mounts.ts";
-import { cgroupsIn } from "../../../../src/agents/runtimes/statistics.ts";
+import { parseCgroupMounts } from "../../../../src/agents/runtimes/cgroups/mounts.ts";
+import { cgroupsIn } from "../../../../src/agents/runtimes/cgroups/statistics.ts";
 
 const V1_MOUNTS = parseCgroupMounts(`
 25 24 0:22 / /sys/fs/cgroup/cpu,cpuacct rw - cgroup cgroup rw,cpu,cpuacct

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { findAccount } from "../../../../src/agents/runtimes/accounts.ts";
-import { findHierarchies } from "../../../../src/agents/runtimes/cgroup-mounts.ts";
+import { findHierarchies } from "../../../../src/agents/runtimes/cgroups/mounts.ts";
 import {
   cpuQuotaUs,
   cpuShares,
   cpuWeight,
   settingsFor,
-} from "../../../../src/agents/runtimes/cgroup-settings.ts";
+} from "../../../../src/agents/runtimes/cgroups/settings.ts";
 import { CONTAINER_PIDS_MAX } from "../../../../src/agents/runtimes/limits.ts";
 import { parseStat } from "../../../../src/agents/runtimes/proc.ts";
 import { mayExecute } from "../../../../src/agents/runtimes/programs.ts";

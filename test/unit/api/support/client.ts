@@ -1,6 +1,6 @@
 // A minimal HTTP client that exposes the raw response and reads streams record by record.
 import { type ClientRequest, type IncomingMessage, request } from "node:http";
-import { RecordDecoder } from "../../../../src/contract/record-io.ts";
+import { RecordDecoder } from "../../../../src/contract/codec/record-io.ts";
 
 export interface TestResponse {
   readonly status: number;

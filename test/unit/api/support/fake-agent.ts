@@ -4,7 +4,7 @@ import { packFrame } from "../../../../src/agents/frames.ts";
 import type { FromAgent, RegisterAgent, ToAgent } from "../../../../src/contract/agent-protocol.ts";
 import { PROTOCOL_VERSION } from "../../../../src/contract/agent-protocol.ts";
 import type { AgentInfo, TaskState, TaskStatus, TaskStatusReason } from "../../../../src/contract/types.ts";
-import { createUpgradeDialer } from "../../../../src/host/upgrade-network.ts";
+import { createUpgradeDialer } from "../../../../src/host/net/upgrade-dialer.ts";
 import type { Connection } from "../../../../src/kernel/ports.ts";
 
 export const AGENT_INFO: AgentInfo = {

@@ -1,10 +1,11 @@
 // An in-process read replica. Data is copied between the two sides as it would be between threads.
-import { PageReceiver, PageSender } from "../../../../src/api/answers/handed-over.ts";
-import { Lists } from "../../../../src/api/answers/lists.ts";
-import { type ListQuery, seriesOf } from "../../../../src/api/answers/questions.ts";
-import { filterList } from "../../../../src/api/answers/seen.ts";
+
+import { filterList } from "../../../../src/api/lists/filter-list.ts";
+import { Lists } from "../../../../src/api/lists/lists.ts";
+import { PageReceiver, PageSender } from "../../../../src/api/lists/page-transfer.ts";
+import { type ListQuery, seriesOf } from "../../../../src/api/lists/queries.ts";
 import type { Feed, ListReader } from "../../../../src/api/types.ts";
-import { EventStreamHandler } from "../../../../src/host/feed-desk.ts";
+import { EventStreamHandler } from "../../../../src/host/read-replica/event-handler.ts";
 import type { Clock } from "../../../../src/kernel/ports.ts";
 import type { LocalMaster } from "./local-master.ts";
 

@@ -12,15 +12,15 @@ import {
   type Millis,
 } from "../../../../src/kernel/ids.ts";
 import type { Clock } from "../../../../src/kernel/ports.ts";
-import { ClusterCounts } from "../../../../src/master/counts/cluster-counts.ts";
-import { CycleTimes } from "../../../../src/master/counts/cycle-times.ts";
-import type { MasterMetrics } from "../../../../src/master/counts/measures.ts";
 import type {
   MembershipChange,
   MembersOutcome,
   MemberView,
   TransferOutcome,
 } from "../../../../src/master/members.ts";
+import { ClusterCounts } from "../../../../src/master/metrics/cluster-counts.ts";
+import { CycleTimes } from "../../../../src/master/metrics/cycle-times.ts";
+import type { MasterMetrics } from "../../../../src/master/metrics/types.ts";
 import type {
   EffectSink,
   HistoryEntry,
@@ -34,7 +34,7 @@ import type { Effect } from "../../../../src/state/effects.ts";
 import { effectsOf } from "../../../../src/state/effects-of.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
-import { FORMAT_VERSION } from "../../../../src/state/migrations/index.ts";
+import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import type { ClusterState, FaultDomain } from "../../../../src/state/model.ts";
 import { createClusterState } from "../../../../src/state/snapshot.ts";
 

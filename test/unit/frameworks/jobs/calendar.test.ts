@@ -1,7 +1,7 @@
 // Schedule times across daylight saving transitions, and repeating intervals.
 import { describe, expect, it } from "vitest";
-import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
 import type { Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 
 const calendar = createCalendar();
 

@@ -1,11 +1,11 @@
 // Cron expressions follow Metronome's rules in the API and crontab's for --cron. Stored schedules keep their meaning.
 import { describe, expect, it } from "vitest";
-import { nextRunLines } from "../../../../src/cli/job-next-runs.ts";
-import { renderSchedule } from "../../../../src/frameworks/jobs/api/show.ts";
-import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
-import { fromCrontab } from "../../../../src/frameworks/jobs/cron.ts";
-import { parseSchedule } from "../../../../src/frameworks/jobs/definitions/read.ts";
+import { nextRunLines } from "../../../../src/cli/commands/job/next-runs.ts";
+import { renderSchedule } from "../../../../src/frameworks/jobs/api/render.ts";
+import { parseSchedule } from "../../../../src/frameworks/jobs/definitions/parse.ts";
 import type { Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
+import { fromCrontab } from "../../../../src/frameworks/jobs/schedule/cron.ts";
 import { fc } from "../../../support/seeded.ts";
 import { schedule } from "./world.ts";
 

@@ -1,8 +1,6 @@
 // The jobs core, driven by single inputs: retries, kills, reconciliation, run history and changes to definitions.
 import { describe, expect, it } from "vitest";
 import type { TaskState, TaskStatus } from "../../../../src/contract/types.ts";
-import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
-import { type JobsStoreEntry, storeKeyOf } from "../../../../src/frameworks/jobs/core/kept.ts";
 import {
   DECLINE_SECONDS,
   FINISHED_RUNS_MAX,
@@ -15,7 +13,9 @@ import {
 } from "../../../../src/frameworks/jobs/core/limits.ts";
 import type { RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
 import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
+import { type JobsStoreEntry, storeKeyOf } from "../../../../src/frameworks/jobs/core/store-entries.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";

@@ -1,9 +1,9 @@
 // Metronome's and Chronos' APIs accept their own responses with the same meaning, and never silently ignore input.
 import { expect, it } from "vitest";
-import { renderDefinition } from "../../../../src/frameworks/jobs/api/show.ts";
-import { NO_PROGRESS } from "../../../../src/frameworks/jobs/core/turn.ts";
+import { renderDefinition } from "../../../../src/frameworks/jobs/api/render.ts";
+import { NO_PROGRESS } from "../../../../src/frameworks/jobs/core/step.ts";
 import { parseChronosJob, renderChronosJob } from "../../../../src/frameworks/jobs/definitions/chronos.ts";
-import { parseJob } from "../../../../src/frameworks/jobs/definitions/read.ts";
+import { parseJob } from "../../../../src/frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
 import { fc } from "../../../support/seeded.ts";

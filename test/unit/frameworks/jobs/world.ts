@@ -2,21 +2,21 @@
 // runs and the tasks that actually ran.
 
 import type { Offer, TaskStatus } from "../../../../src/contract/types.ts";
-import { createCalendar } from "../../../../src/frameworks/jobs/calendar.ts";
+import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
+import type { PlaceTask, RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
+import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
 import {
   type JobsStoreEntry,
   parseStoreEntry,
   storeKeyOf,
-} from "../../../../src/frameworks/jobs/core/kept.ts";
-import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
-import type { PlaceTask, RunningJobs, TaskToPlace } from "../../../../src/frameworks/jobs/core/ports.ts";
-import { startJobs } from "../../../../src/frameworks/jobs/core/start.ts";
+} from "../../../../src/frameworks/jobs/core/store-entries.ts";
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
+import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
 import { isTerminal } from "../../../../src/kernel/task-states.ts";
-import { EventLoop, type Incarnation } from "../../../../src/simulation/virtual/event-loop.ts";
+import { EventLoop, type Incarnation } from "../../../../src/testkit/virtual/event-loop.ts";
 
 export const START_MS = Date.parse("2026-03-01T00:00:00Z");
 const SECOND_MS = 1_000;

@@ -8,7 +8,7 @@ import type { KeyWrite } from "../../../../src/frameworks/runtime/store-writer.t
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
-import { ScriptedMaster } from "../scripted-master.ts";
+import { ScriptedMaster } from "../sdk/scripted-master.ts";
 
 /** The toy core: counts its kill requests. */
 interface Killer {

@@ -3,13 +3,13 @@
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { createProber, type ProbeResult } from "../../../../src/frameworks/services/checks/ask.ts";
 import { Checker } from "../../../../src/frameworks/services/checks/checker.ts";
-import type { Probe } from "../../../../src/frameworks/services/checks/questions.ts";
+import { createProber, type ProbeResult } from "../../../../src/frameworks/services/checks/prober.ts";
+import type { Probe } from "../../../../src/frameworks/services/checks/probes.ts";
 import type { Input } from "../../../../src/frameworks/services/core/inputs.ts";
 import type { App, AppDefinition } from "../../../../src/frameworks/services/definitions/types.ts";
+import type { MarathonEvent } from "../../../../src/frameworks/services/interfaces.ts";
 import type { Instance, InstanceTask, ServicesState } from "../../../../src/frameworks/services/model.ts";
-import type { MarathonEvent } from "../../../../src/frameworks/services/parts.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
 
 const servers: Pick<Server, "close" | "closeAllConnections">[] = [];

@@ -2,9 +2,9 @@
 import { expect, test } from "vitest";
 import { CHANGE_KEYS_MAX } from "../../../../src/frameworks/runtime/limits.ts";
 import { StoreWriter } from "../../../../src/frameworks/runtime/store-writer.ts";
-import { keyOf, type StateEntry } from "../../../../src/frameworks/services/core/kept.ts";
-import { decodeEntries, encodeValue } from "../../../../src/frameworks/services/keeper/entries.ts";
+import { keyOf, type StateEntry } from "../../../../src/frameworks/services/core/state/entries.ts";
 import type { Deployment, Instance, RunSpec } from "../../../../src/frameworks/services/model.ts";
+import { decodeEntries, encodeValue } from "../../../../src/frameworks/services/store/codec.ts";
 import { STORE_VALUE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 

@@ -1,7 +1,7 @@
 // Secret lookups follow the current contents of the store.
 import { afterEach, expect, test } from "vitest";
-import { SecretCache } from "../../../../src/frameworks/services/keeper/secrets.ts";
-import { nodeClock } from "../../../../src/host/node-clock.ts";
+import { SecretCache } from "../../../../src/frameworks/services/store/secret-cache.ts";
+import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 

@@ -3,7 +3,7 @@
 import { below, chance, pick, type seededRandom } from "../../../../src/kernel/random.ts";
 import type { MembershipChange } from "../../../../src/raft/types.ts";
 import { applyWrite, bytes, type CoreCluster, type Member, memberId, numberOf } from "./core-cluster.ts";
-import type { Invariants } from "./truth.ts";
+import type { Invariants } from "./invariants.ts";
 
 type Draw = ReturnType<typeof seededRandom>;
 

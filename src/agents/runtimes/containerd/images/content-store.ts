@@ -1,7 +1,7 @@
 // Reads and writes blobs in containerd's content store.
 import { randomUUID } from "node:crypto";
 import { BLOB_CHUNK_BYTES } from "../../limits.ts";
-import { type Connection, ignoreNotFound, isAlreadyExists, isNotFound } from "../connection.ts";
+import { type Connection, ignoreNotFound, isAlreadyExists, isNotFound } from "../client/connection.ts";
 import {
   abortContent,
   addLeasedResource,
@@ -12,7 +12,7 @@ import {
   updateContent,
   type WriteContent,
   writeContent,
-} from "../methods.ts";
+} from "../client/methods.ts";
 
 /** Maximum encoded size of a write request, excluding its data. */
 const REQUEST_HEADER_BYTES_MAX = 512;

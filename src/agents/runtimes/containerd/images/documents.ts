@@ -2,7 +2,7 @@
 // are validated.
 import { createHash } from "node:crypto";
 import { MAX_IMAGE_DOCUMENT_BYTES, MAX_INDEX_DEPTH, MAX_LAYERS } from "../../limits.ts";
-import type { Descriptor } from "../methods.ts";
+import type { Descriptor } from "../client/methods.ts";
 
 export interface Platform {
   readonly os: string;

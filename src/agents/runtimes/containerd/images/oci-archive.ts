@@ -2,7 +2,7 @@
 // save`, `skopeo`, `buildah` and `ctr image export`.
 import { type FileHandle, open } from "node:fs/promises";
 import { MAX_IMAGE_DOCUMENT_BYTES } from "../../limits.ts";
-import type { Descriptor } from "../methods.ts";
+import type { Descriptor } from "../client/methods.ts";
 import {
   type ImageContent,
   indexEntries,

@@ -1,7 +1,7 @@
 // Removes unused images. containerd's garbage collector then frees their content and snapshots.
-import type { Connection } from "../connection.ts";
-import { ignoreNotFound } from "../connection.ts";
-import { deleteImage, type ListedContainer, listImages, streamContainers } from "../methods.ts";
+import type { Connection } from "../client/connection.ts";
+import { ignoreNotFound } from "../client/connection.ts";
+import { deleteImage, type ListedContainer, listImages, streamContainers } from "../client/methods.ts";
 import { isArchivePath, normalizeReference } from "./reference.ts";
 
 export interface PruneOptions {

@@ -1,5 +1,5 @@
 // Reports the progress of a pull to every launch that is waiting for the image.
-import type { Descriptor } from "../methods.ts";
+import type { Descriptor } from "../client/methods.ts";
 import type { BlobSource } from "./content-store.ts";
 
 const REPORT_INTERVAL_MS = 2_000;

@@ -1,8 +1,8 @@
 // Pulls an image from a registry into containerd, unpacks it and tags it. Blobs that containerd already has are not
 // downloaded.
 import { PULL_LEASE_MS } from "../../limits.ts";
-import { type Connection, isAlreadyExists } from "../connection.ts";
-import { createImage, type Descriptor, updateImage } from "../methods.ts";
+import { type Connection, isAlreadyExists } from "../client/connection.ts";
+import { createImage, type Descriptor, updateImage } from "../client/methods.ts";
 import { type Platform, readImage } from "./documents.ts";
 import type { PullReporter } from "./pull-progress.ts";
 import { parseReference } from "./reference.ts";

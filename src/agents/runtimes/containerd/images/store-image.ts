@@ -1,9 +1,9 @@
 // Writes an image's blobs to containerd's content store, with the reference labels for garbage collection. The caller
 // holds a lease and creates the image name afterwards.
 import { CONCURRENT_LAYERS_MAX } from "../../limits.ts";
-import { Semaphore } from "../../slots.ts";
-import type { Connection } from "../connection.ts";
-import type { Descriptor, Labels } from "../methods.ts";
+import { Semaphore } from "../../semaphore.ts";
+import type { Connection } from "../client/connection.ts";
+import type { Descriptor, Labels } from "../client/methods.ts";
 import { type BlobSource, storeBlob } from "./content-store.ts";
 import type { ImageContent } from "./documents.ts";
 

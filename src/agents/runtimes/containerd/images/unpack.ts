@@ -2,7 +2,7 @@
 // an image is unpacked only once.
 import { randomUUID } from "node:crypto";
 import { APPLY_TIMEOUT_MS, IMPORT_LEASE_MS } from "../../limits.ts";
-import { type Connection, ignoreAlreadyExists, ignoreNotFound, isNotFound } from "../connection.ts";
+import { type Connection, ignoreAlreadyExists, ignoreNotFound, isNotFound } from "../client/connection.ts";
 import {
   applyDiff,
   commitSnapshot,
@@ -12,7 +12,7 @@ import {
   prepareSnapshot,
   removeSnapshot,
   statSnapshot,
-} from "../methods.ts";
+} from "../client/methods.ts";
 import { labelBlob } from "./content-store.ts";
 import { chainIds, type ImageContent } from "./documents.ts";
 

@@ -9,7 +9,6 @@ import {
   renderAppDefinition,
 } from "../../definitions/index.ts";
 import { type ApiContext, publish } from "../context.ts";
-import { versionHistoryOf } from "../past.ts";
 import {
   deploymentHeader,
   deploymentIdOf,
@@ -20,7 +19,8 @@ import {
   type Reply,
 } from "../reply.ts";
 import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../request.ts";
-import { applyEdit, appOf, deleteOptions } from "./changing.ts";
+import { versionHistoryOf } from "../version-history.ts";
+import { applyEdit, appOf, deleteOptions } from "./apply-edit.ts";
 
 const ZERO_TASK_COUNTS = { tasksStaged: 0, tasksRunning: 0, tasksHealthy: 0, tasksUnhealthy: 0 };
 

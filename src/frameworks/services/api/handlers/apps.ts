@@ -3,10 +3,10 @@ import { absolutePath, appFilter } from "../../definitions/index.ts";
 import type { AppDefinition, PathId } from "../../definitions/types.ts";
 import type { ApiContext } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
+import { type AppPart, AppRenderer, appParts } from "../render/apps.ts";
 import { errorReply, json, jsonList, notFound, type Reply } from "../reply.ts";
 import { type ApiRequest, idParam } from "../request.ts";
-import { type AppPart, AppRenderer, appParts } from "../shown/apps.ts";
-import { appOf } from "./changing.ts";
+import { appOf } from "./apply-edit.ts";
 
 const LIST_EMBEDS: readonly AppPart[] = ["counts", "deployments"];
 const DETAIL_EMBEDS: readonly AppPart[] = ["counts", "tasks", "lastTaskFailure", "deployments"];

@@ -1,8 +1,8 @@
 // Handlers that list and cancel deployments under `/v2/deployments`.
 import type { ApiContext } from "../context.ts";
+import { renderDeployment } from "../render/deployments.ts";
 import { deploymentReply, errorReply, jsonList, notFound, type Reply } from "../reply.ts";
 import { type ApiRequest, queryFlag } from "../request.ts";
-import { renderDeployment } from "../shown/deployments.ts";
 
 export function listDeployments({ services }: ApiContext): Reply {
   const state = services.state();

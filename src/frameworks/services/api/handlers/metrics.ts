@@ -1,7 +1,7 @@
 // Serves `/metrics` as Marathon's JSON and `/metrics/prometheus` as text. Both use Marathon's metric names, so existing
 // dashboards work.
 import { PrometheusRenderer } from "../../../../contract/metrics/exposition.ts";
-import { counter, gauge, type MetricFamily } from "../../../../contract/metrics/families.ts";
+import { counter, gauge, type MetricFamily } from "../../../../contract/metrics/metric.ts";
 import type { ApiContext } from "../context.ts";
 import { json, type Reply } from "../reply.ts";
 

@@ -4,6 +4,8 @@ import { changePod, createPod, remove, renderPodDefinition } from "../../definit
 import type { PodDefinition } from "../../definitions/types.ts";
 import type { DesiredState, Instance } from "../../model.ts";
 import { type ApiContext, publish } from "../context.ts";
+import { renderInstance } from "../render/instances.ts";
+import { renderPodStatus } from "../render/pods.ts";
 import {
   deploymentHeader,
   deploymentIdOf,
@@ -16,10 +18,8 @@ import {
   type Reply,
 } from "../reply.ts";
 import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../request.ts";
-import { renderInstance } from "../shown/instances.ts";
-import { renderPodStatus } from "../shown/pods.ts";
 import { INSTANCE_ID_ERROR, isInstanceId } from "../task-ids.ts";
-import { type AppliedEdit, applyEdit, deleteOptions, podOf } from "./changing.ts";
+import { type AppliedEdit, applyEdit, deleteOptions, podOf } from "./apply-edit.ts";
 import { unknownTask } from "./tasks.ts";
 import { unknownPod } from "./versions.ts";
 

@@ -1,9 +1,9 @@
 // Handlers for `/v2/queue`: the launch queue and backoff resets.
 import type { ApiContext } from "../context.ts";
+import { isQueued, renderQueue } from "../render/queue.ts";
+import { instancesOf } from "../render/specs.ts";
 import { json, notFound, type Reply } from "../reply.ts";
 import { type ApiRequest, idParam } from "../request.ts";
-import { isQueued, renderQueue } from "../shown/queue.ts";
-import { instancesOf } from "../shown/specs.ts";
 
 export function getQueue({ services, clock }: ApiContext, { query }: ApiRequest): Reply {
   const withUnusedOffers = query.getAll("embed").includes("lastUnusedOffers");

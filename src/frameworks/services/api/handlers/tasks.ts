@@ -1,10 +1,12 @@
 // Handlers that list and kill the tasks of apps.
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { PathId } from "../../definitions/types.ts";
+import type { KillOptions } from "../../interfaces.ts";
 import type { Condition, Instance, ServicesState } from "../../model.ts";
-import type { KillOptions } from "../../parts.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
+import { instancesOf, servicePortsOf } from "../render/specs.ts";
+import { renderAppTasks, renderTasks } from "../render/tasks.ts";
 import {
   deploymentReply,
   errorReply,
@@ -16,11 +18,9 @@ import {
   type Reply,
 } from "../reply.ts";
 import { type ApiRequest, bodyOf, idParam, queryFlag } from "../request.ts";
-import { instancesOf, servicePortsOf } from "../shown/specs.ts";
-import { renderAppTasks, renderTasks } from "../shown/tasks.ts";
 import { instanceOfTask } from "../task-ids.ts";
+import { appOf } from "./apply-edit.ts";
 import { unknownApp, unknownGroup, wildcardGroupOf } from "./apps.ts";
-import { appOf } from "./changing.ts";
 
 const CONDITIONS: Readonly<Record<string, Condition>> = { running: "Running", staging: "Staging" };
 

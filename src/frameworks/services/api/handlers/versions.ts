@@ -4,8 +4,8 @@ import type { RunSpec } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { json, message, notFound, type Reply } from "../reply.ts";
 import { type ApiRequest, idParam, queryFlag } from "../request.ts";
+import { appOf, podOf } from "./apply-edit.ts";
 import { unknownApp } from "./apps.ts";
-import { appOf, podOf } from "./changing.ts";
 
 export function listAppVersions({ services }: ApiContext, request: ApiRequest): Reply {
   const { desired, versions } = services.state();

@@ -2,11 +2,11 @@
 import { isWithin } from "../../definitions/paths.ts";
 import type { PathId } from "../../definitions/types.ts";
 import type { Instance, ServicesState } from "../../model.ts";
-import { volumesOf } from "../../placement/volumes.ts";
+import { volumesOf } from "../../placement/resources/volumes.ts";
 import type { ApiContext } from "../context.ts";
+import { specOf } from "../render/specs.ts";
 import { errorReply, json, notFound, type Reply } from "../reply.ts";
 import { type ApiRequest, idParam } from "../request.ts";
-import { specOf } from "../shown/specs.ts";
 
 export interface VolumeView {
   readonly service: PathId;

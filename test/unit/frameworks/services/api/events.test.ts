@@ -1,12 +1,12 @@
 // `/v2/events`, over a real socket.
 import { request } from "node:http";
 import { afterEach, expect, it } from "vitest";
-import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/api.ts";
+import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
-import { nodeClock } from "../../../../../src/host/node-clock.ts";
+import { nodeClock } from "../../../../../src/host/node/clock.ts";
 import { silentLogger } from "../../../../../src/kernel/ports.ts";
 import { sendRequest } from "../../../api/support/client.ts";
-import { FakeLeadership, FakeServices, stateOf, VERSION } from "./stand-in.ts";
+import { FakeLeadership, FakeServices, stateOf, VERSION } from "./fake-services.ts";
 
 const services = new FakeServices(stateOf([]));
 let leadership: FakeLeadership;

@@ -1,11 +1,11 @@
 // `/v2/groups` over a real socket, including incremental rendering of the tree.
 import { expect, it } from "vitest";
-import { createServicesApi } from "../../../../../src/frameworks/services/api/api.ts";
+import { createServicesApi } from "../../../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
-import { nodeClock } from "../../../../../src/host/node-clock.ts";
+import { nodeClock } from "../../../../../src/host/node/clock.ts";
 import { silentLogger } from "../../../../../src/kernel/ports.ts";
 import { sendRequest } from "../../../api/support/client.ts";
-import { app, FakeLeadership, FakeServices, pod, running, stateOf } from "./stand-in.ts";
+import { app, FakeLeadership, FakeServices, pod, running, stateOf } from "./fake-services.ts";
 
 it("renders the parts of the tree that embed selects", async () => {
   const instances = [running("/shop/web", 1), running("/shop/db", 2, "one")];

@@ -2,7 +2,7 @@
 import { describe, expect, test } from "vitest";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import type { RunSpec } from "../../../../../src/frameworks/services/model.ts";
-import { app, pod } from "../placement-samples.ts";
+import { app, pod } from "../placement/samples.ts";
 import { definitionOf, idOf, instancesOf, running, SECOND, web } from "./scenario.ts";
 import { World } from "./world.ts";
 

@@ -1,9 +1,9 @@
 // Deployment plans, their events, and what remains of a deployment that is superseded or rolled back.
 import { describe, expect, test } from "vitest";
+import { planSteps } from "../../../../../src/frameworks/services/core/deployments/plan.ts";
 import { DELETED_SPECS_MAX, VERSIONS_MAX } from "../../../../../src/frameworks/services/core/limits.ts";
-import { planSteps } from "../../../../../src/frameworks/services/core/plan.ts";
 import { ok } from "../../../../../src/kernel/result.ts";
-import { app, pod } from "../placement-samples.ts";
+import { app, pod } from "../placement/samples.ts";
 import {
   commandsOf,
   definitionOf,

@@ -1,8 +1,8 @@
 // Planning a deployment without running it.
 import { expect, test } from "vitest";
-import { stepsBetween } from "../../../../../src/frameworks/services/core/dry-run.ts";
+import { stepsBetween } from "../../../../../src/frameworks/services/core/deployments/dry-run.ts";
 import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
-import { app } from "../placement-samples.ts";
+import { app } from "../placement/samples.ts";
 
 function desired(...apps: readonly RunSpec[]): DesiredState {
   return { groups: new Map(), specs: new Map(apps.map((spec) => [spec.definition.id, spec])) };

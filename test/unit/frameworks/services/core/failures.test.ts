@@ -1,7 +1,7 @@
 // Consecutive failures are counted and reset after recovery, so that a crash loop can be diagnosed from the store.
 import { expect, test } from "vitest";
-import type { RecordedFailure } from "../../../../../src/frameworks/services/core/failures.ts";
-import { app } from "../placement-samples.ts";
+import type { RecordedFailure } from "../../../../../src/frameworks/services/core/instances/failures.ts";
+import { app } from "../placement/samples.ts";
 import { World } from "./world.ts";
 
 test("a service that crashes every 12 s is in a crash loop until it has run for three times as long", async () => {

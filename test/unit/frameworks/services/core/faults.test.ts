@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import type { Random } from "../../../../../src/kernel/ports.ts";
 import { below, chance, pick, seededRandom } from "../../../../../src/kernel/random.ts";
-import { app } from "../placement-samples.ts";
+import { app } from "../placement/samples.ts";
 import { World } from "./world.ts";
 
 const IDS = ["/a", "/b", "/c/d"];

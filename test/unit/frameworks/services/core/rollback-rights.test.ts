@@ -1,9 +1,9 @@
 // A rollback may skip versions, and is authorized against the version that it restores.
 import { expect, test } from "vitest";
-import { RestrictedServices } from "../../../../../src/frameworks/services/api/restricted.ts";
-import type { Rights } from "../../../../../src/frameworks/services/api/rights.ts";
-import { createRejection } from "../../../../../src/frameworks/services/definitions/refusal.ts";
-import { app } from "../placement-samples.ts";
+import { RestrictedServices } from "../../../../../src/frameworks/services/api/auth/restricted-services.ts";
+import type { Rights } from "../../../../../src/frameworks/services/api/auth/rights.ts";
+import { createRejection } from "../../../../../src/frameworks/services/definitions/rejection.ts";
+import { app } from "../placement/samples.ts";
 import { World } from "./world.ts";
 
 const denied = createRejection(403, "may not run as root");

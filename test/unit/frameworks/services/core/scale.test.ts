@@ -1,14 +1,14 @@
 // Ten times the agents, instances or apps cost about ten times the work. Work is counted as lookups of instances.
 import { expect, test } from "vitest";
-import { changeDesiredState } from "../../../../../src/frameworks/services/core/change.ts";
 import { type Core, newCore } from "../../../../../src/frameworks/services/core/core.ts";
+import { changeDesiredState } from "../../../../../src/frameworks/services/core/deployments/change.ts";
 import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
-import { load } from "../../../../../src/frameworks/services/core/load.ts";
+import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInputs } from "../../../../../src/frameworks/services/core/step.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
-import { app, ports, scalar } from "../placement-samples.ts";
+import { app, ports, scalar } from "../placement/samples.ts";
 
 const EVERY_AGENT = { labels: { TEPUI_EVERY_AGENT: "true" } };
 const GROUPED = { constraints: [["hostname", "GROUP_BY"]] };

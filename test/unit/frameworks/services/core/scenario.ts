@@ -4,14 +4,14 @@ import type {
   AppDefinition,
   PodDefinition,
 } from "../../../../../src/frameworks/services/definitions/types.ts";
-import type { Instance, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import type {
   ChangeResult,
   DeploymentConflict,
   MarathonEvent,
-} from "../../../../../src/frameworks/services/parts.ts";
+} from "../../../../../src/frameworks/services/interfaces.ts";
+import type { Instance, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import type { Result } from "../../../../../src/kernel/result.ts";
-import { app, pod } from "../placement-samples.ts";
+import { app, pod } from "../placement/samples.ts";
 import { World } from "./world.ts";
 
 export const SECOND = 1_000;

@@ -1,6 +1,6 @@
 // Assignment of service ports.
 import { expect, test } from "vitest";
-import { app } from "../placement-samples.ts";
+import { app } from "../placement/samples.ts";
 import { World } from "./world.ts";
 
 test("assigns the lowest free port, retains it across updates and frees it on deletion", async () => {

@@ -13,7 +13,7 @@ import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core
 import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
 import { isTerminal } from "../../../../../src/kernel/task-states.ts";
 import type { VirtualClock } from "../../../raft/support/virtual-clock.ts";
-import { ports, scalar } from "../placement-samples.ts";
+import { ports, scalar } from "../placement/samples.ts";
 
 export interface VirtualTask {
   readonly info: TaskInfo;

@@ -1,17 +1,18 @@
 // A test harness for the services core: a virtual cluster, an in-memory store, and a process that can crash and restart
 // at any time.
-import type { StateEntry } from "../../../../../src/frameworks/services/core/kept.ts";
-import { keyOf } from "../../../../../src/frameworks/services/core/kept.ts";
+
+import { startServices } from "../../../../../src/frameworks/services/core/driver.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
-import { startServices } from "../../../../../src/frameworks/services/core/start.ts";
+import type { StateEntry } from "../../../../../src/frameworks/services/core/state/entries.ts";
+import { keyOf } from "../../../../../src/frameworks/services/core/state/entries.ts";
 import type { PathId } from "../../../../../src/frameworks/services/definitions/types.ts";
-import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import type {
   ChangeOptions,
   ChangeResult,
   DeploymentConflict,
   MarathonEvent,
-} from "../../../../../src/frameworks/services/parts.ts";
+} from "../../../../../src/frameworks/services/interfaces.ts";
+import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import { newPlacement } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ok, type Result } from "../../../../../src/kernel/result.ts";

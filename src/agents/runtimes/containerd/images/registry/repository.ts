@@ -1,15 +1,15 @@
 // Fetches an image's manifests and blobs. Tries the mirrors and the registry in order, and verifies digests and sizes.
 import { createHash } from "node:crypto";
 import { MAX_IMAGE_DOCUMENT_BYTES } from "../../../limits.ts";
-import type { Descriptor } from "../../methods.ts";
+import type { Descriptor } from "../../client/methods.ts";
 import type { BlobSource } from "../content-store.ts";
 import { parseDocument } from "../documents.ts";
 import type { Reference } from "../reference.ts";
+import { EndpointClient } from "./endpoint-client.ts";
 import { endpointsOf } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";
-import { withRetries } from "./persist.ts";
 import type { Body, RegistryResponse } from "./request.ts";
-import { EndpointClient } from "./server.ts";
+import { withRetries } from "./retry.ts";
 
 export interface RegistrySettings {
   /** Directory of containerd's hosts.toml files. */

@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { request as requestHttps } from "node:https";
 import { rootCertificates } from "node:tls";
-import { request as requestHttp } from "../../../../../contract/node-http.ts";
+import { request as requestHttp } from "../../../../../http/node-http.ts";
 import { REGISTRY_REDIRECTS_MAX, REGISTRY_STALL_MS } from "../../../limits.ts";
 import type { TlsSettings } from "./endpoints.ts";
 import { RegistryFailure } from "./failure.ts";

@@ -1,0 +1,147 @@
+// The disk rollback fault: takes images of the members' disks throughout a run and restores one member at a time from
+// an image. It stays within the guarantees of docs/internals/safety.md: the other voters have every entry that the member
+// acknowledged, and a leader in the member's term or a later one.
+import type { Random } from "../../src/kernel/ports.ts";
+import { below, chance, pick, seededRandom } from "../../src/kernel/random.ts";
+import type { RaftStatus } from "../../src/raft/index.ts";
+import type { Machine, MachineEnvironment } from "../../src/testkit/machines/machine.ts";
+import type { EventLoop, Incarnation } from "../../src/testkit/virtual/event-loop.ts";
+import type { Trace } from "../../src/testkit/virtual/trace.ts";
+
+const POLL_MS = 20;
+/** Mean intervals between two images of a member. */
+const IMAGE_EVERY_MS = 2_000;
+const DIVERGING_IMAGE_EVERY_MS = 40;
+/** Per member. Beyond this, a new image replaces a random one. */
+const IMAGES_MAX = 6;
+
+interface Image {
+  readonly files: ReadonlyMap<string, Uint8Array>;
+  readonly status: RaftStatus;
+}
+
+interface Choice<Member> {
+  readonly member: Member;
+  readonly image: Image;
+  readonly hidesLoss: boolean;
+}
+
+export interface DiskRollbackOptions<Member> {
+  readonly seed: string;
+  readonly loop: EventLoop;
+  readonly trace: Trace;
+  readonly members: readonly Member[];
+  /** Undefined while the member is down. */
+  statusOf(member: Member): RaftStatus | undefined;
+  onRepaired?(member: Member): void;
+}
+
+export class DiskRollback<Member extends Machine<MachineEnvironment>> {
+  readonly #parts: DiskRollbackOptions<Member>;
+  readonly #random: Random;
+  readonly #images = new Map<Member, Image[]>();
+  #restored: { readonly member: Member; readonly lostUpTo: number } | null = null;
+
+  constructor(parts: DiskRollbackOptions<Member>) {
+    this.#parts = parts;
+    this.#random = seededRandom(`${parts.seed} rollback`);
+  }
+
+  /** The member that was restored and has not caught up yet. */
+  get unrepaired(): Member | null {
+    return this.#restored?.member ?? null;
+  }
+
+  /**
+   * Takes images for as long as `life` is alive.
+   * @param strike injects the fault; called at the worst time, which a random schedule would rarely hit
+   */
+  start(life: Incarnation, strike: () => void): void {
+    this.#parts.loop.schedule(POLL_MS * 1_000, life, () => {
+      this.#checkRepair();
+      const leader = this.#leader();
+      for (const member of this.#parts.members) this.#mayTakeImage(member, leader);
+      const isWorstTime = leader !== undefined && this.#choices(leader).some(({ hidesLoss }) => hidesLoss);
+      if (isWorstTime && chance(this.#random, 1 / 2)) strike();
+      this.start(life, strike);
+    });
+  }
+
+  /** Powers a member off and restores its disk. @returns null if no member can be restored now */
+  inject(): Member | null {
+    const leader = this.#leader();
+    const choices = leader === undefined ? [] : this.#choices(leader);
+    if (leader === undefined || choices.length === 0) return null;
+    const worst = choices.filter(({ hidesLoss }) => hidesLoss);
+    const { member, image } = pick(this.#random, worst.length > 0 ? worst : choices);
+    member.losePower();
+    member.disk.restore(image.files);
+    member.hasFailed = true;
+    this.#parts.trace.line(member.name, `disk rolled back to entry ${image.status.last}`);
+    this.#restored = { member, lostUpTo: leader.last };
+    return member;
+  }
+
+  #leader(): RaftStatus | undefined {
+    const statuses = this.#parts.members.flatMap((member) => this.#parts.statusOf(member) ?? []);
+    return statuses.filter(({ ready }) => ready).sort((a, b) => b.term - a.term)[0];
+  }
+
+  #choices(leader: RaftStatus): readonly Choice<Member>[] {
+    if (this.#restored !== null) return [];
+    return [...this.#images].flatMap(([member, images]) => {
+      const now = this.#parts.statusOf(member);
+      if (now === undefined) return [];
+      return images
+        .filter(({ status }) => isCovered(leader, now, status))
+        .map((image) => ({ member, image, hidesLoss: hidesLoss(leader, image.status) }));
+    });
+  }
+
+  #mayTakeImage(member: Member, leader: RaftStatus | undefined): void {
+    const status = this.#parts.statusOf(member);
+    if (status === undefined) return;
+    const images = this.#images.get(member) ?? [];
+    const isNew = !images.some(
+      (image) => image.status.term === status.term && image.status.last === status.last,
+    );
+    // A later leader may overwrite these entries.
+    const mayDiverge = status.durable > status.commit && (leader === undefined || leader.term > status.term);
+    if (!isNew || !chance(this.#random, POLL_MS / (mayDiverge ? DIVERGING_IMAGE_EVERY_MS : IMAGE_EVERY_MS)))
+      return;
+    const { disk } = member;
+    const files = new Map(disk.paths().map((path) => [path, disk.bytesOf(path) ?? new Uint8Array(0)]));
+    this.#images.set(member, images);
+    images[images.length < IMAGES_MAX ? images.length : below(this.#random, IMAGES_MAX)] = { files, status };
+  }
+
+  #checkRepair(): void {
+    if (this.#restored === null) return;
+    const { member, lostUpTo } = this.#restored;
+    const status = this.#parts.statusOf(member);
+    if (status?.healing !== null || Math.min(status.commit, status.durable) < lostUpTo) return;
+    this.#restored = null;
+    this.#parts.onRepaired?.(member);
+  }
+}
+
+/**
+ * True if the image is from an earlier term but its log is as long as the prefix that the member acknowledged in this
+ * term.
+ */
+function hidesLoss(leader: RaftStatus, image: RaftStatus): boolean {
+  const match = leader.followers.find(({ id }) => id === image.self)?.match ?? 0;
+  return image.term < leader.term && image.commit < match && match <= image.durable;
+}
+
+/** True if a majority without the member has all of its log, in both the current membership and the image's. */
+function isCovered(leader: RaftStatus, member: RaftStatus, image: RaftStatus): boolean {
+  if (leader.self === member.self || leader.term < member.term) return false;
+  const needed = Math.max(member.last, leader.commit);
+  const holders = leader.followers.filter(({ id, match }) => id !== member.self && match >= needed);
+  const ids = new Set(holders.map(({ id }) => id));
+  if (leader.durable >= needed) ids.add(leader.self);
+  return [leader.membership, image.membership]
+    .flatMap(({ voters, outgoing }) => [voters, outgoing])
+    .every((voters) => voters.length === 0 || 2 * voters.filter((id) => ids.has(id)).length > voters.length);
+}

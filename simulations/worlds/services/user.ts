@@ -1,0 +1,133 @@
+// A user that creates, scales, upgrades and removes apps. It retries each request until it is acknowledged, so the
+// desired state is always known.
+import { changeApp, defaultSettings, remove } from "../../../src/frameworks/services/definitions/index.ts";
+import type { Services } from "../../../src/frameworks/services/interfaces.ts";
+import type { Random } from "../../../src/kernel/ports.ts";
+import { below, between, chance, pick } from "../../../src/kernel/random.ts";
+import type { EventLoop, Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
+import type { Range } from "../../../src/testkit/virtual/sim-disk.ts";
+import { COMMAND_VARIABLES } from "../../../src/testkit/virtual/sim-runtime.ts";
+import type { Trace } from "../../../src/testkit/virtual/trace.ts";
+import type { ServicesMachine } from "./machine.ts";
+
+export interface DesiredApp {
+  readonly instances: number;
+  /** Changing it triggers an upgrade. */
+  readonly release: number;
+}
+
+export interface UserOptions {
+  readonly loop: EventLoop;
+  readonly random: Random;
+  readonly trace: Trace;
+  readonly machines: readonly ServicesMachine[];
+}
+
+const IDS = ["/shop/web", "/shop/cart", "/mail"];
+const INSTANCES_MAX = 8;
+const PAUSE_MS: Range = { low: 100, high: 4_000 };
+/** Time before a request is retried. */
+const TIMEOUT_MS = 5_000;
+/** Long enough that apps run until they are killed. */
+const FOREVER_MS = 1e9;
+
+/** The environment variable that identifies an app's release. */
+export const RELEASE = "RELEASE";
+
+const noHistory = { spec: () => undefined, desiredState: () => undefined };
+
+export class User {
+  /** The acknowledged desired state. */
+  readonly desired = new Map<string, DesiredApp>();
+  changes = 0;
+  readonly #parts: UserOptions;
+  readonly #life: Incarnation = { name: "user", alive: true };
+  #isPending = false;
+  #isStopped = false;
+
+  constructor(parts: UserOptions) {
+    this.#parts = parts;
+  }
+
+  start(): void {
+    const { random } = this.#parts;
+    this.#later(between(random, PAUSE_MS.low, PAUSE_MS.high), () => {
+      if (this.#isStopped) return;
+      const id = pick(random, IDS);
+      this.#isPending = true;
+      this.#request(id, this.#draw(id));
+    });
+  }
+
+  /** Stops making new changes. */
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  whyNotDone(): string | null {
+    return this.#isPending ? "a change has not been acknowledged" : null;
+  }
+
+  #draw(id: string): DesiredApp | null {
+    const { random } = this.#parts;
+    const now = this.desired.get(id);
+    if (now !== undefined && chance(random, 1 / 5)) return null;
+    const isUpgrade = now === undefined || chance(random, 1 / 2);
+    return {
+      release: isUpgrade ? ++this.changes : now.release,
+      instances: isUpgrade && now !== undefined ? now.instances : below(random, INSTANCES_MAX) + 1,
+    };
+  }
+
+  #request(id: string, app: DesiredApp | null): void {
+    const { loop, machines, trace, random } = this.#parts;
+    let isSettled = false;
+    const force = chance(random, 1 / 2);
+    const active = machines.find(({ services }) => services !== undefined);
+    const { life, services } = active ?? {};
+    if (life != null && services !== undefined) {
+      // Runs as part of the services process, so that a paused or dead process does not respond.
+      loop.schedule(0, life, () => {
+        this.#change(services, id, app, force).then(
+          (isAccepted) => {
+            if (isSettled || !isAccepted) return;
+            isSettled = true;
+            trace.line("user", `has ${id} ${JSON.stringify(app)}`);
+            if (app === null) this.desired.delete(id);
+            else this.desired.set(id, app);
+            this.#isPending = false;
+            this.start();
+          },
+          () => undefined,
+        );
+      });
+    }
+    this.#later(TIMEOUT_MS, () => {
+      if (isSettled) return;
+      isSettled = true;
+      this.#request(id, app);
+    });
+  }
+
+  async #change(services: Services, id: string, app: DesiredApp | null, force: boolean): Promise<boolean> {
+    if (app === null) {
+      const removed = await services.change(remove("app", id).change, { force });
+      // The app may already have been removed by a request whose response was lost.
+      return removed.ok || removed.error.kind !== "locked";
+    }
+    const options = { partial: false, create: true, force };
+    const edit = changeApp(id, definitionOf(app), options, noHistory, defaultSettings);
+    if (!edit.ok) throw new Error(JSON.stringify(edit.error));
+    const changed = await services.change(edit.value.change, { force });
+    return changed.ok;
+  }
+
+  #later(ms: number, action: () => void): void {
+    this.#parts.loop.schedule(ms * 1_000, this.#life, action);
+  }
+}
+
+function definitionOf({ instances, release }: DesiredApp): object {
+  const variables = { [RELEASE]: `${release}`, [COMMAND_VARIABLES.runMs]: `${FOREVER_MS}` };
+  return { cmd: "simulated", cpus: 0.1, mem: 32, instances, portDefinitions: [], env: variables };
+}

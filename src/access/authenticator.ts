@@ -1,0 +1,78 @@
+// The authenticator: resolves a presented credential to a principal.
+
+import { authenticateSecret, type Credentials } from "./credentials.ts";
+import type { Digest } from "./digests.ts";
+import { type Principal, parsePrincipal } from "./principal.ts";
+import { authenticateToken, isToken, type TokenRecord } from "./tokens.ts";
+
+/** A credential from the Authorization header. Unlike a certificate, it can be forwarded for verification. */
+export type HeaderCredential =
+  | { readonly kind: "basic"; readonly principal: string; readonly secret: string }
+  | { readonly kind: "bearer"; readonly token: string };
+
+/** A client certificate signed by the cluster's CA. */
+export interface CertificateCredential {
+  readonly kind: "certificate";
+  readonly id: string;
+  readonly name: string;
+  readonly role: string;
+  /** Wall-clock time in milliseconds. */
+  readonly expiresAt: number;
+}
+
+export type PresentedCredential = HeaderCredential | CertificateCredential;
+
+/**
+ * The sources that credentials are checked against. They are functions because their contents can change at run time.
+ */
+export interface Authenticator {
+  readonly digest: Digest;
+  credentials(): Credentials;
+  findToken(id: string): TokenRecord | null;
+  /** Returns false if the certificate was revoked. */
+  isCertificateValid(certificate: CertificateCredential): boolean;
+  /** Returns the principal of a JSON Web Token with a valid signature and lifetime, or null for any other text. */
+  verifyJwt(token: string): Promise<Principal | null>;
+  /** An optional fallback for credentials that are not known locally. */
+  authenticateRemotely?(credential: HeaderCredential): Promise<Principal | null>;
+}
+
+/**
+ * Returns null if the credential is invalid. Stays synchronous where possible, because it runs tens of thousands of
+ * times per second.
+ */
+export function authenticate(
+  authenticator: Authenticator,
+  credential: PresentedCredential,
+): Principal | null | Promise<Principal | null> {
+  if (credential.kind === "certificate")
+    return authenticator.isCertificateValid(credential)
+      ? parsePrincipal(credential.name, credential.role)
+      : null;
+  const found = authenticateLocally(authenticator, credential);
+  if (authenticator.authenticateRemotely === undefined) return found;
+  return Promise.resolve(found).then(
+    (principal) => principal ?? authenticator.authenticateRemotely?.(credential) ?? null,
+  );
+}
+
+function authenticateLocally(
+  authenticator: Authenticator,
+  credential: HeaderCredential,
+): Principal | null | Promise<Principal | null> {
+  const { digest } = authenticator;
+  if (credential.kind === "basic") {
+    const principal = authenticateSecret(
+      authenticator.credentials(),
+      credential.principal,
+      credential.secret,
+      digest,
+    );
+    // A browser's sign-in dialog sends only Basic: a token is accepted as the password, with any user name.
+    if (principal !== null || !isToken(credential.secret.trim())) return principal;
+  }
+  const token = credential.kind === "basic" ? credential.secret.trim() : credential.token;
+  return token.startsWith("tepui_")
+    ? authenticateToken(token, (id) => authenticator.findToken(id), digest)
+    : authenticator.verifyJwt(token);
+}

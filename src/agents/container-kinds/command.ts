@@ -1,0 +1,97 @@
+// Lifecycle hooks for the container of a command task or of a task in a pod. The agent does the work of Mesos' built-in
+// executors.
+
+import { durationMs } from "../../contract/durations.ts";
+import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
+import { resumeChecks, startChecks } from "../checks/checks.ts";
+import type { ContainerExit } from "../runtime.ts";
+import { allocatedDiskMb } from "../sandboxes/disk-watch.ts";
+import { type Core, setSteadyDeadline, tasksIn } from "../supervisor/core.ts";
+import { dropTask } from "../supervisor/drop-task.ts";
+import { resizeExecutor } from "../supervisor/resizing.ts";
+import { enqueueStatus } from "../supervisor/status-streams.ts";
+import { agentStatus, commandStatus, type StatusFields } from "../supervisor/statuses.ts";
+import { describeWaitStatus } from "../wait-status.ts";
+import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
+import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory, vanished } from "./terminal-statuses.ts";
+
+export const commandHooks: LifecycleHooks = {
+  onStarted(core, container) {
+    if (container.ending !== null) return;
+    // The pod may have gained tasks since this launch started.
+    resizeExecutor(core, container);
+    for (const task of tasksIn(core, container.containerId)) {
+      enqueueStatus(core, task, commandStatus(core, task, container, { state: "TASK_STARTING" }));
+      enqueueStatus(core, task, commandStatus(core, task, container, { state: "TASK_RUNNING" }));
+      setCompletionDeadline(core, container, task);
+      startChecks(core, container, task);
+    }
+  },
+  onRecovered(core, container) {
+    resumeChecks(core, container);
+    if (container.completeByMs === null || container.ending !== null) return;
+    setSteadyDeadline(core, `complete:${container.containerId}`, container.completeByMs);
+  },
+  onTerminated(core, container, outcome) {
+    for (const task of tasksIn(core, container.containerId)) {
+      if (!isTerminal(task.state)) sendTerminalUpdate(core, container, task, outcome);
+    }
+  },
+};
+
+function setCompletionDeadline(core: Core, container: ContainerRecord, task: TaskRecord): void {
+  const limit = task.info.max_completion_time;
+  if (limit === undefined) return;
+  container.completeByMs = core.now.steadyMs + durationMs(limit, 0);
+  setSteadyDeadline(core, `complete:${container.containerId}`, container.completeByMs);
+}
+
+function sendTerminalUpdate(
+  core: Core,
+  container: ContainerRecord,
+  task: TaskRecord,
+  outcome: ContainerOutcome,
+): void {
+  switch (outcome.how) {
+    case "exited":
+      enqueueStatus(core, task, exitStatus(core, container, task, outcome.exit));
+      return;
+    case "vanished":
+      enqueueStatus(core, task, agentStatus(core, task, vanished));
+      return;
+    case "not-launched":
+      enqueueStatus(core, task, agentStatus(core, task, notLaunched(outcome.message)));
+      return;
+    case "cancelled":
+      enqueueStatus(core, task, agentStatus(core, task, killedDuringLaunch));
+      return;
+    case "dropped":
+      dropTask(core, task, "REASON_AGENT_RESTARTED");
+  }
+}
+
+function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, exit: ContainerExit) {
+  if (exit.outOfMemory) return agentStatus(core, task, outOfMemory(container));
+  if (container.ending?.duringLaunch) return agentStatus(core, task, killedDuringLaunch);
+  if (container.ending?.cause === "disk-limit") {
+    return agentStatus(core, task, outOfDisk(allocatedDiskMb(core, container)));
+  }
+  return commandStatus(core, task, container, exitStatusFields(container, exit.waitStatus));
+}
+
+/** A requested kill takes precedence over the exit code (MESOS-7975). */
+function exitStatusFields(container: ContainerRecord, waitStatus: number): StatusFields {
+  const message = `Command ${describeWaitStatus(waitStatus)}`;
+  if (container.ending?.cause === "completion-time") {
+    return { state: "TASK_FAILED", reason: "REASON_MAX_COMPLETION_TIME_REACHED", message };
+  }
+  if (container.ending?.cause === "unhealthy") return { state: "TASK_KILLED", message, healthy: false };
+  if (container.ending !== null) {
+    const { by } = container.ending;
+    return {
+      state: "TASK_KILLED",
+      message: by === undefined ? message : `${message}, as requested by '${by}'`,
+    };
+  }
+  return { state: waitStatus === 0 ? "TASK_FINISHED" : "TASK_FAILED", message };
+}

@@ -1,0 +1,97 @@
+// Lifecycle hooks for a custom executor's container. The executor must subscribe in time, and its exit terminates its
+// tasks.
+import type { TaskStatusReason } from "../../contract/types.ts";
+import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
+import type { ContainerExit } from "../runtime.ts";
+import { allocatedDiskMb } from "../sandboxes/disk-watch.ts";
+import { type Core, emitEffect, tasksIn } from "../supervisor/core.ts";
+import { dropTask } from "../supervisor/drop-task.ts";
+import { currentSpec } from "../supervisor/gpus.ts";
+import { resizeExecutor } from "../supervisor/resizing.ts";
+import { enqueueStatus } from "../supervisor/status-streams.ts";
+import { agentStatus, type StatusFields } from "../supervisor/statuses.ts";
+import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
+import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory } from "./terminal-statuses.ts";
+
+/** Reported for a container that disappeared, as if SIGKILL had killed it. */
+const WAIT_STATUS_UNKNOWN = 9;
+
+export const executorHooks: LifecycleHooks = {
+  onStarted(core, container) {
+    awaitSubscription(core, container, core.settings.executorRegistrationMsMax);
+    // Tasks may have been added since the launch started.
+    resizeExecutor(core, container);
+  },
+  onRecovered(core, container) {
+    const { executorRegistrationMsMax, executorReregistrationMsMax } = core.settings;
+    const timeoutMs = container.subscribed ? executorReregistrationMsMax : executorRegistrationMsMax;
+    awaitSubscription(core, container, timeoutMs);
+    // A GPU change may have been checkpointed but not applied.
+    if (container.gpus !== undefined) {
+      emitEffect(core, { do: "show-gpus", spec: currentSpec(core, container), pid: container.pid });
+    }
+  },
+  onTerminated(core, container, outcome) {
+    const { containerId: id } = container;
+    if (outcome.how === "exited") sendExecutorExited(core, container, outcome.exit.waitStatus);
+    if (outcome.how === "vanished") sendExecutorExited(core, container, WAIT_STATUS_UNKNOWN);
+    for (const task of tasksIn(core, id))
+      if (!isTerminal(task.state)) sendTerminalUpdate(core, container, task, outcome);
+  },
+};
+
+function awaitSubscription(core: Core, container: ContainerRecord, timeoutMs: number): void {
+  core.deadlines.set(`register:${container.containerId}`, core.now.monotonicMs + timeoutMs);
+}
+
+/** Sent before the tasks' status updates, as in Mesos. */
+export function sendExecutorExited(core: Core, container: ContainerRecord, waitStatus: number): void {
+  const { frameworkId, executorId, ending } = container;
+  if (ending?.cause === "framework-gone") return;
+  emitEffect(core, { do: "send", frame: { kind: "executor-exited", frameworkId, executorId, waitStatus } });
+}
+
+function sendTerminalUpdate(
+  core: Core,
+  container: ContainerRecord,
+  task: TaskRecord,
+  outcome: ContainerOutcome,
+): void {
+  if (outcome.how === "dropped") dropTask(core, task, "REASON_AGENT_RESTARTED");
+  else enqueueStatus(core, task, agentStatus(core, task, terminalStatusFields(core, container, outcome)));
+}
+
+function terminalStatusFields(
+  core: Core,
+  container: ContainerRecord,
+  outcome: ContainerOutcome,
+): StatusFields {
+  if (outcome.how === "cancelled") return killedDuringLaunch;
+  if (outcome.how === "not-launched") return notLaunched(outcome.message);
+  return exitStatusFields(core, container, outcome.how === "exited" ? outcome.exit : null);
+}
+
+function exitStatusFields(core: Core, container: ContainerRecord, exit: ContainerExit | null): StatusFields {
+  if (exit?.outOfMemory) return outOfMemory(container);
+  if (container.ending?.cause === "disk-limit") return outOfDisk(allocatedDiskMb(core, container));
+  const [reason, message] = terminationReason(core, container);
+  return { state: "TASK_FAILED", reason, message };
+}
+
+function terminationReason(core: Core, container: ContainerRecord): readonly [TaskStatusReason, string] {
+  const { executorRegistrationMsMax, executorReregistrationMsMax } = core.settings;
+  switch (container.ending?.cause) {
+    case "registration-timeout":
+      return [
+        "REASON_EXECUTOR_REGISTRATION_TIMEOUT",
+        `Executor did not register within ${executorRegistrationMsMax} ms`,
+      ];
+    case "reregistration-timeout":
+      return [
+        "REASON_EXECUTOR_REREGISTRATION_TIMEOUT",
+        `Executor did not reregister within ${executorReregistrationMsMax} ms`,
+      ];
+    default:
+      return ["REASON_EXECUTOR_TERMINATED", "Executor terminated"];
+  }
+}

@@ -1,0 +1,49 @@
+// The status fields that report why a task's container terminated, with Mesos' states and reasons.
+import type { ContainerRecord } from "../checkpoints/records.ts";
+import type { StatusFields } from "../supervisor/statuses.ts";
+
+export const killedDuringLaunch: StatusFields = {
+  state: "TASK_KILLED",
+  reason: "REASON_TASK_KILLED_DURING_LAUNCH",
+  message: "Killed during launch",
+};
+
+export const vanished: StatusFields = {
+  state: "TASK_FAILED",
+  reason: "REASON_EXECUTOR_TERMINATED",
+  message: "The container terminated without an exit status",
+};
+
+export function notLaunched(message: string): StatusFields {
+  return { state: "TASK_FAILED", reason: "REASON_CONTAINER_LAUNCH_FAILED", message };
+}
+
+/** @param megabytes the container's disk allocation */
+export function outOfDisk(megabytes: number): StatusFields {
+  const resource = { name: "disk", type: "SCALAR", scalar: { value: megabytes } } as const;
+  return {
+    state: "TASK_FAILED",
+    reason: "REASON_CONTAINER_LIMITATION_DISK",
+    message: `Disk usage exceeds quota: the container used more than its ${megabytes} MB`,
+    limitation: { resources: [resource] },
+  };
+}
+
+export function outOfMemory(container: ContainerRecord): StatusFields {
+  const { memoryBytes } = container.limits ?? container.spec.limits;
+  if (memoryBytes === 0) {
+    return {
+      state: "TASK_FAILED",
+      reason: "REASON_CONTAINER_LIMITATION_MEMORY",
+      message: "The kernel killed a process of the container: the machine ran out of memory",
+    };
+  }
+  const megabytes = memoryBytes / (1024 * 1024);
+  const resource = { name: "mem", type: "SCALAR", scalar: { value: megabytes } } as const;
+  return {
+    state: "TASK_FAILED",
+    reason: "REASON_CONTAINER_LIMITATION_MEMORY",
+    message: `Memory limit exceeded: the container used more than its ${megabytes} MB`,
+    limitation: { resources: [resource] },
+  };
+}

@@ -1,0 +1,57 @@
+// Parses all container options from a task's or executor's CommandInfo and ContainerInfo, and collects the unsupported
+// ones.
+import type { CommandInfo, ContainerInfo } from "../../contract/types.ts";
+import { pushAll } from "../../kernel/lists.ts";
+import { parseNetworkSpec } from "../networks/network-spec.ts";
+import { applyCapabilityChanges } from "./capabilities.ts";
+import { parseDockerParameters } from "./docker-parameters.ts";
+import { newDraft, type OptionsDraft } from "./draft.ts";
+import { HOSTNAME } from "./hostname.ts";
+import { parseLinuxInfo } from "./linux-info.ts";
+import { forPlainProcess } from "./plain-process.ts";
+import { parseRlimitInfo } from "./rlimits.ts";
+import { commandEnvironment, registryCredentials } from "./secrets.ts";
+import { parseVolumes, type SandboxPaths } from "./volumes.ts";
+
+/** The entries of `unsupported` are phrased to follow "This agent does not support: ". */
+export type ContainerOptions = Omit<OptionsDraft, "addedCapabilities" | "droppedCapabilities">;
+
+/** @param hasImage false for a plain process */
+export function parseContainerOptions(
+  command: CommandInfo,
+  container: ContainerInfo | undefined,
+  hasImage: boolean,
+  sandboxes: SandboxPaths,
+): ContainerOptions {
+  const draft = newDraft();
+  const { variables, unsupported: faults } = commandEnvironment(command);
+  pushAll(draft.unsupported, faults);
+  Object.assign(draft.environment, variables);
+  if (container !== undefined) parseContainerInfo(container, sandboxes, draft);
+  if (!hasImage) return forPlainProcess(draft);
+  const duplicate = findDuplicateTarget(draft);
+  if (duplicate !== undefined) draft.unsupported.push(`two volumes at "${duplicate}"`);
+  return draft;
+}
+
+function parseContainerInfo(container: ContainerInfo, sandboxes: SandboxPaths, draft: OptionsDraft): void {
+  const { docker, hostname = "", linux_info, rlimit_info } = container;
+  // If the container has its own network, the network sets the hostname.
+  const hasOwnNetwork = parseNetworkSpec(container, null).network !== undefined;
+  if (HOSTNAME.test(hostname)) Object.assign(draft.linux, hasOwnNetwork ? {} : { hostname });
+  else if (hostname !== "") draft.unsupported.push(`the host name "${hostname}"`);
+  if (docker?.privileged === true) draft.linux.privileged = true;
+  const logins = registryCredentials(container.mesos?.image, draft.unsupported);
+  if (logins !== undefined) draft.imageLogins = logins;
+  parseVolumes(container, sandboxes, draft);
+  parseDockerParameters(docker?.parameters ?? [], draft);
+  const capabilities = applyCapabilityChanges(draft.addedCapabilities, draft.droppedCapabilities);
+  if (capabilities !== undefined) draft.linux.capabilities = capabilities;
+  if (linux_info !== undefined) parseLinuxInfo(linux_info, draft);
+  if (rlimit_info !== undefined) parseRlimitInfo(rlimit_info, draft);
+}
+
+function findDuplicateTarget({ mounts }: OptionsDraft): string | undefined {
+  const targets = mounts.map(({ target }) => target);
+  return targets.find((target, index) => targets.indexOf(target) < index);
+}

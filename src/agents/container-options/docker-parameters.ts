@@ -1,0 +1,232 @@
+// Parses DockerInfo.parameters, the options of `docker run`, into the same container options as Mesos' own messages.
+// docs/guides/containers.md lists them.
+import type { Parameter } from "../../contract/types.ts";
+import { pushAll } from "../../kernel/lists.ts";
+import { isNetworkParameter } from "../networks/network-spec.ts";
+import { parseCapability } from "./capabilities.ts";
+import { parseMountOption } from "./docker-mount.ts";
+import { parseBoolean, parseBytes } from "./docker-values.ts";
+import { parseTmpfsOption, parseVolumeOption } from "./docker-volume.ts";
+import type { OptionsDraft } from "./draft.ts";
+import { HOSTNAME } from "./hostname.ts";
+import { parseRlimit } from "./rlimits.ts";
+import { hasTerminal } from "./terminal.ts";
+
+/** @returns a description of the expected format if the value is invalid */
+type Parser = (value: string, draft: OptionsDraft) => string | undefined;
+
+/** Accepted and ignored: these matter only to the Docker daemon and its listings. */
+const IGNORED_PARAMETERS = [
+  "annotation",
+  "label",
+  "log-driver",
+  "log-opt",
+  "name",
+  "pull",
+  "quiet",
+  "rm",
+  "sig-proxy",
+];
+
+const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
+  ...IGNORED_PARAMETERS.map((key) => [key, () => undefined] as const),
+  ["add-host", parseAddHost],
+  ["cap-add", (value, draft) => parseCapabilityList(value, draft.addedCapabilities)],
+  ["cap-drop", (value, draft) => parseCapabilityList(value, draft.droppedCapabilities)],
+  ["cpus", parseCpus],
+  ["device", parseDevice],
+  ["dns", (value, draft) => parseDns("nameserver", value, draft)],
+  ["dns-search", (value, draft) => parseDns("search", value, draft)],
+  ["dns-option", (value, draft) => parseDns("options", value, draft)],
+  ["dns-opt", (value, draft) => parseDns("options", value, draft)],
+  ["entrypoint", stringParser("entrypoint")],
+  ["env", parseEnv],
+  ["group-add", parseGroup],
+  ["hostname", parseHostname],
+  ["init", flagParser("hasInit")],
+  ["ipc", parseIpc],
+  ["memory", (value, { limits }) => parseSize(value, limits, "memoryBytes")],
+  ["memory-reservation", (value, { limits }) => parseSize(value, limits, "softMemoryBytes")],
+  ["mount", parseMountOption],
+  ["pid", parsePid],
+  ["pids-limit", parsePidsLimit],
+  ["privileged", flagParser("privileged")],
+  ["read-only", flagParser("hasReadOnlyRoot")],
+  ["security-opt", parseSecurityOpt],
+  ["shm-size", (value, { linux }) => parseSize(value, linux, "shmBytes")],
+  ["sysctl", parseSysctl],
+  ["tmpfs", parseTmpfsOption],
+  // Only validated here; terminal.ts applies it.
+  ["tty", (value) => (parseBoolean(value) === undefined ? "true or false" : undefined)],
+  ["ulimit", parseUlimit],
+  ["user", stringParser("user")],
+  ["volume", parseVolumeOption],
+  ["workdir", parseWorkdir],
+]);
+
+export function parseDockerParameters(parameters: readonly Parameter[], draft: OptionsDraft): void {
+  for (const { key, value } of parameters.filter((parameter) => !isNetworkParameter(parameter.key))) {
+    const parser = parsers.get(key.trim());
+    const name = `DockerInfo.parameters "${key}"`;
+    // Supported only with a terminal, because otherwise the container has no input.
+    if (key.trim() === "interactive" && hasTerminal(parameters)) continue;
+    if (parser === undefined) draft.unsupported.push(name);
+    else {
+      const expected = parser(value, draft);
+      if (expected !== undefined)
+        draft.unsupported.push(`${name} with "${value}", where ${expected} is expected`);
+    }
+  }
+}
+
+function stringParser(key: "entrypoint" | "user"): Parser {
+  return (value, draft) => {
+    if (value.trim() === "") return "a non-empty string";
+    draft[key] = value.trim();
+    return undefined;
+  };
+}
+
+function flagParser(key: "hasInit" | "privileged" | "hasReadOnlyRoot"): Parser {
+  return (value, { linux }) => {
+    const isOn = parseBoolean(value);
+    if (isOn === undefined) return "true or false";
+    linux[key] = isOn;
+    return undefined;
+  };
+}
+
+function parseSize<Key extends string>(
+  value: string,
+  sizes: { [Name in Key]?: number },
+  key: Key,
+): string | undefined {
+  const bytes = parseBytes(value);
+  if (bytes === undefined || bytes === 0) return 'a size such as "512m"';
+  sizes[key] = bytes;
+  return undefined;
+}
+
+function parseGroup(value: string, { linux }: OptionsDraft): string | undefined {
+  if (!/^[\w.-]+$/.test(value.trim())) return "a group name or id";
+  linux.groups = [...(linux.groups ?? []), value.trim()];
+  return undefined;
+}
+
+function parseHostname(value: string, { linux }: OptionsDraft): string | undefined {
+  if (!HOSTNAME.test(value.trim())) return "a host name";
+  linux.hostname = value.trim();
+  return undefined;
+}
+
+/** `NAME=value`. A name alone is rejected, because Docker would take the value from its own environment. */
+function parseEnv(value: string, { environment }: OptionsDraft): string | undefined {
+  const [name = ""] = value.split("=", 1);
+  if (name === "" || name === value) return "NAME=value";
+  environment[name] = value.slice(name.length + 1);
+  return undefined;
+}
+
+function parseCapabilityList(value: string, list: string[]): string | undefined {
+  const names = value.split(",").map(parseCapability);
+  const known = names.filter((name) => name !== undefined);
+  if (known.length < names.length) return 'a capability such as "NET_ADMIN"';
+  pushAll(list, known);
+  return undefined;
+}
+
+function parseCpus(value: string, { limits }: OptionsDraft): string | undefined {
+  const millis = Math.round(Number(value) * 1000);
+  if (!(millis > 0 && Number.isSafeInteger(millis))) return "a number of CPUs";
+  limits.cpuQuotaMillis = millis;
+  return undefined;
+}
+
+/** 0 and -1 mean no limit. */
+function parsePidsLimit(value: string, { limits }: OptionsDraft): string | undefined {
+  if (!/^\s*(-1|\d{1,9})\s*$/.test(value)) return "an integer";
+  limits.pids = Math.max(0, Number(value));
+  return undefined;
+}
+
+/** `nofile=1024:4096`, `nofile=4096`. */
+function parseUlimit(value: string, { linux }: OptionsDraft): string | undefined {
+  const match = /^\s*(\w+)\s*=\s*(-1|\d+)(?::(-1|\d+))?\s*$/.exec(value);
+  const [, name = "", soft = "", hard = soft] = match ?? [];
+  const limit = parseRlimit(name, soft, hard);
+  if (limit === undefined) return 'a limit such as "nofile=1024:4096"';
+  linux.rlimits = [...(linux.rlimits ?? []).filter(({ type }) => type !== limit.type), limit];
+  return undefined;
+}
+
+/** `/dev/x`, `/dev/x:/dev/y`, `/dev/x:rw`, `/dev/x:/dev/y:r`. */
+function parseDevice(value: string, { linux }: OptionsDraft): string | undefined {
+  const [source = "", second = "", third] = value.trim().split(":");
+  const isTarget = second.startsWith("/");
+  const access = third ?? (isTarget || second === "" ? "rwm" : second);
+  if (!source.startsWith("/") || !/^[rwm]{1,3}$/.test(access)) {
+    const cdi = /^[\w.-]+\/[\w.-]+=[\w.:-]+$/.test(value.trim());
+    if (!cdi) return 'a device such as "/dev/fuse" or "vendor.com/class=name"';
+    linux.cdiDevices = [...(linux.cdiDevices ?? []), value.trim()];
+    return undefined;
+  }
+  linux.devices = [...(linux.devices ?? []), { source, target: isTarget ? second : source, access }];
+  return undefined;
+}
+
+/** `name:address`; an IPv6 address may have colons. */
+function parseAddHost(value: string, { linux }: OptionsDraft): string | undefined {
+  const match = /^\s*([\w.-]+)[:=]\[?([\da-fA-F:.]+)\]?\s*$/.exec(value);
+  const [, name = "", address = ""] = match ?? [];
+  if (match === null) return "name:address";
+  linux.hosts = [...(linux.hosts ?? []), [address, name]];
+  return undefined;
+}
+
+function parseDns(keyword: string, value: string, { linux }: OptionsDraft): string | undefined {
+  if (!/^[\w.:%-]+$/.test(value.trim())) return "one name or address";
+  linux.dns = [...(linux.dns ?? []), `${keyword} ${value.trim()}`];
+  return undefined;
+}
+
+function parseIpc(value: string, { linux }: OptionsDraft): string | undefined {
+  if (value !== "host" && value !== "private" && value !== "shareable") return '"host" or "private"';
+  linux.sharesIpc = value === "host";
+  return undefined;
+}
+
+function parsePid(value: string, { linux }: OptionsDraft): string | undefined {
+  if (value !== "host") return '"host"';
+  linux.sharesPids = true;
+  return undefined;
+}
+
+function parseSysctl(value: string, { linux }: OptionsDraft): string | undefined {
+  const [name = ""] = value.split("=", 1);
+  if (!/^[\w./-]+$/.test(name) || name === value) return "name=value";
+  linux.sysctls = { ...linux.sysctls, [name]: value.slice(name.length + 1) };
+  return undefined;
+}
+
+function parseWorkdir(value: string, draft: OptionsDraft): string | undefined {
+  if (!value.trim().startsWith("/")) return "an absolute path";
+  draft.workingFolder = value.trim();
+  return undefined;
+}
+
+/** Containers run without SELinux labels and AppArmor profiles, so only the options that disable them are accepted. */
+function parseSecurityOpt(value: string, { linux }: OptionsDraft): string | undefined {
+  const [name = "", setting = ""] = value.trim().split(/[=:](.*)/s);
+  if (name === "no-new-privileges") {
+    const isOn = parseBoolean(setting);
+    if (isOn === undefined) return '"no-new-privileges:true"';
+    linux.mayGainPrivileges = !isOn;
+    return undefined;
+  }
+  if (name === "seccomp" && setting !== "" && !setting.includes("/")) {
+    linux.seccomp = setting;
+    return undefined;
+  }
+  const isDisabled = (name === "apparmor" && setting === "unconfined") || value.trim() === "label=disable";
+  return isDisabled ? undefined : '"no-new-privileges", "seccomp=unconfined" or a profile of the agent';
+}

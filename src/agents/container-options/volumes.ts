@@ -1,0 +1,109 @@
+// Parses ContainerInfo.volumes: host paths, sandbox paths, secrets and images.
+import type { ContainerInfo, Volume } from "../../contract/types.ts";
+import { normalizeTarget } from "../volumes/paths.ts";
+import { resolveSandboxMount } from "../volumes/sandbox-mounts.ts";
+import type { OptionsDraft } from "./draft.ts";
+import { registryCredentials, secretBytes } from "./secrets.ts";
+import type { Mount, SandboxMount } from "./types.ts";
+
+/** Absolute host paths of the sandboxes that a volume can refer to. */
+export interface SandboxPaths {
+  readonly own: string;
+  /** The parent container's sandbox. */
+  readonly parent?: string;
+  /** The mounts inside the parent's sandbox. */
+  readonly parentMounts?: readonly Mount[];
+}
+
+export function parseVolumes(container: ContainerInfo, sandboxes: SandboxPaths, draft: OptionsDraft): void {
+  for (const volume of container.volumes ?? []) {
+    const target = normalizeTarget(volume.container_path);
+    const mount =
+      target === null
+        ? "a container_path that is not a path within the container"
+        : toMount(volume, target, container, sandboxes);
+    if (typeof mount !== "string") draft.mounts.push(mount);
+    else
+      draft.unsupported.push(`${mount} (ContainerInfo.volumes, container_path "${volume.container_path}")`);
+  }
+}
+
+/** @returns the mount, or a description of the unsupported request */
+function toMount(
+  volume: Volume,
+  target: string,
+  container: ContainerInfo,
+  sandboxes: SandboxPaths,
+): Mount | string {
+  const { source, host_path, image } = volume;
+  if ([source, host_path, image].filter((field) => field !== undefined).length !== 1) {
+    return "a volume without exactly one of source, host_path and image";
+  }
+  const readOnly = volume.mode === "RO";
+  const isMade = container.type === "DOCKER";
+  if (image !== undefined) {
+    const name = image.docker?.name;
+    if (name === undefined) return "a volume of an Appc image";
+    const unsupported: string[] = [];
+    const logins = registryCredentials(image, unsupported);
+    return (
+      unsupported[0] ?? {
+        kind: "image",
+        target,
+        image: name,
+        ...(logins === undefined ? {} : { logins }),
+        readOnly,
+      }
+    );
+  }
+  if (host_path !== undefined) {
+    if (host_path.startsWith("/")) return { kind: "host", source: host_path, target, readOnly, isMade };
+    return sandboxMount(sandboxes.own, host_path, target, readOnly);
+  }
+  return sourceToMount(source ?? {}, target, readOnly, isMade, sandboxes);
+}
+
+function sourceToMount(
+  source: NonNullable<Volume["source"]>,
+  target: string,
+  readOnly: boolean,
+  isMade: boolean,
+  sandboxes: SandboxPaths,
+): Mount | string {
+  switch (source.type) {
+    case "HOST_PATH": {
+      const { path = "", mount_propagation } = source.host_path ?? {};
+      if (!path.startsWith("/")) return `the host path "${path}", which is not absolute,`;
+      const modes = { UNKNOWN: undefined, HOST_TO_CONTAINER: "slave", BIDIRECTIONAL: "shared" } as const;
+      const propagation = modes[mount_propagation?.mode ?? "UNKNOWN"];
+      const mount = { kind: "host", source: path, target, readOnly, isMade } as const;
+      return propagation === undefined ? mount : { ...mount, propagation };
+    }
+    case "SANDBOX_PATH": {
+      const { type = "UNKNOWN", path = "" } = source.sandbox_path ?? {};
+      const sandbox = type === "PARENT" ? sandboxes.parent : sandboxes.own;
+      if (sandbox === undefined) return "a path in the parent's sandbox for a container without a parent";
+      const mount = sandboxMount(sandbox, path, target, readOnly);
+      if (type !== "PARENT" || typeof mount === "string") return mount;
+      return resolveSandboxMount(mount, sandboxes.parentMounts ?? []);
+    }
+    case "SECRET": {
+      const data = secretBytes(source.secret);
+      return typeof data === "string" ? data : { kind: "secret", target, data: data.toString("base64") };
+    }
+    default:
+      return `volumes of type ${source.type ?? "UNKNOWN"}`;
+  }
+}
+
+function sandboxMount(
+  sandbox: string,
+  path: string,
+  target: string,
+  readOnly: boolean,
+): SandboxMount | string {
+  const relativePath = normalizeTarget(path);
+  if (relativePath === null || relativePath.startsWith("/"))
+    return `the path "${path}", which is not inside the sandbox,`;
+  return { kind: "sandbox", sandbox, path: relativePath, target, readOnly };
+}

@@ -1,0 +1,256 @@
+// Builds a ContainerSpec (command, environment, user, image, limits) from a TaskInfo or an ExecutorInfo. Unlike Mesos,
+// the agent adds no resources to a command task, because it runs no executor process for it.
+
+import { durationMs, formatMesosDuration } from "../../contract/durations.ts";
+import type {
+  CommandInfo,
+  ContainerInfo,
+  ExecutorInfo,
+  FrameworkInfo,
+  Resource,
+  TaskInfo,
+} from "../../contract/types.ts";
+import { formatAddress } from "../../kernel/address.ts";
+import type { ContainerId } from "../../kernel/ids.ts";
+import { type ContainerRecord, kindOf } from "../checkpoints/records.ts";
+import { toCommandLine } from "../container-options/command.ts";
+import { type ContainerOptions, parseContainerOptions } from "../container-options/container-options.ts";
+import { requestedTerminal, TERMINAL_VARIABLES } from "../container-options/terminal.ts";
+import type { LinuxOptions } from "../container-options/types.ts";
+import type { SandboxPaths } from "../container-options/volumes.ts";
+import { EXECUTOR_BACKOFF_MS_MAX, EXECUTOR_RECOVERY_MS, EXECUTOR_SHUTDOWN_GRACE_MS } from "../limits.ts";
+import { sharedNetwork } from "../networks/joined-spec.ts";
+import { parseNetworkSpec } from "../networks/network-spec.ts";
+import type { ContainerLimits, ContainerSpec } from "../runtime.ts";
+import type { SupervisorSettings } from "../supervisor/core.ts";
+import { hasLimits } from "../supervisor/resizing.ts";
+import { mountsInSandbox } from "../volumes/sandbox-mounts.ts";
+import { executorLimits, taskLimits } from "./resource-limits.ts";
+import { forcesPull, imageOf } from "./unsupported.ts";
+
+export const DEFAULT_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/** Where a container runs: the context that task and executor specs both need. */
+export interface Placement {
+  readonly settings: SupervisorSettings;
+  readonly agentId: string;
+  readonly containerId: ContainerId;
+  readonly framework: FrameworkInfo;
+  readonly frameworkId: string;
+  /** Sandbox path, relative to the work directory. */
+  readonly sandbox: string;
+  /** The parent container, if any. */
+  readonly pod?: ContainerRecord;
+}
+
+/** A pod has a sandbox but no process, so mounts outside the sandbox, rlimits and capabilities do not apply. */
+export function podSpec(
+  placement: Placement,
+  executor: ExecutorInfo,
+  limits: ContainerLimits,
+): ContainerSpec {
+  const user = userOf(executor.command ?? {}, placement.framework);
+  const { network } = parseNetworkSpec(executor.container, null);
+  const options = parseContainerOptions({}, executor.container, true, sandboxesOf(placement));
+  const { sharesIpc, shmBytes } = options.linux;
+  // Retained for tasks that share their parent's IPC namespace.
+  const ipc = {
+    ...(sharesIpc === undefined ? {} : { sharesIpc }),
+    ...(shmBytes === undefined ? {} : { shmBytes }),
+  };
+  const mounts = options.mounts.filter(({ target }) => !target.startsWith("/"));
+  return {
+    id: placement.containerId,
+    argv: [],
+    environment: {},
+    ...(user === null ? {} : { user }),
+    sandbox: placement.settings.absoluteSandbox(placement.sandbox),
+    sandboxMount: placement.settings.sandboxMount,
+    ...(network === undefined ? {} : { network }),
+    ...(mounts.length === 0 ? {} : { mounts }),
+    ...(Object.keys(ipc).length === 0 ? {} : { linux: ipc }),
+    limits,
+  };
+}
+
+/** @param executorId the pod's executor id for a task in a pod; otherwise the task id */
+export function commandSpec(
+  placement: Placement,
+  task: TaskInfo,
+  executorId: string = task.task_id.value,
+  limits: ContainerLimits = taskLimits(task),
+): ContainerSpec {
+  const command = task.command ?? {};
+  const environment = {
+    ...baseEnvironment(placement, executorId, task.container),
+    ...allocationRole(task.resources, placement.framework),
+    MESOS_TASK_ID: task.task_id.value,
+  };
+  return buildSpec(placement, command, task.container, environment, limits);
+}
+
+/**
+ * Includes the environment variables that Mesos guarantees to executors.
+ * @param tasks the executor's initial tasks
+ */
+export function executorSpec(
+  placement: Placement,
+  executor: ExecutorInfo,
+  tasks: readonly TaskInfo[],
+): ContainerSpec {
+  const command = executor.command ?? {};
+  const grace = durationMs(executor.shutdown_grace_period, EXECUTOR_SHUTDOWN_GRACE_MS);
+  const environment = {
+    ...baseEnvironment(placement, executor.executor_id.value, executor.container),
+    MESOS_HTTP_COMMAND_EXECUTOR: "0",
+    MESOS_EXECUTOR_SHUTDOWN_GRACE_PERIOD: formatMesosDuration(grace),
+    ...recoveryEnvironment(placement.framework),
+  };
+  return buildSpec(placement, command, executor.container, environment, executorLimits(executor, tasks));
+}
+
+/** The user that a container runs as; null for the agent's own. */
+export function userOf(command: CommandInfo, framework: FrameworkInfo): string | null {
+  return command.user ?? (framework.user === "" ? null : framework.user);
+}
+
+/** Returns the container's own network or its pod's; undefined for the host network. */
+function networkOf({ pod }: Placement, container: ContainerInfo | undefined): ContainerSpec["network"] {
+  return (
+    parseNetworkSpec(container, null).network ?? (pod === undefined ? undefined : sharedNetwork(pod.spec))
+  );
+}
+
+/** Resolves a shared IPC namespace: it is the host's only if the parent itself uses the host's. */
+function withParentIpc(parent: ContainerRecord | undefined, linux: LinuxOptions): LinuxOptions {
+  if (linux.sharesIpc !== true || parent === undefined) return linux;
+  const { sharesIpc, shmBytes, podIpc } = parent.spec.linux ?? {};
+  const isPod = kindOf(parent) === "pod" && sharesIpc !== true;
+  const shared = isPod
+    ? { pod: parent.containerId, ...(shmBytes === undefined ? {} : { shmBytes }) }
+    : podIpc;
+  if (shared === undefined) return linux;
+  const { sharesIpc: _, ...others } = linux;
+  return { ...others, podIpc: shared };
+}
+
+/** A container nested in a pod's container also counts against the pod's limits. */
+function podGroupOf(parent: ContainerRecord | undefined): Pick<ContainerSpec, "group"> {
+  if (parent === undefined) return {};
+  const group = kindOf(parent) === "pod" && hasLimits(parent) ? parent.containerId : parent.spec.group;
+  return group === undefined ? {} : { group };
+}
+
+/** @param agentEnvironment the variables that the agent sets; the command's variables override them */
+export function buildSpec(
+  placement: Placement,
+  command: CommandInfo,
+  container: ContainerInfo | undefined,
+  agentEnvironment: Readonly<Record<string, string>>,
+  limits: ContainerLimits,
+): ContainerSpec {
+  const { settings, containerId, framework, sandbox } = placement;
+  const image = imageOf(container);
+  const network = networkOf(placement, container);
+  const terminal = requestedTerminal(container);
+  const environment = terminal === null ? agentEnvironment : { ...TERMINAL_VARIABLES, ...agentEnvironment };
+  const options = parseContainerOptions(command, container, image !== undefined, sandboxesOf(placement));
+  // As in Mesos, a Docker container ignores the framework's user.
+  const user = options.user ?? (container?.type === "DOCKER" ? command.user : userOf(command, framework));
+  return {
+    id: containerId,
+    ...toCommandLine(command, container, options.entrypoint),
+    environment: { ...environment, ...options.environment },
+    ...(user == null ? {} : { user }),
+    sandbox: settings.absoluteSandbox(sandbox),
+    sandboxMount: settings.sandboxMount,
+    ...(image === undefined ? {} : { image, agentVariables: agentVariables(environment, options) }),
+    ...(image !== undefined && forcesPull(container) ? { pullAlways: true } : {}),
+    ...(network === undefined ? {} : { network }),
+    ...nonEmptyOptions({ ...options, linux: withParentIpc(placement.pod, options.linux) }),
+    ...podGroupOf(placement.pod),
+    ...(terminal === null ? {} : { terminal }),
+    limits: { ...limits, ...limitOverrides(options) },
+  };
+}
+
+function sandboxesOf({ settings, sandbox, pod }: Placement): SandboxPaths {
+  const own = settings.absoluteSandbox(sandbox);
+  return pod === undefined ? { own } : { own, ...parentSandbox(settings, pod) };
+}
+
+/** Describes a container's sandbox for nested containers that mount parts of it. */
+export function parentSandbox(
+  settings: SupervisorSettings,
+  { sandbox, spec }: ContainerRecord,
+): Omit<SandboxPaths, "own"> {
+  return { parent: settings.absoluteSandbox(sandbox), parentMounts: mountsInSandbox(spec) };
+}
+
+function agentVariables(
+  agentEnvironment: Readonly<Record<string, string>>,
+  { environment }: ContainerOptions,
+): readonly string[] {
+  return Object.keys(agentEnvironment).filter((name) => !Object.hasOwn(environment, name));
+}
+
+/** Omits empty options, to keep checkpoint records small. */
+function nonEmptyOptions(
+  options: ContainerOptions,
+): Pick<ContainerSpec, "mounts" | "linux" | "workingFolder" | "imageLogins"> {
+  const { mounts, linux, workingFolder: workingDir, imageLogins } = options;
+  return {
+    ...(mounts.length === 0 ? {} : { mounts }),
+    ...(Object.keys(linux).length === 0 ? {} : { linux }),
+    ...(workingDir === undefined ? {} : { workingFolder: workingDir }),
+    ...(imageLogins === undefined ? {} : { imageLogins }),
+  };
+}
+
+function limitOverrides({ limits }: ContainerOptions): Partial<ContainerLimits> {
+  return limits.cpuQuotaMillis === undefined ? limits : { ...limits, cpuHard: true };
+}
+
+function baseEnvironment(
+  placement: Placement,
+  executorId: string,
+  container: ContainerInfo | undefined,
+): Record<string, string> {
+  const { settings } = placement;
+  const dir = settings.absoluteSandbox(placement.sandbox);
+  const network = networkOf(placement, container);
+  const agent = formatAddress({ host: settings.ip, port: settings.port });
+  return {
+    PATH: DEFAULT_PATH,
+    // With its own network, the process must discover its address there.
+    LIBPROCESS_IP: network === undefined ? settings.ip : "0.0.0.0",
+    LIBPROCESS_PORT: "0",
+    MESOS_AGENT_ENDPOINT: agent,
+    ...(placement.pod !== undefined && network === undefined ? { MESOS_CONTAINER_IP: settings.ip } : {}),
+    MESOS_CHECKPOINT: placement.framework.checkpoint === true ? "1" : "0",
+    MESOS_DIRECTORY: dir,
+    MESOS_EXECUTOR_ID: executorId,
+    MESOS_FRAMEWORK_ID: placement.frameworkId,
+    MESOS_SANDBOX: imageOf(container) === undefined ? dir : settings.sandboxMount,
+    MESOS_SLAVE_ID: placement.agentId,
+    MESOS_SLAVE_PID: `slave(1)@${agent}`,
+  };
+}
+
+function recoveryEnvironment(framework: FrameworkInfo): Record<string, string> {
+  if (framework.checkpoint !== true) return {};
+  return {
+    MESOS_RECOVERY_TIMEOUT: formatMesosDuration(EXECUTOR_RECOVERY_MS),
+    MESOS_SUBSCRIPTION_BACKOFF_MAX: formatMesosDuration(EXECUTOR_BACKOFF_MS_MAX),
+  };
+}
+
+/** The role that the resources were allocated to. */
+function allocationRole(
+  resources: readonly Resource[] | undefined,
+  framework: FrameworkInfo,
+): Record<string, string> {
+  const allocated = resources?.find((resource) => resource.allocation_info?.role !== undefined);
+  const role = allocated?.allocation_info?.role ?? framework.roles?.[0] ?? framework.role ?? "*";
+  return { MESOS_ALLOCATION_ROLE: role };
+}

@@ -1,0 +1,124 @@
+// The task and executor features that this agent does not support. A task that requests one gets TASK_ERROR rather than
+// running without it. docs/reference/mesos-compatibility.md lists the same features.
+import type { CommandInfo, ContainerInfo, ExecutorInfo, Resource, TaskInfo } from "../../contract/types.ts";
+import { validateCommandInfo } from "../container-options/command.ts";
+import { parseContainerOptions } from "../container-options/container-options.ts";
+import type { SandboxPaths } from "../container-options/volumes.ts";
+import { parseNetworkSpec } from "../networks/network-spec.ts";
+import type { RuntimeName } from "../runtime.ts";
+import { countGpus, FRACTIONAL_GPUS, validateGpus } from "../supervisor/gpus.ts";
+
+type Row<Subject> = readonly [what: string, asks: (subject: Subject) => boolean];
+
+const containerRows: readonly Row<ContainerInfo>[] = [
+  ["Appc images", (container) => container.mesos?.image?.type === "APPC"],
+  ["DockerInfo.volume_driver", ({ docker }) => docker?.volume_driver !== undefined],
+];
+
+/**
+ * For nested containers. Sharing a PID namespace would require a parent process that lives as long as the container.
+ */
+const nestedRows: readonly Row<Pick<ContainerInfo, "linux_info">>[] = [
+  ["sharing the parent's PID namespace", ({ linux_info }) => linux_info?.share_pid_namespace === true],
+];
+
+const resourceRows: readonly Row<Resource>[] = [
+  [
+    "disk volumes that are not persistent",
+    ({ disk }) => disk?.volume !== undefined && disk.persistence === undefined,
+  ],
+];
+
+const executorRows: readonly Row<ExecutorInfo>[] = [
+  ["ExecutorInfo.type DEFAULT (task groups)", (executor) => executor.type === "DEFAULT"],
+  ["an executor without command", (executor) => executor.command === undefined],
+];
+
+/**
+ * Returns the descriptions of the unsupported features that the task requests.
+ * @param parentSandbox the sandbox of the task's pod
+ */
+export function unsupportedFeatures(
+  task: Pick<TaskInfo, "command" | "container" | "executor" | "resources">,
+  runtime: RuntimeName,
+  parentSandbox?: Omit<SandboxPaths, "own">,
+): readonly string[] {
+  const resources = (task.resources ?? []).flatMap((resource) => requestedFeatures(resourceRows, resource));
+  // Checks and the container of a custom executor's task are for that executor to interpret.
+  const gpus = validateGpus(task, imageOf(task.executor?.container ?? task.container) !== undefined);
+  const common = [...resources, ...(gpus === null ? [] : [gpus])];
+  if (task.executor !== undefined) return [...common, ...unsupportedExecutor(task.executor, task, runtime)];
+  return [
+    ...common,
+    ...unsupportedContainer(task.command ?? {}, task.container, task.resources ?? [], runtime, parentSandbox),
+  ];
+}
+
+/** The same check for an executor of type DEFAULT, which runs no command. */
+export function unsupportedPodFeatures({ resources = [], container }: ExecutorInfo): readonly string[] {
+  const suffix = "of the executor of a task group";
+  return [
+    ...resources.flatMap((resource) => requestedFeatures(resourceRows, resource)),
+    ...(container === undefined ? [] : requestedFeatures(containerRows, container)),
+    ...parseNetworkSpec(container, resources).unsupported,
+    ...parseContainerOptions({}, container, true, NO_PARENT).unsupported,
+    ...(imageOf(container) === undefined ? [] : [`an image ${suffix}`]),
+    ...(container?.tty_info === undefined ? [] : [`tty_info ${suffix}`]),
+    ...(Number.isInteger(countGpus(resources)) ? [] : [FRACTIONAL_GPUS]),
+  ];
+}
+
+function unsupportedExecutor(
+  executor: ExecutorInfo,
+  task: Pick<TaskInfo, "resources">,
+  runtime: RuntimeName,
+): readonly string[] {
+  return [
+    ...requestedFeatures(executorRows, executor),
+    ...(executor.resources ?? []).flatMap((resource) => requestedFeatures(resourceRows, resource)),
+    ...(executor.command === undefined
+      ? []
+      : unsupportedContainer(
+          executor.command,
+          executor.container,
+          [...(executor.resources ?? []), ...(task.resources ?? [])],
+          runtime,
+        )),
+  ];
+}
+
+function unsupportedContainer(
+  command: CommandInfo,
+  container: ContainerInfo | undefined,
+  resources: readonly Resource[],
+  runtime: RuntimeName,
+  parentSandbox?: Omit<SandboxPaths, "own">,
+): readonly string[] {
+  const hasImage = imageOf(container) !== undefined;
+  const commandError = validateCommandInfo(command, hasImage);
+  return [
+    ...(container === undefined ? [] : requestedFeatures(containerRows, container)),
+    ...parseNetworkSpec(container, resources).unsupported,
+    ...(commandError === null ? [] : [commandError]),
+    ...parseContainerOptions(command, container, hasImage, { ...NO_PARENT, ...parentSandbox }).unsupported,
+    ...(hasImage && runtime === "process" ? ["an image (this agent runs plain processes)"] : []),
+    ...(hasImage && parentSandbox !== undefined ? requestedFeatures(nestedRows, container ?? {}) : []),
+  ];
+}
+
+/** The sandbox's real path is irrelevant for validation. */
+const NO_PARENT = { own: "/" };
+
+/** Returns the container's image reference, from either MesosInfo or DockerInfo. */
+export function imageOf(container: ContainerInfo | undefined): string | undefined {
+  return container?.mesos?.image?.docker?.name ?? container?.docker?.image;
+}
+
+/** Whether the image must be pulled even if it is cached. */
+export function forcesPull(container: ContainerInfo | undefined): boolean {
+  return container?.mesos?.image?.cached === false || container?.docker?.force_pull_image === true;
+}
+
+function requestedFeatures<Subject>(rows: readonly Row<Subject>[], subject: Subject): readonly string[] {
+  return rows.filter(([, isRequested]) => isRequested(subject)).map(([feature]) => feature);
+}

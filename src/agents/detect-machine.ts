@@ -1,0 +1,72 @@
+// Detects the machine's hostname, address and resources, with the same defaults as a Mesos agent.
+import { statfs } from "node:fs/promises";
+import { availableParallelism, hostname, networkInterfaces, totalmem } from "node:os";
+import type { Resource } from "../contract/types.ts";
+
+const BYTES_PER_MB = 1024 * 1024;
+/** Memory reserved for the system, on machines that have at least twice as much. */
+const MEM_RESERVE_MB = 1024;
+const DISK_RESERVE_MB = 5 * 1024;
+/** Used if the file system's size cannot be read. */
+const DISK_FALLBACK_MB = 10 * 1024;
+const DEFAULT_PORTS = { begin: 31_000, end: 32_000 };
+
+export interface DetectedMachine {
+  readonly hostname: string;
+  /** The first external IPv4 address, else the first external IPv6 address, else `127.0.0.1`. */
+  readonly ip: string;
+  readonly cpus: number;
+  readonly memMb: number;
+  readonly diskMb: number;
+  readonly ports: { readonly begin: number; readonly end: number };
+  /** Absent if there are none. */
+  readonly gpus?: number;
+}
+
+/** @param workDir an existing directory on the file system whose space is offered */
+export async function detectMachine(workDir: string): Promise<DetectedMachine> {
+  return {
+    hostname: hostname(),
+    ip: firstAddress(),
+    cpus: availableParallelism(),
+    memMb: withoutReserve(Math.floor(totalmem() / BYTES_PER_MB), MEM_RESERVE_MB),
+    diskMb: await diskMb(workDir),
+    ports: DEFAULT_PORTS,
+  };
+}
+
+/** The resources that are advertised when none are configured. */
+export function detectedResources(machine: DetectedMachine): readonly Resource[] {
+  return [
+    scalar("cpus", machine.cpus),
+    scalar("mem", machine.memMb),
+    scalar("disk", machine.diskMb),
+    { name: "ports", type: "RANGES", ranges: { range: [machine.ports] } },
+    ...((machine.gpus ?? 0) > 0 ? [scalar("gpus", machine.gpus ?? 0)] : []),
+  ];
+}
+
+/** Subtracts the reserve, or returns half if the total is less than twice the reserve. */
+function withoutReserve(totalMb: number, reserveMb: number): number {
+  return totalMb > 2 * reserveMb ? totalMb - reserveMb : Math.floor(totalMb / 2);
+}
+
+async function diskMb(dir: string): Promise<number> {
+  try {
+    const { blocks, bsize } = await statfs(dir);
+    return withoutReserve(Math.floor((blocks * bsize) / BYTES_PER_MB), DISK_RESERVE_MB);
+  } catch {
+    return DISK_FALLBACK_MB;
+  }
+}
+
+function firstAddress(): string {
+  const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  // A link-local address (fe80::) is unusable without an interface name.
+  const external = all.filter(({ internal, address }) => !internal && !address.startsWith("fe80:"));
+  return (external.find(({ family }) => family === "IPv4") ?? external[0])?.address ?? "127.0.0.1";
+}
+
+function scalar(name: string, value: number): Resource {
+  return { name, type: "SCALAR", scalar: { value } };
+}

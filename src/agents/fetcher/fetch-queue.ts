@@ -1,0 +1,81 @@
+// The queue of fetches, with limited concurrency. Each fetch starts with a fresh sandbox, which discards partial files
+// from a crashed agent. Each result becomes a supervisor input.
+import type { ContainerId } from "../../kernel/ids.ts";
+import type { ContainerRecord } from "../checkpoints/records.ts";
+import type { Fetcher, Sandboxes } from "../ports.ts";
+import type { Input } from "../supervisor/effects.ts";
+import { FETCHES_IN_FLIGHT_MAX } from "./limits.ts";
+
+export interface FetchQueueOptions {
+  readonly fetcher: Fetcher;
+  readonly sandboxes: Sandboxes;
+  readonly onInput: (input: Input) => void;
+}
+
+interface Fetch {
+  readonly container: ContainerRecord;
+  readonly stop: AbortController;
+}
+
+export class FetchQueue {
+  readonly #options: FetchQueueOptions;
+  readonly #waiting: Fetch[] = [];
+  readonly #stops = new Map<ContainerId, AbortController>();
+  readonly #inFlight = new Set<Promise<void>>();
+
+  constructor(options: FetchQueueOptions) {
+    this.#options = options;
+  }
+
+  add(container: ContainerRecord): void {
+    const stop = new AbortController();
+    this.#stops.set(container.containerId, stop);
+    this.#waiting.push({ container, stop });
+    this.#startNext();
+  }
+
+  /** A canceled fetch is reported as failed; immediately, if it was still queued. */
+  cancel(id: ContainerId): void {
+    this.#stops.get(id)?.abort();
+    const index = this.#waiting.findIndex(({ container }) => container.containerId === id);
+    if (index < 0) return;
+    this.#waiting.splice(index, 1);
+    this.#stops.delete(id);
+    this.#options.onInput({ kind: "fetch-failed", id, message: "cancelled" });
+  }
+
+  /** Aborts all fetches and resolves when they have stopped writing. */
+  async stop(): Promise<void> {
+    this.#waiting.length = 0;
+    for (const stop of this.#stops.values()) stop.abort();
+    await Promise.all(this.#inFlight);
+  }
+
+  #startNext(): void {
+    while (this.#inFlight.size < FETCHES_IN_FLIGHT_MAX) {
+      const next = this.#waiting.shift();
+      if (next === undefined) return;
+      const work = this.#fetch(next).then((input) => {
+        this.#inFlight.delete(work);
+        this.#stops.delete(next.container.containerId);
+        this.#options.onInput(input);
+        this.#startNext();
+      });
+      this.#inFlight.add(work);
+    }
+  }
+
+  async #fetch({ container, stop: { signal } }: Fetch): Promise<Input> {
+    const { containerId: id, sandbox: path, spec, uris = [] } = container;
+    const { fetcher, sandboxes } = this.#options;
+    try {
+      signal.throwIfAborted();
+      await sandboxes.remove(path);
+      const sandbox = await sandboxes.create(path, null);
+      await fetcher.fetch({ sandbox, user: spec.user ?? null, uris }, signal);
+      return { kind: "fetched", id };
+    } catch (error) {
+      return { kind: "fetch-failed", id, message: error instanceof Error ? error.message : String(error) };
+    }
+  }
+}

@@ -1,0 +1,97 @@
+// The options of the agent's HTTP server, and the context that its handlers receive.
+import type { IncomingMessage } from "node:http";
+import type { AuthorizationRequest } from "../../access/gate.ts";
+import { CallTimes } from "../../contract/metrics/call-times.ts";
+import { PrometheusRenderer } from "../../contract/metrics/exposition.ts";
+import { combineFileSources, type FileSource, singleFileSource } from "../../http/file-source.ts";
+import type { AllowedHost } from "../../http/origin-guard.ts";
+import type { TlsPort } from "../../http/server.ts";
+import { FIXED_VERBOSITY, type Verbosity } from "../../http/verbosity.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import type { Agent } from "../agent-types.ts";
+import type { ContainerPath } from "../supervisor/container-call-types.ts";
+import { type AgentAccess, type ApiClient, sandboxSubject } from "./auth.ts";
+import { createExitSignals } from "./exit-signals.ts";
+import { type CanRead, sandboxFileSource } from "./sandbox-files.ts";
+
+export interface AgentHttpOptions {
+  readonly agent: Agent;
+  readonly version: string;
+  readonly logger: Logger;
+  /** Address to listen on. */
+  readonly host: string;
+  /** 0 picks a free port. */
+  readonly port: number;
+  /** Plain HTTP if left out. */
+  readonly tls?: TlsPort;
+  /** The agent's work directory, from which sandbox files are served. */
+  readonly workDirectory: string;
+  /** Path of the agent's log file, if it has one. Served as AGENT_LOG_PATH. */
+  readonly logFile?: string;
+  /** The configured addresses of the agent and its masters, as `host` or `host:port`. */
+  readonly ownNames?: readonly string[];
+  /** Additional hosts that are accepted in the Host and Origin headers: `--allowed-hosts`. */
+  readonly allowedHosts?: readonly AllowedHost[];
+  /** The agent's flags by name, as served to authorized clients; none if omitted. */
+  readonly flags?: Readonly<Record<string, string>>;
+  /** Authentication and authorization. If omitted, every request is allowed. */
+  readonly access?: AgentAccess;
+  /** Controls the log level. If omitted, the level cannot be changed. */
+  readonly verbosity?: Verbosity;
+}
+
+export interface AgentApi extends AgentHttpOptions {
+  readonly flags: Readonly<Record<string, string>>;
+  readonly verbosity: Verbosity;
+  /** The files that the client may read. */
+  readonly files: FileSource;
+  readonly exposer: PrometheusRenderer;
+  readonly calls: CallTimes;
+  /** The requesting client; null if access control is disabled. */
+  readonly client: ApiClient | null;
+  /** Returns a signal that aborts when the container exits. */
+  exitSignal(path: ContainerPath): AbortSignal;
+  /** Wall clock. */
+  readonly startedMs: number;
+  /** Exempts a streaming request from the request timeout. */
+  disableTimeout(request: IncomingMessage): void;
+}
+
+/** The virtual path of the agent's log in the files API. */
+export const AGENT_LOG_PATH = "/slave/log";
+
+export function createAgentApi(
+  options: AgentHttpOptions,
+  disableTimeout: AgentApi["disableTimeout"],
+): AgentApi {
+  const files = filesFor(options, true, () => true);
+  const rest = {
+    files,
+    client: null,
+    exposer: new PrometheusRenderer(),
+    calls: new CallTimes(),
+    exitSignal: createExitSignals(options.agent),
+    startedMs: Date.now(),
+    disableTimeout,
+  };
+  return { flags: {}, verbosity: FIXED_VERBOSITY, ...options, ...rest };
+}
+
+/** Returns the context for one admitted client, restricted to the files that it may read. */
+export function apiForClient(api: AgentApi, client: ApiClient): AgentApi {
+  const isAllowed = (
+    permission: AuthorizationRequest["permission"],
+    subject: AuthorizationRequest["object"],
+  ): boolean => client.authorize([{ permission, object: subject }]) === null;
+  const canRead: CanRead = (path) => isAllowed("access_sandboxes", sandboxSubject(api.agent.state, path));
+  return { ...api, client, files: filesFor(api, isAllowed("access_mesos_logs", {}), canRead) };
+}
+
+function filesFor(
+  { logFile, workDirectory }: AgentHttpOptions,
+  canReadLog: boolean,
+  canRead: CanRead,
+): FileSource {
+  const logFiles = logFile === undefined || !canReadLog ? [] : [singleFileSource(AGENT_LOG_PATH, logFile)];
+  return combineFileSources([...logFiles, sandboxFileSource(workDirectory, canRead)]);
+}

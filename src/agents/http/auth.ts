@@ -1,0 +1,111 @@
+// Authentication and authorization of requests to the agent. Without access rules, every request is allowed.
+import type { IncomingMessage } from "node:http";
+import type { Acls } from "../../access/acls.ts";
+import type { AclObject } from "../../access/actions.ts";
+import { isAllowedForAll, isVisible } from "../../access/authorizer.ts";
+import {
+  type AuthenticationResult,
+  type AuthorizationRequest,
+  findDenial,
+  type RequestCredential,
+} from "../../access/gate.ts";
+import type { Principal } from "../../access/principal.ts";
+import { filterResponse } from "../../access/response-filter.ts";
+import { executorAclObject, workloadsOf } from "../../access/workloads.ts";
+import { requestCredential } from "../../contract/auth/request-credential.ts";
+import type { Rejection } from "../../http/responses.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import type { AgentState } from "../views/agent-state.ts";
+
+/** The authentication realms of a Mesos agent. */
+export type AgentRealm = "readonly" | "readwrite" | "executor";
+
+export interface AgentAccess {
+  /** Whether each realm requires authentication. */
+  readonly asks: Readonly<Record<AgentRealm, boolean>>;
+  admit(
+    credential: RequestCredential,
+    isAuthRequired: boolean,
+  ): AuthenticationResult | Promise<AuthenticationResult>;
+  acls(): Acls | null;
+}
+
+/** An admitted client, with the authorization checks for its principal. */
+export class ApiClient {
+  readonly caller: Principal | null;
+  /** Whether executors must present their authentication tokens. */
+  readonly requiresExecutorTokens: boolean;
+  readonly #access: AgentAccess;
+
+  constructor(access: AgentAccess, caller: Principal | null) {
+    this.#access = access;
+    this.caller = caller;
+    this.requiresExecutorTokens = access.asks.executor;
+  }
+
+  /** Returns the rejection, or null if the client has all these permissions. */
+  authorize(needs: readonly AuthorizationRequest[]): Rejection | null {
+    return findDenial(this.#access.acls(), this.caller, needs);
+  }
+
+  /**
+   * Removes from a response the objects that the client may not view.
+   * @param name the list's name, if the response is a list
+   */
+  filterVisible<Body>(
+    agentState: AgentState,
+    permissions: readonly AuthorizationRequest["permission"][],
+    response: Body,
+    name = "",
+  ): Body {
+    const acls = this.#access.acls();
+    if (permissions.every((permission) => isAllowedForAll(acls, this.caller, permission))) return response;
+    const viewer = {
+      canView: (permission: AuthorizationRequest["permission"], subject: AclObject) =>
+        isVisible(acls, this.caller, permission, subject),
+      framework: (id: string) => frameworkSubject(agentState, id),
+    };
+    return filterResponse(viewer, response, name) as Body;
+  }
+}
+
+const NO_MASTER_REACHABLE: Rejection = {
+  status: 503,
+  text: "Cannot authenticate the request: no master is reachable",
+};
+
+export async function authenticate(
+  access: AgentAccess,
+  request: IncomingMessage,
+  realm: AgentRealm,
+  isPublic: boolean,
+): Promise<Result<ApiClient, Rejection>> {
+  const isAuthRequired = access.asks[realm] && !isPublic;
+  const admission = await Promise.resolve(access.admit(requestCredential(request), isAuthRequired)).catch(
+    () => null,
+  );
+  if (admission === null) return err(NO_MASTER_REACHABLE);
+  if (admission.isAccepted) return ok(new ApiClient(access, admission.principal));
+  return err({
+    ...admission.denial,
+    challenge: `Basic realm="mesos-agent-${realm}", Bearer realm="mesos-agent-${realm}"`,
+  });
+}
+
+/** Returns the authorization subject of an active or completed framework on this agent. */
+export function frameworkSubject({ frameworks, history }: AgentState, id: string): AclObject | undefined {
+  const info = frameworks.get(id) ?? history.frameworks().find((past) => past.info.id?.value === id)?.info;
+  if (info === undefined) return undefined;
+  const { user, principal } = info;
+  return { user, ...(principal === undefined ? {} : { principal }), ...workloadsOf(info.name) };
+}
+
+/** Returns the authorization subject for a sandbox path, of either a framework's container or a standalone one. */
+export function sandboxSubject(agentState: AgentState, path: string): AclObject {
+  const [, frameworkId = "", executorId = "", containerId] =
+    /\/frameworks\/([^/]+)(?:\/executors\/([^/]+)(?:\/runs\/([^/]+))?)?/.exec(path) ?? [];
+  return {
+    ...executorAclObject(frameworkSubject(agentState, frameworkId) ?? {}, executorId),
+    ...(containerId === undefined ? {} : { id: containerId }),
+  };
+}

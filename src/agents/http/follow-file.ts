@@ -1,0 +1,75 @@
+// Follows a file as a task appends to it, like `tail -f`.
+import { watch } from "node:fs";
+import type { OpenedFile } from "../../http/file-source.ts";
+import { FOLLOW_CHUNK_BYTES, FOLLOW_POLL_MS } from "../limits.ts";
+
+/**
+ * Yields data from the file's current end until the signal aborts and everything has been read. A truncated file is
+ * read from the start again. Closes the file when done.
+ */
+export async function* followFile(
+  { handle, size }: OpenedFile,
+  ended: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const change = watchChanges(handle.fd, ended);
+  try {
+    for (let offset = size; ; ) {
+      // Checked before the read, so that data written before the abort is still delivered.
+      const isLast = ended.aborted;
+      const { buffer, bytesRead } = await handle.read(
+        Buffer.alloc(FOLLOW_CHUNK_BYTES),
+        0,
+        FOLLOW_CHUNK_BYTES,
+        offset,
+      );
+      offset += bytesRead;
+      if (bytesRead > 0) yield buffer.subarray(0, bytesRead);
+      else if (isLast) return;
+      else {
+        await change.next();
+        if ((await handle.stat()).size < offset) offset = 0;
+      }
+    }
+  } finally {
+    change.stop();
+    await handle.close();
+  }
+}
+
+/** Also polls, because inotify may be out of watches or miss a change. */
+function watchChanges(fd: number, ended: AbortSignal): { next(): Promise<void>; stop(): void } {
+  let wake: () => void = () => undefined;
+  let isChanged = false;
+  const notify = () => {
+    isChanged = true;
+    wake();
+  };
+  const watcher = watchDescriptor(fd, notify);
+  const timer = setInterval(notify, FOLLOW_POLL_MS);
+  ended.addEventListener("abort", notify);
+  return {
+    async next() {
+      if (!isChanged)
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+        });
+      isChanged = false;
+    },
+    stop() {
+      watcher?.close();
+      clearInterval(timer);
+      ended.removeEventListener("abort", notify);
+    },
+  };
+}
+
+/** Watches through the file descriptor: the path may refer to another file by now. */
+function watchDescriptor(fd: number, notify: () => void) {
+  try {
+    const watcher = watch(`/proc/self/fd/${fd}`, { persistent: false }, notify);
+    watcher.on("error", () => watcher.close());
+    return watcher;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,43 @@
+// The agent's metrics endpoints, in Mesos' and Prometheus' formats, including machine metrics.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { diskSpace, machineLoad, machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
+import { validateMetricsTimeout } from "../../contract/metrics/timeout.ts";
+import { respondJson, sendRejection, writeResponseHead } from "../../http/responses.ts";
+import { mesosMetrics } from "../views/mesos-metrics.ts";
+import { agentMetrics } from "../views/prometheus-metrics.ts";
+import type { AgentApi } from "./api.ts";
+
+/** Returns the current metrics under Mesos' names. */
+export function currentMetrics({ agent, startedMs }: AgentApi): ReturnType<typeof mesosMetrics> {
+  const isRegistered = agent.status().link.registered;
+  return mesosMetrics(agent.state, {
+    uptimeMs: Date.now() - startedMs,
+    isRegistered,
+    machine: machineLoad(),
+  });
+}
+
+/** `timeout` is validated but has no effect, because all values are available immediately. */
+export function metricsSnapshot(api: AgentApi, request: IncomingMessage, response: ServerResponse): void {
+  const { searchParams } = new URL(request.url ?? "/", "http://agent");
+  const problem = validateMetricsTimeout(searchParams.get("timeout"));
+  if (problem !== null) sendRejection(response, { status: 400, text: problem });
+  else respondJson(response, Object.fromEntries(currentMetrics(api)));
+}
+
+/** Serves the metrics in the Prometheus text format. */
+export async function metricsText(
+  { agent, version, workDirectory, exposer, calls }: AgentApi,
+  _request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const isRegistered = agent.status().link.registered;
+  const { contentType, text } = await exposer.render([
+    ...agentMetrics(agent.state, { version, isRegistered }),
+    calls.metric(),
+    ...machinePrometheusMetrics(machineLoad(), await diskSpace(workDirectory)),
+  ]);
+  const body = Buffer.from(text);
+  writeResponseHead(response, 200, { "Content-Length": body.length, "Content-Type": contentType });
+  response.end(body);
+}

@@ -1,0 +1,150 @@
+// The agent's HTTP server: the executor API, the operator API and the legacy endpoints. Mesos' `/slave(1)` path prefix
+// is accepted.
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { AddressInfo, Socket } from "node:net";
+import { AGENT_PATHS, type AgentPathSpec } from "../../contract/calls/agent-calls.ts";
+import { createOriginGuard, type OriginGuard } from "../../http/origin-guard.ts";
+import { methodNotAllowed, PATH_NOT_FOUND, RECOVERING, sendRejection } from "../../http/responses.ts";
+import { matchRoute } from "../../http/routes.ts";
+import { createHttpServer } from "../../http/server.ts";
+import { AGENT_CONNECTIONS_MAX } from "../limits.ts";
+import { type AgentApi, type AgentHttpOptions, apiForClient, createAgentApi } from "./api.ts";
+import { type AgentRealm, authenticate } from "./auth.ts";
+import { serveCall } from "./call-endpoint.ts";
+import { executorEndpoint, hasTokenlessExecutors } from "./executor-endpoint.ts";
+import { PATH_HANDLERS } from "./legacy-endpoints.ts";
+import { operatorEndpoint } from "./operator-calls.ts";
+import { permissionsForPath } from "./required-permissions.ts";
+
+export interface AgentHttp {
+  /** The bound port. */
+  readonly port: number;
+  /** Closes all connections. Executors subscribe again when the agent is back. */
+  close(): Promise<void>;
+}
+
+const connections = { name: "AGENT_CONNECTIONS_MAX", max: AGENT_CONNECTIONS_MAX };
+
+/** Rejects if the address cannot be listened on. */
+export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHttp> {
+  const { ownNames = [], allowedHosts = [] } = options;
+  const guard = createOriginGuard({ own: () => ownNames, allowed: allowedHosts });
+  const untimedSockets = new WeakSet<Socket>();
+  const api = createAgentApi(options, (request) => disableTimeout(untimedSockets, request));
+  const limits = {
+    connections,
+    isLongLived: (socket: Socket) => untimedSockets.has(socket),
+    tls: options.tls,
+  };
+  const server = createHttpServer(limits, (request, response) => {
+    route(api, guard, request, response).catch((error: unknown) => {
+      options.logger.error("request failed", { path: request.url, error: String(error) });
+      response.destroy();
+    });
+  });
+  await listen(server, options);
+  const { port } = server.address() as AddressInfo;
+  return { port, close: () => close(server) };
+}
+
+/** Applies only until the request ends: the connection's next request has a timeout again. */
+function disableTimeout(untimedSockets: WeakSet<Socket>, request: IncomingMessage): void {
+  const { socket } = request;
+  untimedSockets.add(socket);
+  request.once("end", () => untimedSockets.delete(socket));
+}
+
+function listen(server: Server, options: AgentHttpOptions): Promise<void> {
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    server.listen(options.port, options.host, () => {
+      server.off("error", reject);
+      server.on("error", (error) => options.logger.error("agent.http", { reason: error.message }));
+      resolve();
+    });
+  });
+}
+
+function close(server: Server): Promise<void> {
+  return new Promise((resolve) => {
+    server.close(() => resolve());
+    server.closeAllConnections();
+  });
+}
+
+async function route(
+  api: AgentApi,
+  guard: OriginGuard,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const path = findRoute(request);
+  const rejection = guard(request.headers);
+  if (rejection !== null) {
+    sendRejection(response, { status: 403, text: rejection });
+    return;
+  }
+  const authenticated =
+    api.access === undefined
+      ? null
+      : await authenticate(api.access, request, realmOf(path, request), isPublic(api, path));
+  if (authenticated?.ok === false) {
+    sendRejection(response, authenticated.error);
+    return;
+  }
+  const clientApi = authenticated === null ? api : apiForClient(api, authenticated.value);
+  if (path === EXECUTOR_PATH) await serveCall(executorEndpoint, clientApi, request, response);
+  else if (path === OPERATOR_PATH) await serveCall(operatorEndpoint, clientApi, request, response);
+  else await servePath(clientApi, path, request, response);
+}
+
+const EXECUTOR_PATH = "/api/v1/executor";
+const OPERATOR_PATH = "/api/v1";
+
+function realmOf(path: string, { method = "GET" }: IncomingMessage): AgentRealm {
+  if (path === EXECUTOR_PATH) return "executor";
+  if (path === "/logging/toggle") return "readwrite";
+  return path !== OPERATOR_PATH && (method === "GET" || method === "HEAD") ? "readonly" : "readwrite";
+}
+
+function isPublic({ agent }: AgentApi, path: string): boolean {
+  if (path === EXECUTOR_PATH) return hasTokenlessExecutors(agent.state);
+  const row: AgentPathSpec | undefined = AGENT_PATHS.find((candidate) => candidate.path === path);
+  return row?.isPublic === true;
+}
+
+const ROUTES = new Map(
+  [EXECUTOR_PATH, OPERATOR_PATH, ...AGENT_PATHS.map(({ path }) => path)].map((path) => [path, path]),
+);
+
+/** Returns the matching route, or the request's path if none matches. */
+function findRoute(request: IncomingMessage): string {
+  const path = (request.url ?? "/").split("?")[0] ?? "/";
+  const unprefixed = path.replace(/^\/slave(\(1\)|%281%29)(?=\/)/, "");
+  return matchRoute(ROUTES, unprefixed)?.route ?? unprefixed;
+}
+
+function isBlockedByRecovery(
+  { agent }: AgentApi,
+  { requiresRecovery: wantsRecovery }: AgentPathSpec,
+): boolean {
+  return wantsRecovery === true && agent.isRecovering;
+}
+
+async function servePath(
+  api: AgentApi,
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
+  const row = AGENT_PATHS.find((candidate) => candidate.path === path);
+  const { method = "" } = request;
+  if (row === undefined) sendRejection(response, PATH_NOT_FOUND);
+  else if (method !== "GET" && method !== "HEAD") sendRejection(response, methodNotAllowed("GET", method));
+  else if (isBlockedByRecovery(api, row)) sendRejection(response, RECOVERING);
+  else {
+    const rejection = api.client?.authorize(permissionsForPath(row)) ?? null;
+    if (rejection !== null) sendRejection(response, rejection);
+    else await PATH_HANDLERS[row.path](api, request, response);
+  }
+}

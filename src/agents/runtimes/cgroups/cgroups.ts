@@ -1,0 +1,174 @@
+// Creates and removes cgroups, lists their processes and counts OOM kills. Cgroups are passed as absolute directory
+// paths, one per hierarchy.
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmdirSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
+import { mkdir, rmdir, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import type { ContainerLimits } from "../../runtime.ts";
+import { findHierarchies, type Hierarchy, parseCgroupMounts } from "./mounts.ts";
+import { type Setting, settingsFor } from "./settings.ts";
+
+const LINKS_OF_EMPTY_DIR = 2;
+
+/** The host's hierarchies that have a supported controller; empty without cgroups. */
+export async function detectHierarchies(): Promise<readonly Hierarchy[]> {
+  const mountinfo = readText("/proc/self/mountinfo");
+  const unified = new Map<string, string>();
+  for (const { type, path } of parseCgroupMounts(mountinfo)) {
+    if (type === "cgroup2") unified.set(path, readText(join(path, "cgroup.controllers")));
+  }
+  return findHierarchies(mountinfo, (mount) => unified.get(mount) ?? "");
+}
+
+/**
+ * Creates the parent of the containers' cgroups in a hierarchy. Rejects if permission is denied.
+ * @param parent relative path, such as `tepui/1f00`
+ */
+export async function prepareParent(hierarchy: Hierarchy, parent: string): Promise<void> {
+  let dir = hierarchy.mount;
+  for (const part of parent.split("/")) {
+    if (hierarchy.version === 2) await delegate(dir, hierarchy);
+    dir = join(dir, part);
+    if (!existsSync(dir)) await mkdir(dir, { recursive: true });
+  }
+  if (hierarchy.version === 2) await delegate(dir, hierarchy);
+}
+
+/** In cgroup v2, a child gets only the controllers enabled in its parent's cgroup.subtree_control. */
+async function delegate(dir: string, hierarchy: Hierarchy): Promise<void> {
+  const enabled = readText(join(dir, "cgroup.subtree_control")).trim().split(" ");
+  const missing = hierarchy.controllers.filter((name) => !enabled.includes(name));
+  if (missing.length === 0) return;
+  await writeFile(join(dir, "cgroup.subtree_control"), missing.map((name) => `+${name}`).join(" "));
+}
+
+/** The cgroup's directory in each hierarchy. */
+export function cgroupDirs(hierarchies: readonly Hierarchy[], path: string): readonly string[] {
+  return hierarchies.map((hierarchy) => join(hierarchy.mount, path));
+}
+
+/** Creates a cgroup with limits in each hierarchy. The caller must clean up after a failure. */
+export async function createCgroups(
+  hierarchies: readonly Hierarchy[],
+  path: string,
+  limits: ContainerLimits,
+): Promise<void> {
+  for (const hierarchy of hierarchies) await createCgroup(hierarchy, join(hierarchy.mount, path), limits);
+}
+
+async function createCgroup(hierarchy: Hierarchy, dir: string, limits: ContainerLimits): Promise<void> {
+  mkdirSync(dir, { recursive: true });
+  await writeSettings(dir, settingsFor(hierarchy, limits));
+}
+
+/** Writes synchronously, since writes to a new cgroup do not block. See `readText`. */
+export async function writeSettings(dir: string, settings: readonly Setting[]): Promise<void> {
+  for (const { file, value, optional } of settings) {
+    try {
+      writeFileSync(join(dir, file), value, { flag: "r+" });
+    } catch (error) {
+      if (!optional) throw error;
+    }
+  }
+}
+
+/** PIDs in the cgroups and their descendants. Skips processes outside this PID namespace, which are listed as 0. */
+export async function cgroupPids(dirs: readonly string[]): Promise<readonly number[]> {
+  const members = new Set<number>();
+  for (const dir of dirs) {
+    for (const path of withChildren(dir)) {
+      const text = readText(join(path, "cgroup.procs"));
+      for (const line of text.split("\n")) if (line !== "" && line !== "0") members.add(Number(line));
+    }
+  }
+  return [...members];
+}
+
+/** The number of OOM kills in the cgroups; 0 if the kernel does not report it. */
+export async function outOfMemoryKills(dirs: readonly string[]): Promise<number> {
+  let kills = 0;
+  for (const dir of dirs) {
+    for (const file of ["memory.events", "memory.oom_control"].map((name) => join(dir, name))) {
+      // Most cgroups have neither file, and an existence check is cheaper than an exception.
+      const match = existsSync(file) ? /^oom_kill (\d+)$/m.exec(readText(file)) : null;
+      kills += match === null ? 0 : Number(match[1]);
+    }
+  }
+  return kills;
+}
+
+/**
+ * Removes the empty cgroups.
+ * @returns the rest, which may have processes or child cgroups
+ */
+export function removeEmptyCgroups(dirs: readonly string[]): readonly string[] {
+  return dirs.filter((dir) => {
+    try {
+      rmdirSync(dir);
+      return false;
+    } catch (error) {
+      return (error as NodeJS.ErrnoException).code !== "ENOENT";
+    }
+  });
+}
+
+/** Removes the cgroups and their descendants. Idempotent. Rejects with EBUSY if one still has a process. */
+export async function removeCgroups(dirs: readonly string[]): Promise<void> {
+  for (const dir of dirs) {
+    for (const path of withChildren(dir).reverse()) await removeDir(path);
+  }
+}
+
+async function removeDir(path: string): Promise<void> {
+  try {
+    await rmdir(path);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  }
+}
+
+/** The directory and all its descendants, parents first. */
+function withChildren(dir: string): string[] {
+  const entries = dirsIn(dir).map((name) => join(dir, name));
+  return [dir, ...entries.flatMap(withChildren)];
+}
+
+function dirsIn(dir: string): readonly string[] {
+  try {
+    // The link count is 2 plus the number of subdirectories, which avoids listing dozens of files. Some file systems do
+    // not track it.
+    if (statSync(dir).nlink === LINKS_OF_EMPTY_DIR) return [];
+    const entries = readdirSync(dir, { withFileTypes: true });
+    return entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  } catch {
+    return [];
+  }
+}
+
+/**
+ * Removes the containers' parent cgroup if it is empty. Checks every hierarchy, because runc also creates it in unused
+ * ones.
+ */
+export async function removeEmptyParents(parent: string): Promise<void> {
+  for (const mount of parseCgroupMounts(readText("/proc/self/mountinfo"))) {
+    const dir = join(mount.path, parent);
+    await rmdir(dir).catch(() => undefined);
+    await rmdir(dirname(dir)).catch(() => undefined);
+  }
+}
+
+/** Synchronous: these files are in kernel memory, and an asynchronous read costs 20 times as much. */
+function readText(path: string): string {
+  try {
+    return readFileSync(path, "utf8");
+  } catch {
+    return "";
+  }
+}

@@ -1,0 +1,115 @@
+// Converts container limits to cgroup interface files and values, for cgroup v1 and v2.
+import type { ContainerLimits } from "../../runtime.ts";
+import {
+  CFS_PERIOD_US,
+  CONTAINER_PIDS_MAX,
+  MAX_CPU_SHARES,
+  MIN_CFS_QUOTA_US,
+  MIN_CPU_SHARES,
+} from "../limits.ts";
+import type { Hierarchy } from "./mounts.ts";
+
+export interface Setting {
+  readonly file: string;
+  readonly value: string;
+  /** Some kernels lack the file, for example without swap accounting. The memory limit then excludes swap. */
+  readonly optional: boolean;
+}
+
+/**
+ * cgroup v1 CPU shares: 1024 per CPU.
+ * @param cpuMillis millicores, above 0
+ */
+export function cpuShares(cpuMillis: number): number {
+  const shares = Math.floor((cpuMillis * 1024) / 1000);
+  return Math.min(MAX_CPU_SHARES, Math.max(MIN_CPU_SHARES, shares));
+}
+
+/**
+ * Microseconds of CPU time per CFS_PERIOD_US.
+ * @param cpuMillis millicores, above 0
+ */
+export function cpuQuotaUs(cpuMillis: number): number {
+  return Math.max(MIN_CFS_QUOTA_US, Math.floor((cpuMillis * CFS_PERIOD_US) / 1000));
+}
+
+/** Converts v1 shares (2 to 262144) to a v2 weight (1 to 10000) with the same linear mapping as runc. */
+export function cpuWeight(shares: number): number {
+  return 1 + Math.floor(((shares - MIN_CPU_SHARES) * 9_999) / (MAX_CPU_SHARES - MIN_CPU_SHARES));
+}
+
+/** The settings for the hierarchy's controllers, in write order. */
+export function settingsFor(hierarchy: Hierarchy, limits: ContainerLimits): readonly Setting[] {
+  const cpu = hierarchy.controllers.includes("cpu") ? cpuSettings(hierarchy.version, limits) : [];
+  const memory = hierarchy.controllers.includes("memory") ? memorySettings(hierarchy.version, limits) : [];
+  const pids = limits.pids ?? CONTAINER_PIDS_MAX;
+  const processes =
+    hierarchy.controllers.includes("pids") && pids > 0 ? [required("pids.max", `${pids}`)] : [];
+  return [...cpu, ...memory, ...processes];
+}
+
+/** Like `settingsFor`, but for an existing cgroup: also resets limits that no longer apply. */
+export function updateSettingsFor(
+  { version, controllers }: Hierarchy,
+  limits: ContainerLimits,
+): readonly Setting[] {
+  const { cpuHard, memoryBytes, softMemoryBytes = 0 } = limits;
+  const isV1 = version === 1;
+  const cpu = [optional(isV1 ? "cpu.cfs_quota_us" : "cpu.max", isV1 ? "-1" : `max ${CFS_PERIOD_US}`)];
+  const soft = [optional(isV1 ? "memory.soft_limit_in_bytes" : "memory.low", isV1 ? "-1" : "0")];
+  const hard = isV1
+    ? [optional("memory.memsw.limit_in_bytes", "-1"), required("memory.limit_in_bytes", "-1")]
+    : [required("memory.max", "max")];
+  return [
+    ...(controllers.includes("cpu") ? [...(cpuHard ? [] : cpu), ...cpuSettings(version, limits)] : []),
+    ...(controllers.includes("memory")
+      ? [
+          ...(softMemoryBytes > 0 ? [] : soft),
+          ...(memoryBytes > 0 ? [] : hard),
+          ...memorySettings(version, limits),
+        ]
+      : []),
+  ];
+}
+
+function cpuSettings(version: 1 | 2, limits: ContainerLimits): Setting[] {
+  const { cpuMillis, cpuHard, cpuQuotaMillis = cpuMillis } = limits;
+  if (cpuMillis <= 0) return [];
+  const shares = cpuShares(cpuMillis);
+  const quota = cpuQuotaUs(cpuQuotaMillis);
+  if (version === 2) {
+    const hard = cpuHard ? [required("cpu.max", `${quota} ${CFS_PERIOD_US}`)] : [];
+    return [required("cpu.weight", `${cpuWeight(shares)}`), ...hard];
+  }
+  const period = required("cpu.cfs_period_us", `${CFS_PERIOD_US}`);
+  const hard = cpuHard ? [period, required("cpu.cfs_quota_us", `${quota}`)] : [];
+  return [required("cpu.shares", `${shares}`), ...hard];
+}
+
+function memorySettings(version: 1 | 2, { memoryBytes, softMemoryBytes = 0 }: ContainerLimits): Setting[] {
+  const softFile = version === 1 ? "memory.soft_limit_in_bytes" : "memory.low";
+  const soft = softMemoryBytes > 0 ? [optional(softFile, `${softMemoryBytes}`)] : [];
+  if (memoryBytes <= 0) return soft;
+  const bytes = `${memoryBytes}`;
+  if (version === 1) {
+    return [
+      required("memory.limit_in_bytes", bytes),
+      optional("memory.memsw.limit_in_bytes", bytes),
+      ...soft,
+    ];
+  }
+  return [
+    required("memory.max", bytes),
+    optional("memory.swap.max", "0"),
+    optional("memory.oom.group", "1"),
+    ...soft,
+  ];
+}
+
+function required(file: string, value: string): Setting {
+  return { file, value, optional: false };
+}
+
+function optional(file: string, value: string): Setting {
+  return { file, value, optional: true };
+}

@@ -1,0 +1,260 @@
+// Runs additional processes in a container through containerd's Exec: interactive sessions and checks. They stop with
+// the container, and also with the agent, which holds their streams.
+import { mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import type { ContainerId } from "../../../kernel/ids.ts";
+import type { Clock, Logger } from "../../../kernel/ports.ts";
+import {
+  type ContainerExit,
+  type ContainerSpec,
+  type ContainerStarted,
+  type ContainerStreams,
+  RuntimeFailure,
+} from "../../runtime.ts";
+import { createPipes, type NamedPipes, readPipe, removePipes, writePipe } from "../pipes.ts";
+import { RetainedStreams } from "../retained-streams.ts";
+import { waitStatusOfCode } from "../wait-status.ts";
+import { ignoreNotFound } from "./client/connection.ts";
+import {
+  closeInput,
+  deleteProcess,
+  execProcess,
+  getContainer,
+  killProcess,
+  resizeTerminal,
+  snapshotMounts,
+  startProcess,
+} from "./client/methods.ts";
+import { toExecFailure } from "./exec-failure.ts";
+import type { Session } from "./session.ts";
+import { resolveUser } from "./spec/image-accounts.ts";
+import { mergeEnvironment, terminalOf } from "./spec/oci-spec.ts";
+
+const PROCESS_TYPE = "types.containerd.io/opencontainers/runtime-spec/1/Process";
+const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
+const NO_PIPES: NamedPipes = { stdin: "", stdout: "", stderr: "" };
+
+interface ExecState {
+  readonly containerId: ContainerId;
+  readonly hasPipes: boolean;
+  isStarted: boolean;
+  /** Whether the process has been deleted from containerd. */
+  isDeleted: boolean;
+  exitStatus?: number;
+}
+
+interface ProcessTemplate {
+  readonly init: Promise<InitProcess>;
+  /** By user name. */
+  readonly users: Map<string, Promise<object>>;
+}
+
+export interface ExecProcessesOptions {
+  readonly session: Session;
+  /** Absolute path of the directory for FIFOs. */
+  readonly dir: string;
+  /** Absolute path of the directory that records running processes, so that they can be killed after an agent crash. */
+  readonly recordsDir: string;
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly onExit: (exit: ContainerExit) => void;
+}
+
+export class ExecProcesses {
+  readonly #options: ExecProcessesOptions;
+  readonly #running = new Map<string, ExecState>();
+  readonly #streams: RetainedStreams;
+  /** Caches each container's process template, because checks exec repeatedly. */
+  readonly #templates = new Map<ContainerId, ProcessTemplate>();
+
+  constructor(options: ExecProcessesOptions) {
+    this.#options = options;
+    this.#streams = new RetainedStreams(options.clock);
+  }
+
+  /** Kills the processes left over from before an agent restart. */
+  async start(): Promise<void> {
+    const { recordsDir, logger } = this.#options;
+    await mkdir(recordsDir, { recursive: true, mode: 0o700 });
+    for (const id of await readdir(recordsDir)) {
+      const ending = this.#killRecorded(id as ContainerId);
+      ending.catch((error: unknown) => logger.warn("runtime.process-not-ended", { id, error }));
+    }
+  }
+
+  async #killRecorded(id: ContainerId): Promise<void> {
+    const recordPath = join(this.#options.recordsDir, id);
+    const containerId = await readFile(recordPath, "utf8");
+    if (containerId !== "") await this.killAndDelete(id, containerId as ContainerId);
+    await rm(recordPath, { force: true });
+  }
+
+  has(id: ContainerId): boolean {
+    return this.#running.has(id);
+  }
+
+  streams(id: ContainerId): ContainerStreams | undefined {
+    return this.#streams.get(id);
+  }
+
+  async launch(spec: ContainerSpec, containerId: ContainerId): Promise<ContainerStarted> {
+    const { connection } = this.#options.session;
+    const { id, io } = spec;
+    const terminal = io?.terminal ?? null;
+    const process = await this.#processOf(spec, containerId);
+    const pipes = io === undefined ? NO_PIPES : await createPipes(this.#pipesOf(id), terminal !== null);
+    if (io !== undefined) this.#streams.add(id, this.#openStreams(pipes, containerId, id));
+    const running: ExecState = {
+      containerId,
+      hasPipes: io !== undefined,
+      isStarted: false,
+      isDeleted: false,
+    };
+    this.#running.set(id, running);
+    try {
+      await writeFile(join(this.#options.recordsDir, id), containerId);
+      const named = { containerId, execId: id };
+      const value = { typeUrl: PROCESS_TYPE, value: Buffer.from(JSON.stringify(process)) };
+      await connection.call(execProcess, { ...named, ...pipes, terminal: terminal !== null, spec: value });
+      const { pid } = await connection.call(startProcess, named);
+      running.isStarted = true;
+      // Deferred, so that the caller sees the start before the exit.
+      const { exitStatus } = running;
+      if (exitStatus !== undefined) this.#options.clock.after(0, () => this.onExit(id, exitStatus));
+      return { id, pid };
+    } catch (error) {
+      await this.remove(id);
+      throw toExecFailure(error) ?? error;
+    }
+  }
+
+  /** Handles an exit event from containerd. Ignores unknown processes. */
+  onExit(id: string, exitStatus: number): void {
+    const running = this.#running.get(id);
+    if (running === undefined) return;
+    running.exitStatus = exitStatus;
+    if (!running.isStarted) return;
+    const waitStatus = waitStatusOfCode(exitStatus);
+    // The deletion completes when all output has been written.
+    this.#delete(running.containerId, id)
+      .then(() => {
+        running.isDeleted = true;
+      })
+      .catch((error: unknown) => this.#options.logger.warn("runtime.process-not-deleted", { id, error }))
+      .finally(() => this.#options.onExit({ id: id as ContainerId, waitStatus, outOfMemory: false }));
+  }
+
+  async signal(id: ContainerId, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    const running = this.#running.get(id);
+    if (running !== undefined) await this.#kill(running.containerId, id, signal);
+  }
+
+  async remove(id: ContainerId): Promise<void> {
+    const running = this.#running.get(id);
+    this.#running.delete(id);
+    this.#streams.get(id)?.stdin.destroy();
+    this.#streams.release(id);
+    if (running?.isDeleted === false) await this.killAndDelete(id, running.containerId);
+    if (running?.hasPipes !== false) await removePipes(this.#pipesOf(id));
+    await unlink(join(this.#options.recordsDir, id)).catch(() => undefined);
+  }
+
+  /** Drops the cached template of a removed container. */
+  forget(containerId: ContainerId): void {
+    this.#templates.delete(containerId);
+  }
+
+  /** Kills and deletes a process, which may have been started before an agent restart. */
+  async killAndDelete(id: ContainerId, containerId: ContainerId): Promise<void> {
+    // The process may never have started or may already have exited.
+    await this.#kill(containerId, id, "SIGKILL").catch(() => undefined);
+    await this.#delete(containerId, id).catch(() => undefined);
+  }
+
+  async #kill(containerId: ContainerId, execId: string, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
+    const { connection } = this.#options.session;
+    const request = { containerId, execId, signal: SIGNAL_NUMBERS[signal] };
+    await ignoreNotFound(connection.call(killProcess, request));
+  }
+
+  async #delete(containerId: ContainerId, execId: string): Promise<void> {
+    await ignoreNotFound(this.#options.session.connection.call(deleteProcess, { containerId, execId }));
+  }
+
+  #pipesOf(id: ContainerId): string {
+    return join(this.#options.dir, id);
+  }
+
+  #openStreams(pipes: NamedPipes, containerId: ContainerId, execId: string): ContainerStreams {
+    const { connection } = this.#options.session;
+    const stdin = writePipe(pipes.stdin);
+    stdin.once("finish", () => {
+      const closing = connection.call(closeInput, { containerId, execId, stdin: true });
+      closing.catch(() => undefined);
+    });
+    stdin.on("error", () => undefined);
+    return {
+      stdin,
+      stdout: readPipe(pipes.stdout),
+      stderr: pipes.stderr === "" ? null : readPipe(pipes.stderr),
+      resize: async ({ rows, columns }) => {
+        const request = { containerId, execId, width: columns, height: rows };
+        await ignoreNotFound(connection.call(resizeTerminal, request));
+      },
+    };
+  }
+
+  #templateOf(containerId: ContainerId): ProcessTemplate {
+    const known = this.#templates.get(containerId);
+    if (known !== undefined) return known;
+    const template = { init: this.#findInitProcess(containerId), users: new Map() };
+    this.#templates.set(containerId, template);
+    template.init.catch(() => this.#templates.delete(containerId));
+    return template;
+  }
+
+  async #findInitProcess(id: ContainerId): Promise<InitProcess> {
+    const { container } = await this.#options.session.connection.call(getContainer, { id });
+    const init = readProcess(container?.spec.value);
+    if (init === undefined) throw new RuntimeFailure("launch-failed", `container ${id} does not exist`);
+    return init;
+  }
+
+  async #userOf(user: string, containerId: ContainerId): Promise<object> {
+    const { connection, snapshotter } = this.#options.session;
+    const { mounts } = await connection.call(snapshotMounts, { snapshotter, key: containerId });
+    const { uid, gid, groups } = await resolveUser(user, "of the container", mounts);
+    return { uid, gid, additionalGids: groups };
+  }
+
+  /** The OCI process spec: a copy of the init process's, with the requested overrides. */
+  async #processOf(spec: ContainerSpec, containerId: ContainerId): Promise<object> {
+    const { init: finding, users } = this.#templateOf(containerId);
+    const init = await finding;
+    const { user } = spec;
+    if (user !== undefined && !users.has(user)) {
+      const found = this.#userOf(user, containerId);
+      users.set(user, found);
+      found.catch(() => users.delete(user));
+    }
+    return {
+      ...init,
+      args: spec.argv,
+      env: mergeEnvironment(init.env, spec.environment, spec.agentVariables),
+      ...(user === undefined ? {} : { user: await users.get(user) }),
+      ...terminalOf(spec.io?.terminal ?? null),
+    };
+  }
+}
+
+interface InitProcess {
+  readonly env: readonly string[];
+}
+
+function readProcess(value: Uint8Array | undefined): InitProcess | undefined {
+  if (value === undefined) return undefined;
+  const spec = JSON.parse(Buffer.from(value).toString("utf8")) as {
+    readonly process?: { readonly env?: readonly string[] };
+  };
+  return spec.process === undefined ? undefined : { ...spec.process, env: spec.process.env ?? [] };
+}

@@ -1,0 +1,126 @@
+// Collects the inputs of a container's OCI runtime spec from the container spec, the image and the agent's settings.
+import { constants } from "node:fs";
+import { open, readFile } from "node:fs/promises";
+import { withAllCapabilities } from "../../../container-options/capabilities.ts";
+import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
+import type { Account } from "../../accounts.ts";
+import type { Mount } from "../client/methods.ts";
+import { DEFAULT_CDI_DIRS } from "../default-paths.ts";
+import { type CdiMount, editsByScope } from "../devices/cdi.ts";
+import { hiddenGpus, withoutMknod } from "../devices/gpus.ts";
+import type { ReadyImage } from "../images/image-store.ts";
+import { cgroupPathOf, type Session } from "../session.ts";
+import { etcFileMounts } from "./etc-files.ts";
+import { resolveUser } from "./image-accounts.ts";
+import { argvOf } from "./image-command.ts";
+import { withInitProcess } from "./init-process.ts";
+import { devicesOf, seccompFilterFor } from "./isolation.ts";
+import { type OciMount, prepareMounts } from "./mounts.ts";
+import { mergeEnvironment, type OciOptions } from "./oci-spec.ts";
+import { podIpc } from "./pod-ipc.ts";
+
+/**
+ * @param root the mounts of the container's root file system
+ * @throws RuntimeFailure if a requested option cannot be provided
+ */
+export async function containerOptions(
+  session: Session,
+  spec: ContainerSpec,
+  image: ReadyImage,
+  root: readonly Mount[],
+  account: Account,
+  hostFiles: readonly string[],
+): Promise<OciOptions> {
+  const { sandbox, sandboxMount } = spec;
+  const requested = withAllCapabilities(spec.linux ?? {}, await readFile("/proc/self/status", "latin1"));
+  const linux = spec.gpus?.possible === undefined ? requested : withoutMknod(requested);
+  const command = argvOf(spec, image);
+  await chownSandbox(sandbox, account);
+  const cdiNames = [...(linux.cdiDevices ?? []), ...(spec.gpus?.devices ?? [])];
+  const cdiDirs = session.isolation.cdiDirs ?? DEFAULT_CDI_DIRS;
+  // Apply the spec-level edits (drivers, libraries) of GPUs that may be added later, too.
+  const { shared } = await editsByScope([...cdiNames, ...(spec.gpus?.possible ?? [])], cdiDirs);
+  const { own } = await editsByScope(cdiNames, cdiDirs);
+  const edits = [...shared, ...own];
+  const { argv, mounts } =
+    linux.hasInit === true ? await withInitProcess(command) : { argv: command, mounts: [] };
+  return {
+    argv,
+    env: [
+      ...mergeEnvironment(image.settings.env, spec.environment, spec.agentVariables),
+      ...edits.flatMap(({ env = [] }) => env),
+    ],
+    account: withIds(
+      await withGroups(account, linux.groups ?? [], image, root),
+      edits.flatMap(({ additionalGids = [] }) => additionalGids),
+    ),
+    sandbox,
+    sandboxMount,
+    workingFolder: spec.workingFolder ?? (image.settings.workingFolder || sandboxMount),
+    volumes: spec.volumes ?? [],
+    mounts: [
+      ...mounts,
+      ...edits.flatMap((each) => (each.mounts ?? []).map(mountOfCdi)),
+      ...(await etcFileMounts(session, spec)),
+      ...(await prepareMounts(session, spec, account)),
+    ],
+    linux,
+    ipc: linux.podIpc === undefined ? undefined : await podIpc(session, linux.podIpc),
+    devices: await devicesOf(session.isolation, linux, edits),
+    hiddenDevices: await hiddenGpus(spec, cdiDirs),
+    hooks: edits.flatMap(({ hooks = [] }) => hooks),
+    seccomp: await seccompFilterFor(session.isolation, linux),
+    hostFiles,
+    resolvConf: spec.resolvConf,
+    network: spec.joined,
+    cgroupPath: `/${cgroupPathOf(session, spec.id)}`,
+    limits: spec.limits,
+    terminal: spec.terminal,
+    limitSwap: session.cgroups.limitSwap,
+    cgroupVersion: session.cgroups.memory?.version ?? 1,
+    agentOomScoreAdj: session.oomScoreAdj,
+  };
+}
+
+/** The agent made a host user the sandbox's owner, but the user may have a different UID in the image. */
+async function chownSandbox(sandbox: string, { uid, gid }: Account): Promise<void> {
+  if (uid === 0) return;
+  const dir = await open(sandbox, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  try {
+    await dir.chown(uid, gid);
+  } finally {
+    await dir.close();
+  }
+}
+
+function mountOfCdi({
+  hostPath,
+  containerPath,
+  type = "bind",
+  options = ["rbind", "ro"],
+}: CdiMount): OciMount {
+  return { destination: containerPath, type, source: hostPath, options };
+}
+
+function withIds(account: Account, groups: readonly number[]): Account {
+  return { ...account, groups: [...new Set([...account.groups, ...groups])] };
+}
+
+async function withGroups(
+  account: Account,
+  names: readonly string[],
+  image: ReadyImage,
+  root: readonly Mount[],
+): Promise<Account> {
+  const added = await Promise.all(
+    names.map(async (name) => {
+      const found = await resolveUser(`0:${name}`, image.name, root).catch(() => undefined);
+      if (found !== undefined) return found.gid;
+      throw new RuntimeFailure(
+        "launch-failed",
+        `the image ${image.name} has no group "${name}" in /etc/group`,
+      );
+    }),
+  );
+  return withIds(account, added);
+}

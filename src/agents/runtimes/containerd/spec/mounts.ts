@@ -1,0 +1,185 @@
+// Converts a container's volumes to OCI mounts. Files created for them are in a per-container directory that is removed
+// with the container.
+import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { pushAll } from "../../../../kernel/lists.ts";
+import type {
+  HostMount,
+  ImageMount,
+  Mount,
+  SandboxMount,
+  SecretMount,
+} from "../../../container-options/types.ts";
+import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
+import type { Account } from "../../accounts.ts";
+import { openMount } from "../../volumes.ts";
+import { ignoreNotFound } from "../client/connection.ts";
+import { prepareSnapshot, removeSnapshot } from "../client/methods.ts";
+import type { Session } from "../session.ts";
+
+export interface OciMount {
+  readonly destination: string;
+  readonly type: string;
+  readonly source: string;
+  readonly options: readonly string[];
+}
+
+/** @throws RuntimeFailure if a volume cannot be mounted */
+export async function prepareMounts(
+  session: Session,
+  spec: ContainerSpec,
+  account: Account,
+): Promise<readonly OciMount[]> {
+  const prepared: OciMount[] = [];
+  for (const [index, mount] of (spec.mounts ?? []).entries()) {
+    const destination = pathInContainer(spec, mount.target);
+    const found = await prepare(session, spec, account, mount, index).catch((error: unknown) => {
+      if (error instanceof RuntimeFailure || !(error instanceof Error) || "details" in error) throw error;
+      const text = `the volume at ${destination} cannot be mounted: ${error.message}`;
+      throw new RuntimeFailure("volume-unavailable", text, { cause: error });
+    });
+    pushAll(
+      prepared,
+      found.map((each) => ({ ...each, destination })),
+    );
+  }
+  return prepared;
+}
+
+export function pathInContainer(
+  { sandboxMount }: Pick<ContainerSpec, "sandboxMount">,
+  target: string,
+): string {
+  return target.startsWith("/") ? target : `${sandboxMount}/${target}`;
+}
+
+type Prepared = Omit<OciMount, "destination">;
+
+async function prepare(
+  session: Session,
+  spec: ContainerSpec,
+  account: Account,
+  mount: Mount,
+  index: number,
+): Promise<readonly Prepared[]> {
+  switch (mount.kind) {
+    case "host":
+      return [await prepareHostMount(mount)];
+    case "sandbox":
+      return [await prepareSandboxMount(mount, account)];
+    case "tmpfs":
+      return [{ type: "tmpfs", source: "tmpfs", options: mount.options }];
+    case "secret":
+      return [await prepareSecretMount(session, spec, mount, account, index)];
+    default:
+      return await prepareImageMount(session, spec, mount, index);
+  }
+}
+
+async function prepareHostMount({ source, readOnly, isMade, propagation }: HostMount): Promise<Prepared> {
+  if (isMade) await mkdir(source, { recursive: true }).catch(ignoreExisting);
+  await stat(source);
+  return bind(source, readOnly, propagation);
+}
+
+/** mkdir fails with EEXIST if the source is a file. */
+function ignoreExisting(error: NodeJS.ErrnoException): void {
+  if (error.code !== "EEXIST") throw error;
+}
+
+function bind(source: string, readOnly: boolean, propagation?: HostMount["propagation"]): Prepared {
+  const options = ["rbind", readOnly ? "ro" : "rw", `r${propagation ?? "private"}`];
+  return { type: "bind", source, options };
+}
+
+/** Does not follow symlinks. `checkSandboxMounts` verifies the path again before the command starts. */
+async function prepareSandboxMount(mount: SandboxMount, account: Account): Promise<Prepared> {
+  await (await openMount(mount, account)).close();
+  return bind(join(mount.sandbox, mount.path), mount.readOnly);
+}
+
+/** Only the container's user can read the file, and only the agent can access its directory. */
+async function prepareSecretMount(
+  session: Session,
+  { id }: ContainerSpec,
+  { data }: SecretMount,
+  account: Account,
+  index: number,
+): Promise<Prepared> {
+  const path = join(await ensureFilesDir(session, id), `secret-${index}`);
+  const file = await open(path, "wx", 0o400);
+  try {
+    await file.chown(account.uid, account.gid);
+    await file.writeFile(Buffer.from(data, "base64"));
+  } finally {
+    await file.close();
+  }
+  return bind(path, true);
+}
+
+async function prepareImageMount(
+  session: Session,
+  { id }: ContainerSpec,
+  { image: name, logins, readOnly }: ImageMount,
+  index: number,
+): Promise<readonly Prepared[]> {
+  const image = await session.images.ensure(name, "if-missing", (work) => work(), undefined, logins);
+  const key = `${id}.${index}`;
+  // Write the marker first, because cleanup finds snapshots by their markers.
+  await writeFile(join(await ensureFilesDir(session, id), `image-${index}`), "");
+  const labels = { "containerd.io/gc.root": new Date().toISOString() };
+  const request = { snapshotter: session.snapshotter, key, parent: image.snapshot, labels };
+  const { mounts } = await session.connection.call(prepareSnapshot, request);
+  return mounts.map(({ type, source, options }) => ({
+    type,
+    source,
+    options: readOnly ? [...options.filter((option) => option !== "rw"), "ro"] : options,
+  }));
+}
+
+/** Creates the directory if it is missing. */
+export async function ensureFilesDir(session: Session, id: string): Promise<string> {
+  const dir = dirOf(session, id);
+  await mkdir(dir, { recursive: true, mode: 0o700 });
+  return dir;
+}
+
+function dirOf({ directory }: Session, id: string): string {
+  return join(directory, `${id}.files`);
+}
+
+/** Removes the files and snapshots created for a container's mounts. Idempotent. */
+export async function removeMounts(session: Session, id: string): Promise<void> {
+  const dir = dirOf(session, id);
+  for (const name of await readdir(dir).catch(() => [])) {
+    const index = /^image-(\d+)$/.exec(name)?.[1];
+    if (index === undefined) continue;
+    const key = `${id}.${index}`;
+    await ignoreNotFound(session.connection.call(removeSnapshot, { snapshotter: session.snapshotter, key }));
+  }
+  await rm(dir, { recursive: true, force: true });
+}
+
+/**
+ * Guards against a TOCTOU race: another process with access to the sandbox could replace a path with a symlink out of
+ * the sandbox between the check and the mount.
+ * @param pid the container's init process, which has not yet executed the command
+ */
+export async function checkSandboxMounts(spec: ContainerSpec, pid: number): Promise<void> {
+  for (const mount of spec.mounts ?? []) {
+    if (mount.kind !== "sandbox") continue;
+    const found = await openMount(mount, undefined);
+    try {
+      const expected = await found.stat();
+      const actual = await stat(`/proc/${pid}/root${pathInContainer(spec, mount.target)}`);
+      if (actual.ino === expected.ino && actual.dev === expected.dev) continue;
+    } finally {
+      await found.close();
+    }
+    const path = join(mount.sandbox, mount.path);
+    throw new RuntimeFailure(
+      "volume-unavailable",
+      `${dirname(path)} changed while ${path} was being mounted`,
+    );
+  }
+}

@@ -1,0 +1,120 @@
+// The supervisor's inputs and effects. The driver performs effects in order, after the records that changed with them
+// are durable.
+import type { FromAgent } from "../../contract/agent-protocol.ts";
+import type { ExecutorCall, ExecutorEvent, NetworkInfo } from "../../contract/types.ts";
+import type { ContainerId } from "../../kernel/ids.ts";
+import type { ContainerRecord } from "../checkpoints/records.ts";
+import type { CheckOutcome } from "../checks/outcome.ts";
+import type { CheckKind, Probe } from "../checks/probe.ts";
+import type { FromMaster } from "../frames.ts";
+import type {
+  ContainerExit,
+  ContainerLimits,
+  ContainerSpec,
+  RuntimeFailureCode,
+  VolumeMount,
+} from "../runtime.ts";
+import type { VolumeLocation } from "../volumes/paths.ts";
+import type { ContainerCall } from "./container-call-types.ts";
+
+/** Excludes the frames that MasterLink handles itself. */
+export type MasterFrame = Exclude<FromMaster, { readonly kind: "ping" | "redirect" | "revoked" }>;
+
+export type Input =
+  | { readonly kind: "frame"; readonly frame: MasterFrame }
+  /** A new connection to a master was opened. No more frames arrive from earlier connections. */
+  | { readonly kind: "dialed"; readonly attempt: number }
+  /** A container that is about to launch has joined its own network, with these addresses. */
+  | { readonly kind: "joined"; readonly id: ContainerId; readonly networks: readonly NetworkInfo[] }
+  | { readonly kind: "started"; readonly id: ContainerId; readonly pid: number }
+  | {
+      readonly kind: "launch-failed";
+      readonly id: ContainerId;
+      readonly code: RuntimeFailureCode;
+      readonly message: string;
+    }
+  /** The container's URIs have been fetched into its sandbox. */
+  | { readonly kind: "fetched"; readonly id: ContainerId }
+  | { readonly kind: "fetch-failed"; readonly id: ContainerId; readonly message: string }
+  /** The container was terminated before the runtime was asked to launch it. */
+  | { readonly kind: "launch-cancelled"; readonly id: ContainerId }
+  | { readonly kind: "exited"; readonly exit: ContainerExit }
+  /** The container uses more disk than it was allocated. */
+  | { readonly kind: "disk-exceeded"; readonly id: ContainerId }
+  /** Sent after an agent restart. `pid` is null if the runtime does not know the container. */
+  | { readonly kind: "recovered"; readonly id: ContainerId; readonly pid: number | null }
+  | {
+      readonly kind: "executor-call";
+      readonly requestId: number;
+      readonly call: ExecutorCall;
+      /** For SUBSCRIBE: the stream that receives the events. */
+      readonly streamId: string | null;
+    }
+  | { readonly kind: "container-call"; readonly requestId: number; readonly call: ContainerCall }
+  | { readonly kind: "executor-disconnected"; readonly streamId: string }
+  | { readonly kind: "volume-made"; readonly path: string }
+  | { readonly kind: "volume-removed"; readonly path: string }
+  | { readonly kind: "volume-failed"; readonly path: string; readonly message: string }
+  /** `fault` is null if the task's volumes are now attached to the executor. */
+  | { readonly kind: "volumes-attached"; readonly taskKey: string; readonly fault: string | null }
+  | {
+      readonly kind: "checked";
+      readonly id: ContainerId;
+      readonly purpose: CheckKind;
+      readonly outcome: CheckOutcome;
+    }
+  /** Another live agent has this agent's id. */
+  | { readonly kind: "twin"; readonly reason: string }
+  /** Time has passed. */
+  | { readonly kind: "tick" }
+  /** Kill every task, then exit. */
+  | { readonly kind: "leave"; readonly reason: string };
+
+export type Effect =
+  | { readonly do: "send"; readonly frame: FromAgent }
+  /** Register with the master on this connection, reporting all tasks and executors. */
+  | { readonly do: "register"; readonly attempt: number }
+  | { readonly do: "fetch"; readonly container: ContainerRecord }
+  /** The canceled fetch still reports `fetch-failed`. */
+  | { readonly do: "cancel-fetch"; readonly id: ContainerId }
+  | { readonly do: "launch"; readonly container: ContainerRecord; readonly user: string | null }
+  | { readonly do: "signal"; readonly id: ContainerId; readonly signal: "SIGTERM" | "SIGKILL" }
+  /** `hasNetwork`: the container may have its own network to tear down. */
+  | { readonly do: "remove-container"; readonly id: ContainerId; readonly hasNetwork: boolean }
+  | {
+      readonly do: "resize";
+      readonly id: ContainerId;
+      readonly pid: number;
+      readonly limits: ContainerLimits;
+    }
+  | { readonly do: "remove-sandbox"; readonly path: string }
+  | { readonly do: "make-volume"; readonly place: VolumeLocation }
+  | { readonly do: "remove-volume"; readonly place: VolumeLocation }
+  | {
+      readonly do: "attach-volumes";
+      readonly taskKey: string;
+      readonly spec: ContainerSpec;
+      readonly pid: number;
+      readonly mounts: readonly VolumeMount[];
+    }
+  /** Update the GPUs of a running executor. */
+  | { readonly do: "show-gpus"; readonly spec: ContainerSpec; readonly pid: number }
+  /** Run a task's check. */
+  | {
+      readonly do: "ask";
+      readonly id: ContainerId;
+      readonly purpose: CheckKind;
+      readonly probe: Probe;
+      readonly timeoutMs: number;
+    }
+  | { readonly do: "executor-event"; readonly streamId: string; readonly event: ExecutorEvent }
+  | { readonly do: "executor-close"; readonly streamId: string }
+  | { readonly do: "reply"; readonly requestId: number; readonly reply: CallReply };
+
+/** 200 means that the stream has been opened. */
+export interface CallReply {
+  readonly status: 200 | 202 | 400 | 403 | 404 | 501 | 503;
+  readonly text: string;
+  /** The container's exit information, in the response to a wait call. */
+  readonly exit?: NonNullable<ContainerRecord["exit"]>;
+}

@@ -1,0 +1,86 @@
+// Resizes the containers of executors and pods as their tasks are added and terminate.
+
+import { type ContainerRecord, isTerminal, kindOf } from "../checkpoints/records.ts";
+import { executorLimits, podLimits, sharesMemory } from "../container-spec/resource-limits.ts";
+import type { ContainerLimits } from "../runtime.ts";
+import { tasksWithin } from "../views/agent-state.ts";
+import { type Core, emitEffect, nestedContainers, saveContainer, tasksIn } from "./core.ts";
+import { updateExecutorGpus } from "./gpus.ts";
+
+/** Call when a task is added or terminates, and when its container starts running. */
+export function resizeExecutor(core: Core, container: ContainerRecord): void {
+  const pod = podOf(core, container);
+  if (pod !== undefined) resizePod(core, pod);
+  else if (kindOf(container) === "executor") {
+    resizeToFitTasks(core, container, executorLimits);
+    updateExecutorGpus(core, container);
+  }
+}
+
+/** Returns the container itself if it is a pod, or its parent if it is a pod member. */
+function podOf(core: Core, container: ContainerRecord): ContainerRecord | undefined {
+  if (kindOf(container) === "pod") return container;
+  if (kindOf(container) !== "member" || container.parent === undefined) return undefined;
+  return core.containers.get(container.parent);
+}
+
+function resizePod(core: Core, pod: ContainerRecord): void {
+  if (!hasLimits(pod)) return;
+  resizeToFitTasks(core, pod, podLimits);
+  const { memoryBytes } = currentLimits(pod);
+  for (const member of nestedContainers(core, pod.containerId)) {
+    const isSharing = tasksIn(core, member.containerId).some(({ info }) => sharesMemory(info));
+    if (isSharing) resize(core, member, { ...currentLimits(member), memoryBytes });
+  }
+}
+
+/** Older agents created pods without limits. */
+export function hasLimits({ spec }: ContainerRecord): boolean {
+  return spec.limits.cpuMillis > 0;
+}
+
+function resizeToFitTasks(
+  core: Core,
+  container: ContainerRecord,
+  computeLimits: typeof executorLimits,
+): void {
+  const tasks = tasksWithin(core, container.containerId).filter(({ state }) => !isTerminal(state));
+  const infos = tasks.map(({ info }) => info);
+  const desired = computeLimits(container.executor ?? {}, infos);
+  resize(core, container, withoutShrinking(desired, currentLimits(container)));
+}
+
+function resize(core: Core, container: ContainerRecord, limits: ContainerLimits): void {
+  if (container.phase !== "running" || areLimitsEqual(limits, currentLimits(container))) return;
+  container.limits = limits;
+  saveContainer(core, container);
+  emitEffect(core, { do: "resize", id: container.containerId, pid: container.pid, limits });
+}
+
+function currentLimits({ limits, spec }: ContainerRecord): ContainerLimits {
+  return limits ?? spec.limits;
+}
+
+/**
+ * The hard memory limit never shrinks: a finished task's memory may still be in use, and the executor would be
+ * OOM-killed. A container without a limit stays unlimited.
+ */
+function withoutShrinking(desired: ContainerLimits, before: ContainerLimits): ContainerLimits {
+  const isUnlimited = before.memoryBytes === 0 || desired.memoryBytes === 0;
+  const { pids } = before;
+  return {
+    ...desired,
+    memoryBytes: isUnlimited ? 0 : Math.max(before.memoryBytes, desired.memoryBytes),
+    softMemoryBytes: softMemoryLimit(desired),
+    ...(pids === undefined ? {} : { pids }),
+  };
+}
+
+function softMemoryLimit({ memoryBytes, softMemoryBytes }: ContainerLimits): number {
+  return softMemoryBytes ?? memoryBytes;
+}
+
+function areLimitsEqual(a: ContainerLimits, b: ContainerLimits): boolean {
+  const keys = ["cpuMillis", "cpuHard", "cpuQuotaMillis", "memoryBytes"] as const;
+  return keys.every((key) => a[key] === b[key]) && softMemoryLimit(a) === softMemoryLimit(b);
+}

@@ -1,0 +1,139 @@
+// Builds TaskStatus messages as Mesos' agent and its command executor send them (recorded: launch-fail, kill,
+// executor-exits-before-subscribe).
+import type {
+  CheckStatusInfo,
+  ContainerID,
+  ContainerStatus,
+  TaskResourceLimitation,
+  TaskState,
+  TaskStatus,
+  TaskStatusReason,
+} from "../../contract/types.ts";
+import { ipVersionOf } from "../../kernel/address.ts";
+import { randomUuid } from "../../kernel/random.ts";
+import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
+import { emptyCheckStatus } from "../checks/outcome.ts";
+import { type Core, hasCapability } from "./core.ts";
+
+const MS_PER_SECOND = 1000;
+
+export interface StatusFields {
+  readonly state: TaskState;
+  readonly message?: string;
+  readonly reason?: TaskStatusReason;
+  readonly limitation?: TaskResourceLimitation;
+  readonly healthy?: boolean;
+  readonly check_status?: CheckStatusInfo;
+}
+
+/** Builds an update for a command task that ran, as Mesos' command executor would send it. */
+export function commandStatus(
+  core: Core,
+  task: TaskRecord,
+  container: ContainerRecord,
+  fields: StatusFields,
+): TaskStatus {
+  const { check } = task.info;
+  return {
+    ...(check === undefined ? {} : { check_status: emptyCheckStatus(check) }),
+    ...baseStatus(core, task, fields),
+    source: "SOURCE_EXECUTOR",
+    executor_id: { value: container.executorId },
+    container_status: containerStatus(core, container, undefined),
+  };
+}
+
+/** Builds an update whose source is the agent. */
+export function agentStatus(core: Core, task: TaskRecord, fields: StatusFields): TaskStatus {
+  const executorId = task.info.executor?.executor_id.value ?? task.taskId;
+  return {
+    ...baseStatus(core, task, fields),
+    source: "SOURCE_AGENT",
+    executor_id: { value: executorId },
+  };
+}
+
+/** Adds the agent's fields to an executor's update. `executor_id` is left unchanged. */
+export function executorStatus(core: Core, status: TaskStatus, container: ContainerRecord): TaskStatus {
+  return {
+    ...status,
+    ...agentIdOf(core),
+    timestamp: status.timestamp ?? core.now.wallMs / MS_PER_SECOND,
+    container_status: containerStatus(core, container, status.container_status),
+  };
+}
+
+/**
+ * Sets the draining reason on kills during a drain. With `markGone`, partition-aware frameworks get
+ * TASK_GONE_BY_OPERATOR instead of TASK_KILLED. Mesos also converts TASK_KILLING, which results in two terminal
+ * updates.
+ */
+export function withDrainingReason(core: Core, task: TaskRecord, status: TaskStatus): TaskStatus {
+  const { state } = status;
+  if (core.drain === null || (state !== "TASK_KILLING" && state !== "TASK_KILLED")) return status;
+  const draining = { ...status, reason: "REASON_AGENT_DRAINING" } as const;
+  const isGone = state === "TASK_KILLED" && core.drain.markGone;
+  const reportsGone = isGone && hasCapability(core, task.frameworkId, "PARTITION_AWARE");
+  return reportsGone ? { ...draining, state: "TASK_GONE_BY_OPERATOR" } : draining;
+}
+
+/** The state of a task that never ran: TASK_DROPPED for partition-aware frameworks, otherwise TASK_LOST. */
+export function droppedState(partitionAware: boolean): TaskState {
+  return partitionAware ? "TASK_DROPPED" : "TASK_LOST";
+}
+
+export function newUuid(core: Core): Uint8Array {
+  return uuidBytes(randomUuid(core.random));
+}
+
+/** Copies into a Uint8Array, because a small Buffer retains its whole pool. */
+export function uuidBytes(uuid: string): Uint8Array {
+  return new Uint8Array(Buffer.from(uuid.replaceAll("-", ""), "hex"));
+}
+
+export function toHex(bytes: Uint8Array | undefined): string {
+  return Buffer.from(bytes ?? []).toString("hex");
+}
+
+function baseStatus(core: Core, task: TaskRecord, fields: StatusFields): TaskStatus {
+  return {
+    task_id: { value: task.taskId },
+    ...fields,
+    ...agentIdOf(core),
+    timestamp: core.now.wallMs / MS_PER_SECOND,
+    uuid: newUuid(core),
+  };
+}
+
+function agentIdOf(core: Core): Pick<TaskStatus, "agent_id"> {
+  return core.agentId === null ? {} : { agent_id: { value: core.agentId } };
+}
+
+/** Builds the ContainerID, including its parents. */
+export function toContainerID(
+  core: Pick<Core, "containers">,
+  { containerId, name, parent }: ContainerRecord,
+): ContainerID {
+  const parentContainer = parent === undefined ? undefined : core.containers.get(parent);
+  return {
+    value: name ?? containerId,
+    ...(parentContainer === undefined ? {} : { parent: toContainerID(core, parentContainer) }),
+  };
+}
+
+/** A container on the host network reports the agent's address. */
+export function containerStatus(
+  core: Pick<Core, "containers" | "settings">,
+  container: ContainerRecord,
+  reported: ContainerStatus | undefined,
+): ContainerStatus {
+  const { ip } = core.settings;
+  return {
+    network_infos: container.networks ?? [
+      { ip_addresses: [{ protocol: ipVersionOf(ip) === 6 ? "IPv6" : "IPv4", ip_address: ip }] },
+    ],
+    ...reported,
+    container_id: toContainerID(core, container),
+    ...(container.pid > 0 ? { executor_pid: container.pid } : {}),
+  };
+}

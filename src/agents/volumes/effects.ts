@@ -1,0 +1,47 @@
+// Performs the supervisor's volume effects and turns each result into an input.
+import { assertNever } from "../../kernel/assert.ts";
+import type { Volumes } from "../ports.ts";
+import { CANNOT_ATTACH, type Runtime } from "../runtime.ts";
+import type { Effect, Input } from "../supervisor/effects.ts";
+
+type VolumeEffect = Extract<Effect, { readonly do: "make-volume" | "remove-volume" | "attach-volumes" }>;
+
+type Attachment = Extract<Effect, { readonly do: "attach-volumes" }>;
+
+interface Dependencies {
+  readonly volumes: Volumes;
+  readonly runtime: Runtime;
+}
+
+/** Never rejects. */
+export async function performVolumeEffect(dependencies: Dependencies, effect: VolumeEffect): Promise<Input> {
+  const fault = await execute(dependencies, effect).then(
+    () => null,
+    (error: unknown) => (error instanceof Error ? error.message : String(error)),
+  );
+  if (effect.do === "attach-volumes") return { kind: "volumes-attached", taskKey: effect.taskKey, fault };
+  const { path } = effect.place;
+  if (fault !== null) return { kind: "volume-failed", path, message: fault };
+  return { kind: effect.do === "make-volume" ? "volume-made" : "volume-removed", path };
+}
+
+/** Attaches a task's GPUs and volumes to its executor before the task is delivered. */
+async function attach(runtime: Runtime, { spec, pid, mounts }: Attachment): Promise<void> {
+  if (spec.gpus !== undefined) await runtime.updateGpus?.(spec, pid);
+  if (mounts.length === 0) return;
+  if (runtime.attach === undefined) throw new Error(CANNOT_ATTACH);
+  await runtime.attach(spec, mounts);
+}
+
+async function execute({ volumes, runtime }: Dependencies, effect: VolumeEffect): Promise<void> {
+  switch (effect.do) {
+    case "make-volume":
+      return volumes.make(effect.place);
+    case "remove-volume":
+      return volumes.remove(effect.place);
+    case "attach-volumes":
+      return attach(runtime, effect);
+    default:
+      return assertNever(effect);
+  }
+}

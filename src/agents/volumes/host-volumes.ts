@@ -1,0 +1,93 @@
+// Persistent volumes as host directories.
+import { constants } from "node:fs";
+import { lstat, mkdir, open, rmdir, stat, unlink } from "node:fs/promises";
+import { dirname, resolve } from "node:path";
+import type { Volumes } from "../ports.ts";
+import { isMountPoint } from "../runtimes/mount-points.ts";
+import { emptyDir, hasCode } from "./empty-dir.ts";
+
+const DIR_MODE = 0o755;
+/** `volumes/roles/<role>/<id>` */
+const VOLUME_PATH_DEPTH = 4;
+
+/** @param workDir the agent's work directory */
+export function createHostVolumes(workDir: string): Volumes {
+  const absolute = (path: string) => resolve(workDir, path);
+  return {
+    absolute,
+    make: ({ path, mounted }) => {
+      const dir = absolute(path);
+      const work = () => (mounted ? assertMounted(dir) : createVolume(dir));
+      return withErrorContext(`cannot create the persistent volume at ${dir}`, work);
+    },
+    remove: ({ path, mounted }) => {
+      const dir = absolute(path);
+      const work = () => (mounted ? emptyDisk(dir) : removeVolume(dir));
+      return withErrorContext(`cannot remove the persistent volume at ${dir}`, work);
+    },
+  };
+}
+
+async function withErrorContext(context: string, work: () => Promise<void>): Promise<void> {
+  try {
+    await work();
+  } catch (error) {
+    throw new Error(`${context}: ${error instanceof Error ? error.message : String(error)}`, {
+      cause: error,
+    });
+  }
+}
+
+/** Syncs even if the directory already exists: an earlier attempt may have crashed between mkdir and the sync. */
+async function createVolume(dir: string): Promise<void> {
+  await createParents(dirname(dir));
+  await mkdir(dir, { mode: DIR_MODE }).catch(async (error: unknown) => {
+    if (!hasCode(error, "EEXIST") || !(await lstat(dir)).isDirectory()) throw error;
+  });
+  let ancestor = dir;
+  for (let level = 0; level < VOLUME_PATH_DEPTH; level++) {
+    ancestor = dirname(ancestor);
+    await syncDir(ancestor);
+  }
+}
+
+/** The parents may include symlinks that the operator created. */
+async function createParents(dir: string): Promise<void> {
+  const found = await stat(dir).catch(() => undefined);
+  if (found !== undefined) return;
+  await createParents(dirname(dir));
+  await mkdir(dir, { mode: DIR_MODE }).catch((error: unknown) => {
+    if (!hasCode(error, "EEXIST")) throw error;
+  });
+}
+
+/** If the disk is not mounted, data would go to the underlying file system and be hidden by the next mount. */
+async function assertMounted(dir: string): Promise<void> {
+  if (!(await isMountPoint(dir))) throw new Error("no disk is mounted there");
+}
+
+async function emptyDisk(dir: string): Promise<void> {
+  await assertMounted(dir);
+  await emptyDir(dir);
+}
+
+async function removeVolume(dir: string): Promise<void> {
+  const found = await lstat(dir).catch((error: unknown) => {
+    if (!hasCode(error, "ENOENT", "ENOTDIR")) throw error;
+  });
+  if (found === undefined) return;
+  if (found.isDirectory()) {
+    await emptyDir(dir);
+    await rmdir(dir);
+  } else await unlink(dir);
+  await syncDir(dirname(dir));
+}
+
+async function syncDir(path: string): Promise<void> {
+  const dir = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
+  try {
+    await dir.sync();
+  } finally {
+    await dir.close();
+  }
+}

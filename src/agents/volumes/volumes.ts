@@ -1,0 +1,285 @@
+// Converges the agent's persistent volumes to the list that the master sends. Each volume's record is checkpointed
+// before its directory is created or removed, so that an interrupted operation resumes after a restart. A volume in use
+// is never removed, and a container starts only after its volumes exist.
+import type { AgentVolume, AgentVolumes } from "../../contract/agent-protocol.ts";
+import { assertNever } from "../../kernel/assert.ts";
+import type { ContainerId } from "../../kernel/ids.ts";
+import { ok, type Result } from "../../kernel/result.ts";
+import { isSameVolume, isTerminal, type VolumeIdentity, type VolumeRecord } from "../checkpoints/records.ts";
+import { VOLUME_RETRY_MS } from "../limits.ts";
+import {
+  type Core,
+  emitEffect,
+  forgetVolume,
+  saveRegistration,
+  saveVolume,
+  tasksIn,
+} from "../supervisor/core.ts";
+import { assignGpus } from "../supervisor/gpus.ts";
+import { locateVolume, type VolumeLocation, type VolumeUse } from "./paths.ts";
+
+type DesiredVolume = VolumeIdentity & VolumeLocation;
+
+/** Applies the master's authoritative list. Volumes that it no longer contains are destroyed. */
+export function applyVolumeList(core: Core, { registration, asOf, volumes }: AgentVolumes): void {
+  if (core.registration !== registration) {
+    retainAllVolumes(core);
+    saveRegistration(core, registration);
+  }
+  for (const record of core.volumes.values()) if (record.knownBy === registration) reactivate(core, record);
+  const desired = new Map<string, DesiredVolume>();
+  for (const volume of volumes) {
+    const place = findLocation(core, volume);
+    if (place.ok) desired.set(place.value.path, { ...identityOf(volume), ...place.value });
+    else core.logger.error("volume rejected", { role: volume.role, id: volume.id, reason: place.error });
+  }
+  for (const record of core.volumes.values()) {
+    if (!desired.has(record.path)) handleUnlisted(core, record, asOf);
+  }
+  for (const volume of desired.values()) ensureVolume(core, volume, asOf);
+}
+
+/** The agent is back with the cluster that knows the retained volume, so that cluster's list applies again. */
+function reactivate(core: Core, record: VolumeRecord): void {
+  delete record.knownBy;
+  record.phase = "making";
+  saveVolume(core, record);
+}
+
+/**
+ * A cluster restored from an older state does not know the volumes created since. It did not destroy them, so they are
+ * retained.
+ */
+function handleUnlisted(core: Core, record: VolumeRecord, asOf: number): void {
+  if (record.identity.since > asOf) retain(core, record);
+  else destroy(core, record);
+}
+
+/** An existing volume keeps its location, even if the agent's disks were reconfigured. */
+function findLocation(core: Core, volume: AgentVolume): Result<VolumeLocation, string> {
+  const [record] = findVolumes(core, [volume]) ?? [];
+  const exists = record?.phase === "ready" && isSameVolume(record.identity, volume);
+  return exists ? ok(record) : locateVolume(volume, core.settings.info.resources ?? []);
+}
+
+function identityOf({ role, id, since }: AgentVolume): VolumeIdentity {
+  return { role, id, since };
+}
+
+/** Retains all volumes when the cluster no longer knows them, because no request to delete their data was made. */
+export function retainAllVolumes(core: Core): void {
+  for (const record of core.volumes.values()) {
+    if (core.registration !== null && (record.phase === "making" || record.phase === "ready")) {
+      record.knownBy = core.registration;
+    }
+    retain(core, record);
+  }
+}
+
+function retain(core: Core, record: VolumeRecord): void {
+  record.next = null;
+  if (record.phase === "making" || record.phase === "ready") {
+    core.logger.warn("retaining a volume that the cluster does not know", { path: record.path });
+    record.phase = "kept";
+  }
+  saveVolume(core, record);
+}
+
+function destroy(core: Core, record: VolumeRecord): void {
+  if (record.phase === "kept") return;
+  if (record.phase === "removing" && record.next === null) return;
+  record.phase = "removing";
+  record.next = null;
+  saveVolume(core, record);
+  advanceVolume(core, record);
+}
+
+/**
+ * Ensures that the volume exists, first removing any other volume at its path. Exception: a volume with the same role
+ * and id that was created after the state that the cluster was restored from is adopted, because the older one's data
+ * is already gone.
+ */
+function ensureVolume(core: Core, { path, mounted, ...identity }: DesiredVolume, asOf: number): void {
+  const record = core.volumes.get(path);
+  if (record === undefined) {
+    const fresh: VolumeRecord = { path, mounted, identity, phase: "making", next: null };
+    saveVolume(core, fresh);
+    advanceVolume(core, fresh);
+    return;
+  }
+  const expected =
+    record.phase === "removing" ? record.next : record.phase === "kept" ? null : record.identity;
+  if (expected !== null && isNewerThanCluster(expected, identity, asOf)) adopt(core, record, identity);
+  if (
+    expected !== null &&
+    (isSameVolume(expected, identity) || isNewerThanCluster(expected, identity, asOf))
+  ) {
+    advanceVolume(core, record);
+    return;
+  }
+  record.phase = "removing";
+  record.next = identity;
+  saveVolume(core, record);
+  advanceVolume(core, record);
+}
+
+function adopt(core: Core, record: VolumeRecord, identity: VolumeIdentity): void {
+  if (record.phase === "removing") record.next = identity;
+  else record.identity = identity;
+  saveVolume(core, record);
+}
+
+function isNewerThanCluster(expected: VolumeIdentity, { role, id }: VolumeIdentity, asOf: number): boolean {
+  return expected.role === role && expected.id === id && expected.since > asOf;
+}
+
+/** Resumes the operations that were in progress when the previous agent process exited. */
+export function resumeVolumes(core: Core): void {
+  for (const record of core.volumes.values()) advanceVolume(core, record);
+}
+
+/** Starts the volume's pending operation, unless one is in progress or the volume is in use. */
+export function advanceVolume(core: Core, record: VolumeRecord): void {
+  const { path, mounted, phase } = record;
+  if (core.volumesBusy.has(path)) return;
+  switch (phase) {
+    case "making":
+      core.volumesBusy.add(path);
+      emitEffect(core, { do: "make-volume", place: { path, mounted } });
+      return;
+    case "removing":
+      if (isVolumeInUse(core, path)) return;
+      core.volumesBusy.add(path);
+      emitEffect(core, { do: "remove-volume", place: { path, mounted } });
+      return;
+    case "ready":
+    case "kept":
+      return;
+    default:
+      assertNever(phase);
+  }
+}
+
+/** Called when the deadline `volume:<path>` expires. */
+export function retryVolume(core: Core, path: string): void {
+  const record = core.volumes.get(path);
+  if (record !== undefined) advanceVolume(core, record);
+}
+
+export function onVolumeCreated(core: Core, path: string): void {
+  const record = finishOperation(core, path);
+  if (record === undefined) return;
+  if (record.phase === "making") {
+    record.phase = "ready";
+    saveVolume(core, record);
+    launchWaiting(core);
+  } else advanceVolume(core, record);
+}
+
+/** @returns the containers that were waiting for the volume, if it will not be created again */
+export function onVolumeRemoved(core: Core, path: string): readonly ContainerId[] {
+  const record = finishOperation(core, path);
+  if (record?.phase !== "removing") return [];
+  if (record.next === null) {
+    forgetVolume(core, path);
+    return waitingFor(core, path);
+  }
+  record.identity = record.next;
+  record.next = null;
+  record.phase = "making";
+  saveVolume(core, record);
+  advanceVolume(core, record);
+  return [];
+}
+
+function finishOperation(core: Core, path: string): VolumeRecord | undefined {
+  core.volumesBusy.delete(path);
+  core.deadlines.clear(`volume:${path}`);
+  return core.volumes.get(path);
+}
+
+/**
+ * Schedules a retry.
+ * @returns the waiting containers, which must now fail
+ */
+export function onVolumeFailed(core: Core, path: string, message: string): readonly ContainerId[] {
+  const record = finishOperation(core, path);
+  if (record === undefined) return [];
+  core.logger.error("volume operation failed", { path, phase: record.phase, message });
+  core.deadlines.set(`volume:${path}`, core.now.monotonicMs + VOLUME_RETRY_MS);
+  return waitingFor(core, path);
+}
+
+function waitingFor(core: Core, path: string): readonly ContainerId[] {
+  return [...core.awaitingVolumes.keys()].filter((id) => neededBy(core, id).includes(path));
+}
+
+/** Returns the records of the given volumes, or null if any is unknown. */
+export function findVolumes(
+  core: Core,
+  uses: readonly Pick<VolumeUse, "role" | "id">[],
+): readonly VolumeRecord[] | null {
+  const found: VolumeRecord[] = [];
+  for (const { role, id } of uses) {
+    const record = [...core.volumes.values()].find((volume) => matchesVolume(volume, role, id));
+    if (record === undefined) return null;
+    found.push(record);
+  }
+  return found;
+}
+
+function matchesVolume({ phase, identity, next }: VolumeRecord, role: string, id: string): boolean {
+  const expected = phase === "removing" ? next : phase === "kept" ? null : identity;
+  return expected !== null && expected.role === role && expected.id === id;
+}
+
+/** Launches the container as soon as its volumes are ready. */
+export function launchWithVolumes(core: Core, id: ContainerId, user: string | null): void {
+  core.awaitingVolumes.set(id, user);
+  for (const path of neededBy(core, id)) retryVolume(core, path);
+  launchWaiting(core);
+}
+
+function launchWaiting(core: Core): void {
+  for (const id of [...core.awaitingVolumes.keys()]) {
+    if (areVolumesReady(core, neededBy(core, id))) launchNow(core, id);
+  }
+}
+
+/**
+ * Stops waiting for volumes and queues the launch. The launch queue cancels it if the container is being terminated.
+ */
+export function launchNow(core: Core, id: ContainerId): void {
+  const user = core.awaitingVolumes.get(id);
+  const container = core.containers.get(id);
+  if (user === undefined || !core.awaitingVolumes.delete(id) || container === undefined) return;
+  emitEffect(core, { do: "launch", container: assignGpus(core, container), user });
+}
+
+/** Called when a user of the volumes terminates, so that pending removals can proceed. */
+export function releaseVolumes(core: Core, paths: readonly string[] | undefined): void {
+  for (const path of paths ?? []) retryVolume(core, path);
+}
+
+/**
+ * Whether a launching or running container uses the volume. A container that is still waiting for volumes does not
+ * count.
+ */
+export function isVolumeInUse(core: Core, path: string): boolean {
+  for (const { containerId, phase } of core.containers.values()) {
+    if (phase === "ended" || core.awaitingVolumes.has(containerId)) continue;
+    if (neededBy(core, containerId).includes(path)) return true;
+  }
+  return false;
+}
+
+/** Returns the volumes that the container and its live tasks need. */
+function neededBy(core: Core, id: ContainerId): readonly string[] {
+  const own = core.containers.get(id)?.volumes ?? [];
+  const tasks = tasksIn(core, id).filter(({ state, attaching }) => !isTerminal(state) && attaching !== true);
+  return [...own, ...tasks.flatMap(({ volumes = [] }) => volumes)];
+}
+
+export function areVolumesReady(core: Core, paths: readonly string[] | undefined): boolean {
+  return (paths ?? []).every((path) => core.volumes.get(path)?.phase === "ready");
+}

@@ -1,0 +1,98 @@
+// Parses resource metadata for the reservation role and the capabilities that a framework needs. `meta` is the JSON of
+// a Mesos Resource with only its distinguishing fields; parsing and serializing it yields the same string.
+import { asId, type RoleName } from "../../kernel/ids.ts";
+import type { Resources } from "./resources.ts";
+
+export interface ResourceTraits {
+  /** The role of the most refined reservation. That role and its descendants can use the resource. */
+  readonly reservedTo: RoleName | null;
+  /** Has more than one reservation, so it requires RESERVATION_REFINEMENT. */
+  readonly refined: boolean;
+  readonly revocable: boolean;
+  readonly shared: boolean;
+}
+
+const PLAIN: ResourceTraits = { reservedTo: null, refined: false, revocable: false, shared: false };
+
+/** Declares only the fields that the allocator reads. Other fields are preserved. */
+export interface Meta {
+  readonly name?: string;
+  readonly type?: string;
+  /** The most refined reservation is last. */
+  readonly reservations?: readonly Reservation[];
+  readonly disk?: Disk;
+  readonly revocable?: unknown;
+  readonly shared?: unknown;
+}
+
+export interface Reservation {
+  readonly type?: string;
+  readonly role: string;
+  readonly principal?: string;
+  readonly labels?: { readonly labels?: readonly { readonly key: string; readonly value?: string }[] };
+}
+
+export interface Disk {
+  readonly persistence?: { readonly id: string; readonly principal?: string };
+  readonly volume?: { readonly container_path: string; readonly host_path?: string; readonly mode?: string };
+  readonly source?: {
+    readonly type?: string;
+    readonly path?: { readonly root?: string };
+    readonly mount?: { readonly root?: string };
+  };
+}
+
+const EMPTY: Meta = Object.freeze({});
+
+export function parseMeta(meta: string): Meta {
+  return meta === "" ? EMPTY : (JSON.parse(meta) as Meta);
+}
+
+/** Serializes metadata, preserving the parsed field order. */
+export function serializeMeta(meta: Meta): string {
+  const { name: _name, type: _type, ...rest } = meta;
+  return Object.keys(rest).length === 0 ? "" : JSON.stringify(meta);
+}
+
+export function traitsOf(meta: string): ResourceTraits {
+  if (meta === "") return PLAIN;
+  const { reservations = [], revocable, shared } = parseMeta(meta);
+  const innermost = reservations.at(-1);
+  return {
+    reservedTo: innermost === undefined ? null : asId<RoleName>(innermost.role),
+    refined: reservations.length > 1,
+    revocable: revocable !== undefined,
+    shared: shared !== undefined,
+  };
+}
+
+/** Memoizes `traitsOf` for one cycle, which sees the same metadata many times. */
+export class TraitsCache {
+  readonly #cache: Map<string, ResourceTraits> = new Map();
+
+  traitsOf(meta: string): ResourceTraits {
+    if (meta === "") return PLAIN;
+    const cached = this.#cache.get(meta);
+    if (cached !== undefined) return cached;
+    const traits = traitsOf(meta);
+    this.#cache.set(meta, traits);
+    return traits;
+  }
+}
+
+/** Whether no resource has metadata: all are unreserved, non-revocable and without disk info. */
+export function isPlain(resources: Resources): boolean {
+  return resources.every(({ meta }) => meta === "");
+}
+
+/** Whether `role` is `ancestor` or one of its descendants. */
+export function isInRoleSubtree(role: RoleName, ancestor: RoleName): boolean {
+  return role === ancestor || (role.length > ancestor.length && role.startsWith(`${ancestor}/`));
+}
+
+/**
+ * Whether allocating the resource consumes quota. Reserved resources are already charged, and revocable ones never are.
+ */
+export function countsAgainstQuota(traits: ResourceTraits): boolean {
+  return traits.reservedTo === null && !traits.revocable;
+}

@@ -1,0 +1,124 @@
+// The gate of a secured master: applies the authenticator and authorizer of src/access to HTTP requests.
+import type { IncomingMessage } from "node:http";
+import type { Acls } from "../../access/acls.ts";
+import type { Authenticator } from "../../access/authenticator.ts";
+import { authorize, isAllowedForAll, isVisible } from "../../access/authorizer.ts";
+import {
+  type AuthenticationResult,
+  authenticateRequest,
+  type Denial,
+  findDenial,
+} from "../../access/gate.ts";
+import { AGENT_ID_HEADER, requestCredential } from "../../contract/auth/request-credential.ts";
+import type { PathName } from "../../contract/calls/master-calls.ts";
+import { err, ok } from "../../kernel/result.ts";
+import { findEndpoint, findRoute } from "../endpoints/routes.ts";
+import { type Reply, text } from "../http/reply.ts";
+import type { Gate, Identity } from "./gate.ts";
+
+/** Mesos' HTTP authentication realms, plus one for registering agents. */
+export type Realm = "readonly" | "readwrite" | "frameworks" | "agents";
+
+export interface AccessRules {
+  readonly authenticator: Authenticator;
+  acls(): Acls | null;
+  /** Whether each realm requires authentication. */
+  readonly requiresAuthentication: Readonly<Record<Realm, boolean>>;
+}
+
+const ANONYMOUS: Identity = ok(null);
+
+export function createAccessGate({
+  authenticator: register,
+  acls,
+  requiresAuthentication,
+}: AccessRules): Gate {
+  const isAuthenticationOff = !Object.values(requiresAuthentication).includes(true);
+  return {
+    isSecured: requiresAuthentication.readwrite,
+    authenticate(request, isOpen) {
+      const credential = requestCredential(request);
+      if (credential === "nothing" && isAuthenticationOff) return ANONYMOUS;
+      const realm = realmOf(request);
+      const isRequired = requiresAuthentication[realm] && !isOpen;
+      if (credential === "nothing" && !isRequired) return ANONYMOUS;
+      const result = authenticateRequest(register, credential, isRequired);
+      const onMisusedTicket = isRequired ? TICKET_REJECTED : ACCEPTED_AS_ANONYMOUS;
+      const finish = (found: AuthenticationResult): Identity =>
+        toIdentity(isMisusedTicket(found, request) ? onMisusedTicket : found, realm);
+      return result instanceof Promise ? result.then(finish) : finish(result);
+    },
+    authorize(principal, requests) {
+      const denial = findDenial(acls(), principal, requests);
+      return denial === null ? null : text(denial.status, denial.text);
+    },
+    canView: (principal, { permission, object }) => isVisible(acls(), principal, permission, object),
+    canViewAll(principal, permission) {
+      const rules = acls();
+      const isUnlimited = rules === null && principal?.role === undefined;
+      return isUnlimited || isAllowedForAll(rules, principal, permission);
+    },
+    acls,
+    decide: (principal, { permission, object }) => authorize(acls(), principal, permission, object),
+  };
+}
+
+const ACCEPTED_AS_ANONYMOUS: AuthenticationResult = { isAccepted: true, principal: null };
+const TICKET_REJECTED: AuthenticationResult = {
+  isAccepted: false,
+  denial: { status: 401, text: "This token is a ticket for agents; masters do not accept it" },
+};
+
+/**
+ * A ticket is valid at a master only for `whoami`, which agents call to identify its holder. Older agents do not send
+ * their own id with that request.
+ */
+function isMisusedTicket(
+  result: AuthenticationResult,
+  { url = "/", method = "GET", headers }: IncomingMessage,
+): boolean {
+  const onlyAt = result.isAccepted ? result.principal?.onlyAt : undefined;
+  if (onlyAt === undefined) return false;
+  const route = findRoute(url)?.route;
+  const isWhoami = typeof route === "object" && findEndpoint(route, method) === "GET /tepui/v1/whoami";
+  const agentId = headers[AGENT_ID_HEADER];
+  return !isWhoami || (agentId !== undefined && agentId !== onlyAt && onlyAt !== "*");
+}
+
+function toIdentity(result: AuthenticationResult, realm: Realm): Identity {
+  return result.isAccepted ? ok(result.principal) : err(challenge(result.denial, realm));
+}
+
+const REALM_NAMES: Readonly<Record<Realm, string>> = {
+  readonly: "mesos-master-readonly",
+  readwrite: "mesos-master-readwrite",
+  frameworks: "mesos-master-scheduler",
+  agents: "tepui-master-agents",
+};
+
+function challenge(denial: Denial, realm: Realm): Reply {
+  const name = REALM_NAMES[realm];
+  return text(denial.status, denial.text, [
+    "WWW-Authenticate",
+    `Basic realm="${name}", Bearer realm="${name}"`,
+  ]);
+}
+
+/** GET endpoints that must stay protected when read-only access is unauthenticated. */
+const PRIVILEGED_READS: ReadonlySet<PathName> = new Set([
+  "ANY /logging/toggle",
+  "GET /tepui/v1/tokens",
+  "GET /tepui/v1/certificates",
+  "GET /tepui/v1/stores",
+]);
+
+/** Chooses the realm by endpoint, not by HTTP method: a POST that only reads belongs to the read-only realm. */
+function realmOf({ url = "/", method = "GET" }: IncomingMessage): Realm {
+  const route = findRoute(url)?.route;
+  if (route === "scheduler") return "frameworks";
+  if (route === "operator" || route === undefined) return "readwrite";
+  const name = findEndpoint(route, method);
+  if (name === "ANY /tepui/v1/agent") return "agents";
+  if (name !== undefined && PRIVILEGED_READS.has(name)) return "readwrite";
+  return name?.startsWith("ANY ") === true || name?.startsWith("GET ") === true ? "readonly" : "readwrite";
+}

@@ -1,0 +1,120 @@
+// Serves every endpoint other than the operator and scheduler APIs: checks leadership, method and permissions, then
+// runs the endpoint's handler or the equivalent operator call.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { workloadsOf } from "../../access/workloads.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import { MASTER_PATHS, type PathName, type PathSpec } from "../../contract/calls/master-calls.ts";
+import { decodeText } from "../../contract/decode-text.ts";
+import { readBody } from "../../http/request-body.ts";
+import type { RouteMatch } from "../../http/routes.ts";
+import { requestsFor, requestsForAll } from "../auth/gate.ts";
+import { withPrincipal } from "../auth/with-principal.ts";
+import { type ApiContext, rejectUnlessLeader } from "../context.ts";
+import { rejectInvalidUtf8 } from "../http/calls.ts";
+import { acceptsGzip } from "../http/compressor.ts";
+import { forbidden, methodNotAllowed, type Reply, tooLarge } from "../http/reply.ts";
+import { filterIfRestricted, filterJsonReply } from "../lists/filter-reply.ts";
+import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
+import type { OperatorEndpoint } from "../operator/endpoint.ts";
+import { parseStoreName, resolveOwner } from "../store/request.ts";
+import { CALL_PARSERS, PATH_HANDLERS } from "./handlers.ts";
+import type { PathRequest } from "./request.ts";
+import { findEndpoint, type PathRoute } from "./routes.ts";
+
+export interface PathExchange {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly principal: Principal | null;
+}
+
+export class EndpointDispatcher {
+  readonly #context: ApiContext;
+  readonly #operator: OperatorEndpoint;
+  readonly #allowsJsonp: boolean;
+
+  constructor(context: ApiContext, operator: OperatorEndpoint, allowsJsonp: boolean) {
+    this.#context = context;
+    this.#operator = operator;
+    this.#allowsJsonp = allowsJsonp;
+  }
+
+  /** Returns null if the handler wrote the response itself or the client has disconnected. */
+  async handle(exchange: PathExchange, { route, rest }: RouteMatch<PathRoute>): Promise<Reply | null> {
+    const { method = "GET", url = "/" } = exchange.request;
+    const query = new URLSearchParams(url.split("?").slice(1).join("?"));
+    const jsonp = query.get("jsonp");
+    if (jsonp !== null && !this.#allowsJsonp) return forbidden(JSONP_DISABLED);
+    const name = findEndpoint(route, method);
+    const age = parseMaxAge(name, query);
+    if (!age.ok) return age.error;
+    const isLocal = route.by === "each" || age.value !== null;
+    const redirect = isLocal ? null : rejectUnlessLeader(this.#context, url);
+    if (redirect !== null) return redirect;
+    if (name === undefined) return methodNotAllowed([...route.byMethod.keys()].join(", "), method);
+    const { requestBodyBytesMax } = this.#context.limits;
+    const body = await readBody(exchange.request, requestBodyBytesMax);
+    if (body.kind === "aborted") return null;
+    if (body.kind === "too-large") return tooLarge(requestBodyBytesMax);
+    const { principal } = exchange;
+    const request = { method, target: url, query, jsonp, rest, principal, body: decodeText(body.bytes) };
+    return rejectInvalidUtf8(body) ?? (await this.#run(exchange, name, request, age.value));
+  }
+
+  async #run(
+    exchange: PathExchange,
+    name: PathName,
+    request: PathRequest,
+    ageMsMax: number | null,
+  ): Promise<Reply | null> {
+    const { principal, response } = exchange;
+    if (isCallPath(name)) {
+      const call = CALL_PARSERS[name](request);
+      if ("status" in call) return call;
+      return await this.#operator.execute({ response, principal, target: request.target }, call);
+    }
+    const row: PathSpec = MASTER_PATHS[name];
+    const rejection = this.#authorize(principal, name, row, request);
+    if (rejection !== null) return rejection;
+    this.#context.watch?.("path", name, response);
+    const filter = filterIfRestricted(this.#context, principal, row);
+    const wantsCompressed = request.jsonp === null && acceptsGzip(exchange.request);
+    const reads = this.#context.reads.withOptions({ filter, ageMsMax, wantsCompressed });
+    const context = { ...this.#context, reads, master: withPrincipal(this.#context.master, principal) };
+    const reply = await PATH_HANDLERS[name](context, request, exchange);
+    if (reply === null) return null;
+    return withFreshness(filterJsonReply(context, principal, row, request.jsonp, reply), reads.freshness);
+  }
+
+  #authorize(
+    principal: Principal | null,
+    name: PathName,
+    row: PathSpec,
+    { query, rest }: PathRequest,
+  ): Reply | null {
+    const { gate } = this.#context;
+    const isOfOwner = row.call === undefined && row.isOwnerScoped === true;
+    const requests = isOfOwner
+      ? requestsFor(row, { principal: resolveOwner(query, principal), ...workloadsOf(storeNameIn(rest)) })
+      : requestsForAll(row, name.split(" ")[1]);
+    const rejection = gate.authorize(principal, requests);
+    if (rejection !== null || row.call !== undefined || row.requiresAllObjects !== true) return rejection;
+    return row.needs.every((permission) => gate.canViewAll(principal, permission))
+      ? null
+      : forbidden(NOT_AUTHORIZED_FOR_ALL);
+  }
+}
+
+function storeNameIn(rest: string): string {
+  const store = parseStoreName(rest, "");
+  return store.ok ? (store.value?.name ?? "") : "";
+}
+
+const NOT_AUTHORIZED_FOR_ALL =
+  "This endpoint covers the whole cluster, and you are not authorized to view all of it";
+
+const JSONP_DISABLED =
+  "jsonp is disabled because it lets any website read this response; start the masters with --allow-jsonp to enable it";
+
+function isCallPath(name: PathName): name is keyof typeof CALL_PARSERS {
+  return Object.hasOwn(CALL_PARSERS, name);
+}

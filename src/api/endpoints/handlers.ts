@@ -1,0 +1,169 @@
+// The handler of each endpoint, and the parser that turns each legacy write endpoint into an operator call. Their
+// permissions are declared in the table of master calls in src/contract.
+
+import { AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
+import type { MASTER_PATHS, PathName } from "../../contract/calls/master-calls.ts";
+import type { Chunks } from "../../contract/codec/composer.ts";
+import { formatAddress } from "../../kernel/address.ts";
+import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from "../context.ts";
+import { empty, legacyJson, longLegacyJson, type Reply, redirect, text } from "../http/reply.ts";
+import type { BuildResult } from "../lists/build-queue.ts";
+import { versionInfo } from "../master-info.ts";
+import { expositionReply, snapshotReply } from "../metrics/replies.ts";
+import { proxyRequest } from "../proxy/handler.ts";
+import { changeStore, getStores, removeStore } from "../store/handlers.ts";
+import { help } from "./help.ts";
+import {
+  maintenanceSchedule,
+  maintenanceStatus,
+  parseMachineDown,
+  parseMachineUp,
+  parseSchedule,
+} from "./legacy/maintenance.ts";
+import {
+  parseCreateVolumes,
+  parseDestroyVolumes,
+  parseReserve,
+  parseUnreserve,
+} from "./legacy/operations.ts";
+import { getQuota, parseRemoveQuota, parseSetQuota } from "./legacy/quota.ts";
+import { listTasks } from "./legacy/tasks.ts";
+import { parseTeardown } from "./legacy/teardown.ts";
+import { getWeights, parseUpdateWeights } from "./legacy/weights.ts";
+import type { CallParser, EndpointHandler, PathRequest } from "./request.ts";
+import { filesHandler, listServedFiles, systemStats, toggleLogging } from "./system.ts";
+import {
+  canI,
+  createTicket,
+  createToken,
+  getSignInProvider,
+  listOperatorActions,
+  listTokens,
+  login,
+  logout,
+  revokeToken,
+  whoAmI,
+} from "./tepui/auth.ts";
+import {
+  certificates,
+  getCaCertificate,
+  issueCertificate,
+  releaseAgent,
+  revokeCertificates,
+} from "./tepui/certificates.ts";
+import { historyReply } from "./tepui/history.ts";
+import { changeMembers, listMembers } from "./tepui/members.ts";
+import { statusReply } from "./tepui/status.ts";
+import { whyReply } from "./tepui/why.ts";
+import { uiReply } from "./ui/files.ts";
+
+type Paths = typeof MASTER_PATHS;
+/** The endpoints that map to operator calls. */
+type CallPath = {
+  [Name in PathName]: Paths[Name] extends { readonly call: string } ? Name : never;
+}[PathName];
+
+export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, EndpointHandler>> = {
+  "ANY /health": () => empty(200),
+  "ANY /version": (context, { jsonp }) => legacyJson(versionJson(context), jsonp),
+  "ANY /redirect": redirectToLeader,
+  "ANY /flags": ({ flags }, { jsonp }) => legacyJson(JSON.stringify({ flags }), jsonp),
+  "ANY /state": async (context, request) =>
+    longJson(context, request, await context.reads.query({ kind: "state" })),
+  "ANY /state-summary": async (context, request) =>
+    longJson(context, request, await context.reads.query({ kind: "summary" })),
+  "ANY /slaves": listHandler("slaves", "slave_id"),
+  "ANY /frameworks": listHandler("frameworks", "framework_id"),
+  "ANY /tasks": listTasks,
+  "ANY /roles": async (context, request) =>
+    longJson(context, request, await context.reads.query({ kind: "roles", form: "legacy" })),
+  "ANY /help": help,
+  "ANY /logging/toggle": toggleLogging,
+  "ANY /system/stats.json": systemStats,
+  "ANY /files/browse": filesHandler("/files/browse"),
+  "ANY /files/read": filesHandler("/files/read"),
+  "ANY /files/download": filesHandler("/files/download"),
+  "ANY /files/debug": listServedFiles,
+  "GET /weights": getWeights,
+  "GET /quota": getQuota,
+  "GET /maintenance/schedule": maintenanceSchedule,
+  "GET /maintenance/status": maintenanceStatus,
+  "ANY /metrics": ({ metrics }) => expositionReply(metrics),
+  "ANY /metrics/snapshot": ({ metrics }, { query, jsonp }) => snapshotReply(metrics, query, jsonp),
+  "ANY /tepui/v1/status": statusReply,
+  "GET /tepui/v1/committed": getCommitIndex,
+  "GET /tepui/v1/members": listMembers,
+  "POST /tepui/v1/members": changeMembers,
+  "ANY /tepui/v1/why": whyReply,
+  "GET /ui": uiReply,
+  "GET /tepui/v1/history": historyReply,
+  "GET /tepui/v1/pass": proxyRequest,
+  "POST /tepui/v1/pass": proxyRequest,
+  "PUT /tepui/v1/pass": proxyRequest,
+  "DELETE /tepui/v1/pass": proxyRequest,
+  "GET /tepui/v1/whoami": whoAmI,
+  "GET /tepui/v1/sign-in": getSignInProvider,
+  "POST /tepui/v1/can-i": canI,
+  "POST /tepui/v1/login": login,
+  "DELETE /tepui/v1/login": logout,
+  "POST /tepui/v1/tickets": createTicket,
+  "GET /tepui/v1/tokens": listTokens,
+  "POST /tepui/v1/tokens": createToken,
+  "DELETE /tepui/v1/tokens": revokeToken,
+  "GET /tepui/v1/authority": getCaCertificate,
+  "POST /tepui/v1/certificates": issueCertificate,
+  "GET /tepui/v1/certificates": certificates,
+  "POST /tepui/v1/revoked-certificates": revokeCertificates,
+  "DELETE /tepui/v1/agent-holder": releaseAgent,
+  "GET /tepui/v1/orders": listOperatorActions,
+  "GET /tepui/v1/stores": getStores,
+  "POST /tepui/v1/stores": changeStore,
+  "DELETE /tepui/v1/stores": removeStore,
+  "ANY /tepui/v1/agent": () =>
+    text(426, "Agents connect here with an HTTP upgrade", ["Upgrade", AGENT_CONNECTION_UPGRADE]),
+};
+
+export const CALL_PARSERS: { readonly [Name in CallPath]: CallParser<Paths[Name]["call"]> } = {
+  "PUT /weights": parseUpdateWeights,
+  "POST /quota": parseSetQuota,
+  "DELETE /quota": parseRemoveQuota,
+  "POST /reserve": parseReserve,
+  "POST /unreserve": parseUnreserve,
+  "POST /create-volumes": parseCreateVolumes,
+  "POST /destroy-volumes": parseDestroyVolumes,
+  "POST /maintenance/schedule": parseSchedule,
+  "POST /machine/down": parseMachineDown,
+  "POST /machine/up": parseMachineUp,
+  "POST /teardown": parseTeardown,
+};
+
+function versionJson(context: ApiContext): string {
+  const { git_tag: _tag, ...version } = versionInfo(context.advertised());
+  return JSON.stringify(Object.fromEntries(Object.entries(version).sort(([a], [b]) => (a < b ? -1 : 1))));
+}
+
+/** Redirects to the leader, even if that is this master. */
+function redirectToLeader(context: ApiContext): Reply {
+  if (!context.isLeading()) return redirectTo(context, context.master.status().leader, "");
+  return redirect(`//${formatAddress(context.advertised())}`);
+}
+
+async function getCommitIndex(context: ApiContext, { target }: PathRequest): Promise<Reply> {
+  const { master } = context;
+  if (!(await master.confirmRead())) return unconfirmedReply(context, target);
+  return legacyJson(JSON.stringify({ index: master.status().commitIndex }), null);
+}
+
+function listHandler(kind: "slaves" | "frameworks", idName: string): EndpointHandler {
+  return async (context, request) =>
+    longJson(context, request, await context.reads.query({ kind, id: request.query.get(idName) }));
+}
+
+function longJson(
+  context: ApiContext,
+  { target, jsonp }: PathRequest,
+  built: BuildResult<Chunks> | null,
+): Promise<Reply> {
+  const { backlog } = context;
+  return replyIfConfirmed(context, built, (pieces) => longLegacyJson({ pieces, backlog }, jsonp), target);
+}

@@ -1,0 +1,119 @@
+// GET /state-summary: agents and frameworks with task counts by state instead of tasks. Dashboards poll it every few
+// seconds.
+import type { Chunks } from "../../../contract/codec/composer.ts";
+import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
+import type { ReadView } from "../../../state/checkpoint/read-view.ts";
+import type { Framework, Task } from "../../../state/model.ts";
+import type { Steps } from "../../lists/build-queue.ts";
+import { type AgentWithUsage, agentListKind, clusterUsage, isReachable } from "../../lists/cluster-usage.ts";
+import { type ListKind, PageCache } from "../../lists/page-cache.ts";
+import { encodeListItem, spliceLists } from "./state.ts";
+import { agentJson, frameworkSummary } from "./views.ts";
+
+/** The task states that are counted, in Mesos' order. */
+const COUNTED_STATES = [
+  "TASK_STAGING",
+  "TASK_STARTING",
+  "TASK_RUNNING",
+  "TASK_KILLING",
+  "TASK_FINISHED",
+  "TASK_KILLED",
+  "TASK_FAILED",
+  "TASK_LOST",
+  "TASK_ERROR",
+  "TASK_UNREACHABLE",
+] as const;
+
+type Counts = Readonly<Record<string, number>>;
+
+/**
+ * The task counts of one agent or framework, and the ids of the frameworks or agents that those tasks also belong to.
+ */
+class TaskCounts<RelatedId extends string> {
+  readonly #counts = new Map<string, number>(COUNTED_STATES.map((state) => [state, 0]));
+  readonly relatedIds = new Set<RelatedId>();
+
+  add(state: string, relatedId: RelatedId): void {
+    const before = this.#counts.get(state);
+    if (before !== undefined) this.#counts.set(state, before + 1);
+    this.relatedIds.add(relatedId);
+  }
+
+  counts(): Counts {
+    return Object.fromEntries(this.#counts);
+  }
+}
+
+interface CountedAgent {
+  readonly inUse: AgentWithUsage;
+  readonly tally: TaskCounts<FrameworkId>;
+}
+
+export class StateSummary {
+  readonly #cache = new PageCache();
+
+  /** Clears the page cache. */
+  forget(): void {
+    this.#cache.forget();
+  }
+
+  /** @param hostname the hostname of the responding master */
+  *build(readView: ReadView, hostname: string): Steps<Chunks> {
+    const { agents, usage } = yield* clusterUsage(readView);
+    const tallies = new Map<AgentId, TaskCounts<FrameworkId>>();
+    const frameworks: object[] = [];
+    for (const framework of readView.frameworks) {
+      const frameworkCounts = new TaskCounts<AgentId>();
+      for (const task of tasksOf(readView, framework)) {
+        const { state, agentId } = readView.readTask(task);
+        frameworkCounts.add(state, agentId);
+        tallyOf(tallies, agentId).add(state, framework.id);
+        yield;
+      }
+      readView.leave(framework);
+      const summary = frameworkSummary(framework, usage.forFramework(framework.id));
+      frameworks.push({
+        ...summary,
+        ...frameworkCounts.counts(),
+        slave_ids: [...frameworkCounts.relatedIds],
+      });
+    }
+    const counted = agents
+      .filter(({ agent }) => isReachable(agent))
+      .map((inUse) => ({ inUse, tally: tallyOf(tallies, inUse.agent.id) }));
+    const slaves = yield* this.#cache.of(readView.agentsKey, counted, AGENTS);
+    return spliceLists({ hostname, slaves: [], frameworks }, { slaves });
+  }
+}
+
+function* tasksOf(readView: ReadView, framework: Framework): Generator<Task, void> {
+  yield* readView.tasksOf(framework);
+  yield* readView.unreachableTasksOf(framework);
+  yield* readView.completedTasksOf(framework);
+}
+
+function tallyOf(tallies: Map<AgentId, TaskCounts<FrameworkId>>, id: AgentId): TaskCounts<FrameworkId> {
+  const existing = tallies.get(id);
+  if (existing !== undefined) return existing;
+  const created = new TaskCounts<FrameworkId>();
+  tallies.set(id, created);
+  return created;
+}
+
+const AGENT_LIST_KIND = agentListKind(() => "");
+
+const AGENTS: ListKind<CountedAgent, CountedAgent> = {
+  key: ({ inUse }) => inUse.key,
+  read: (agent) => agent,
+  dependencies: ({ inUse, tally }) => [
+    ...Object.values(tally.counts()),
+    ...tally.relatedIds,
+    ...AGENT_LIST_KIND.dependencies(inUse),
+  ],
+  encode: ({ inUse, tally }) =>
+    encodeListItem({
+      ...agentJson(inUse.agent, inUse.usage),
+      ...tally.counts(),
+      framework_ids: [...tally.relatedIds],
+    }),
+};

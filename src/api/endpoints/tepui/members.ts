@@ -1,0 +1,109 @@
+// /tepui/v1/members, used by `tepui members`. GET lists the members and their replication progress. POST changes the
+// membership or transfers leadership. Followers redirect to the leader.
+import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
+import { asId, type MemberId } from "../../../kernel/ids.ts";
+import type { MembershipChange, MembersOutcome, TransferOutcome } from "../../../master/members.ts";
+import { type ApiContext, redirectTo } from "../../context.ts";
+import { badRequest, legacyJson, type Reply, tooLarge } from "../../http/reply.ts";
+import { ID_CHARACTERS_MAX, MEMBERS_BODY_BYTES_MAX } from "../../limits.ts";
+import type { PathRequest } from "../request.ts";
+
+type MembersRequest = { readonly kind: "transfer"; readonly to: MemberId | null } | MembershipChange;
+
+export async function changeMembers(
+  context: ApiContext,
+  { body, target, principal }: PathRequest,
+): Promise<Reply> {
+  if (Buffer.byteLength(body) > MEMBERS_BODY_BYTES_MAX)
+    return tooLarge(MEMBERS_BODY_BYTES_MAX, "MEMBERS_BODY_BYTES_MAX");
+  const change = parseMembersRequest(body);
+  if (typeof change === "string") return badRequest(change);
+  const { master, logger } = context;
+  // Logged here because Raft's configuration entries cannot record the principal.
+  if (principal !== null) logger.info("membership change requested", { ...change, by: principal.name });
+  if (change.kind === "transfer")
+    return replyToTransfer(context, await master.transferLeadership(change.to), target);
+  return replyToChange(context, await master.changeMembers(change), target);
+}
+
+export function listMembers(context: ApiContext): Reply {
+  const { self, lastIndex, groupId } = context.master.status();
+  return json({ leader: self, lastIndex, groupId, members: context.master.members() });
+}
+
+function replyToChange(context: ApiContext, outcome: MembersOutcome, target: string): Reply {
+  if (outcome.kind === "done") return listMembers(context);
+  const { reason } = outcome;
+  if (reason === "not-leader") return redirectToLeader(context, target);
+  return json({ refused: reason }, reason === "lost-leadership" || reason === "stopped" ? 503 : 409);
+}
+
+function replyToTransfer(context: ApiContext, outcome: TransferOutcome, target: string): Reply {
+  if (outcome.kind === "done") return json({ leader: outcome.leader });
+  if (outcome.kind === "failed") return json({ refused: "transfer-failed" }, 409);
+  return outcome.reason === "not-leader"
+    ? redirectToLeader(context, target)
+    : json({ refused: outcome.reason }, 409);
+}
+
+function redirectToLeader(context: ApiContext, target: string): Reply {
+  const { leader, self } = context.master.status();
+  return redirectTo(context, leader === self ? null : leader, target);
+}
+
+function json(value: object, status = 200): Reply {
+  return { ...legacyJson(JSON.stringify(value), null), status };
+}
+
+/** Returns the requested change, or a validation error. */
+function parseMembersRequest(body: string): MembersRequest | string {
+  const fields = parseObject(body);
+  if (fields === null) return "Expecting a JSON object";
+  const { kind, id } = fields;
+  if (kind === "transfer" && (id === undefined || id === null)) return { kind, to: null };
+  if (typeof id !== "string" || !isMemberName(id)) return `"id" must be a member's name: ${NAME_RULE}`;
+  const member = asId<MemberId>(id);
+  switch (kind) {
+    case "transfer":
+      return { kind, to: member };
+    case "promote":
+    case "remove":
+      return { kind, id: member };
+    case "add-learner":
+      return parseAddLearner(member, fields);
+    default:
+      return '"kind" must be add-learner, promote, remove or transfer';
+  }
+}
+
+function parseAddLearner(id: MemberId, fields: Fields): MembersRequest | string {
+  const raftAddress = parseMemberAddress(fields.raftAddress, DEFAULT_PORTS.raft);
+  const apiAddress = parseMemberAddress(fields.apiAddress, DEFAULT_PORTS.api);
+  if (raftAddress === null) return '"raftAddress" must be host:port';
+  if (apiAddress === null) return '"apiAddress" must be host:port';
+  return { kind: "add-learner", id, contact: { raftAddress, apiAddress } };
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+function parseObject(body: string): Fields | null {
+  try {
+    const value: unknown = JSON.parse(body);
+    return typeof value === "object" && value !== null && !Array.isArray(value) ? { ...value } : null;
+  } catch {
+    return null;
+  }
+}
+
+const NAME_RULE = `1 to ${ID_CHARACTERS_MAX} characters without spaces, "=", "," and ";"`;
+
+/** Accepts the names that `tepui master --member` can express. */
+function isMemberName(name: string): boolean {
+  return name.length <= ID_CHARACTERS_MAX && /^[^\s=,;]+$/.test(name);
+}
+
+function parseMemberAddress(value: unknown, defaultPort: number): string | null {
+  if (typeof value !== "string" || value.length > ID_CHARACTERS_MAX) return null;
+  const address = parseAddress(value, defaultPort);
+  return address.ok ? formatAddress(address.value) : null;
+}

@@ -1,0 +1,65 @@
+// GET /tepui/v1/status, used by `tepui state`: this master's own view of itself and the Raft group. Every master serves
+// it without confirmation from the others.
+
+import type { MemberView } from "../../../master/members.ts";
+import type { MasterStatus } from "../../../master/types.ts";
+import type { Expiry } from "../../auth/expiries.ts";
+import type { ApiContext } from "../../context.ts";
+import { legacyJson, type Reply } from "../../http/reply.ts";
+
+interface MasterStatusView {
+  readonly self: string;
+  readonly version: string;
+  readonly role: string;
+  readonly term: number;
+  /** The leader and the `host:port` of its API, or null if no leader is known. */
+  readonly leader: { readonly id: string; readonly apiAddress: string | null } | null;
+  /** Whether this master is the leader and accepts commands. */
+  readonly ready: boolean;
+  readonly commitIndex: number;
+  readonly appliedIndex: number;
+  readonly lastIndex: number;
+  /** The number of events applied since the start of the log. */
+  readonly events: number;
+  /** The prefix of the ids of frameworks and agents. */
+  readonly clusterId: string | null;
+  /** The id of the Raft group, which changes with `tepui recover`. Null until this master knows it. */
+  readonly groupId: string | null;
+  /** Why this master cannot stand for election, and what to do if there is no leader. Null if it can. */
+  readonly impediment: string | null;
+  /** Whether log archiving works, and if not, why and since when (wall-clock ms). Null without an archive. */
+  readonly archive: MasterStatus["archive"];
+  /** Why unauthenticated clients have full access and how to fix that, or null if they do not. */
+  readonly openness: string | null;
+  /** Certificates and tokens that expire soon. Only the leader reports those of clients. */
+  readonly expiries: readonly Expiry[];
+  readonly members: readonly MemberView[];
+}
+
+export function statusReply(context: ApiContext): Reply {
+  return legacyJson(JSON.stringify(statusView(context)), null);
+}
+
+function statusView(context: ApiContext): MasterStatusView {
+  const status = context.master.status();
+  const { leader } = status;
+  return {
+    self: status.self,
+    version: context.advertised().version,
+    role: status.role,
+    term: status.term,
+    leader: leader === null ? null : { id: leader, apiAddress: context.memberApiAddress(leader) },
+    ready: status.ready,
+    commitIndex: status.commitIndex,
+    appliedIndex: status.appliedIndex,
+    lastIndex: status.lastIndex,
+    events: status.events,
+    clusterId: context.master.state().clusterId,
+    groupId: status.groupId,
+    impediment: status.impediment,
+    archive: status.archive,
+    openness: context.insecureReason,
+    expiries: context.expiries(),
+    members: status.members,
+  };
+}

@@ -1,0 +1,42 @@
+// GET /tepui/v1/why?subject=…&needs=…: explains why a framework does or does not get offers, or what a task is waiting
+// for. The leader serves it as a confirmed read.
+import { parseResources, type Resources } from "../../../allocator/index.ts";
+import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
+import { asId } from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import { visibleState } from "../../../state/read-filter.ts";
+import { findSubjects, why, whyJson } from "../../../state/why.ts";
+import type { ApiContext } from "../../context.ts";
+import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
+import type { PathRequest } from "../request.ts";
+
+/** The maximum number of matching frameworks and tasks in one response. */
+export const WHY_SUBJECTS_MAX = 16;
+
+export async function whyReply(context: ApiContext, { query, principal }: PathRequest): Promise<Reply> {
+  const subject = query.get("subject") ?? "";
+  if (subject === "") return badRequest("Specify a framework, a task or a role: ?subject=<id or name>");
+  const resources = parseNeeds(query.get("needs") ?? query.get("wanted"));
+  if (typeof resources === "string") return badRequest(`Invalid 'needs': ${resources}`);
+  if (!(await context.master.confirmRead())) return text(503, "Leadership was lost; try again");
+  const state = visibleState(context.master.state(), context.gate.acls(), principal);
+  const matchesName = taskNameMatcher(subject);
+  const found = findSubjects(state, subject, (task) => matchesName(task.wire)).slice(0, WHY_SUBJECTS_MAX);
+  if (found.length === 0) return text(404, notFoundMessage(state, subject));
+  const now = context.master.now();
+  const reports = found.flatMap((each) => why(state, now, each, resources) ?? []);
+  return legacyJson(`[${reports.map(whyJson).join(",")}]`, null);
+}
+
+function notFoundMessage({ allocator }: ClusterState, subject: string): string {
+  return allocator.roles.has(asId(subject))
+    ? `No framework is in role '${subject}'`
+    : `No framework, task or role is called '${subject}'`;
+}
+
+/** Returns the resources, null if none are given, or an error message. */
+function parseNeeds(input: string | null): Resources | string | null {
+  if (input === null) return null;
+  const resources = parseResources(input);
+  return resources.ok ? resources.value : resources.error;
+}

@@ -1,0 +1,75 @@
+// Lets a follower fetch the leader's commit index. A response that includes that entry is as fresh as the leader's own.
+import type { BaseContext } from "../base-context.ts";
+import { sendUpstream, type Upstream } from "../proxy/relay.ts";
+import { resolveUpstream, type UpstreamContext } from "../proxy/upstreams.ts";
+
+/** After this timeout the leader may have been deposed, and the client is redirected to it or its successor. */
+const TIMEOUT_MS = 5_000;
+
+export interface Committed {
+  readonly index: number;
+  /** When the request to the leader was sent, in monotonic milliseconds. */
+  readonly requestedAt: number;
+}
+
+export type LeaderCommitOptions = UpstreamContext & Pick<BaseContext, "clock">;
+
+export class LeaderCommit {
+  readonly #options: LeaderCommitOptions;
+  #cached: Committed | null = null;
+  #inFlight: Promise<void> | null = null;
+
+  constructor(options: LeaderCommitOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * @param ageMsMax 0 forces a request that starts after this call
+   * @returns null if the leader does not respond
+   */
+  async within(ageMsMax: number): Promise<Committed | null> {
+    const from = this.#options.clock.monotonicMs() - ageMsMax;
+    if (ageMsMax === 0 || this.#cached === null || this.#cached.requestedAt < from) await this.#refresh();
+    return this.#cached !== null && this.#cached.requestedAt >= from ? this.#cached : null;
+  }
+
+  /** Concurrent calls share one request. */
+  async #refresh(): Promise<void> {
+    // A request in flight may have started too early.
+    await this.#inFlight;
+    this.#inFlight ??= this.#fetch().finally(() => {
+      this.#inFlight = null;
+    });
+    await this.#inFlight;
+  }
+
+  async #fetch(): Promise<void> {
+    const { clock } = this.#options;
+    const requestedAt = clock.monotonicMs();
+    const leader = resolveUpstream(this.#options, "leader", "");
+    if (!leader.ok) return;
+    const abort = new AbortController();
+    const timer = clock.after(TIMEOUT_MS, () => abort.abort());
+    const index = await fetchCommitIndex(leader.value, abort.signal);
+    timer.cancel();
+    if (index !== null) this.#cached = { index, requestedAt };
+  }
+}
+
+async function fetchCommitIndex(leader: Upstream, abort: AbortSignal): Promise<number | null> {
+  const request = { method: "GET", path: "/tepui/v1/committed", body: "", headers: {} };
+  const response = await sendUpstream(leader, request, abort);
+  if ("body" in response) return null;
+  const body = Buffer.concat(await response.toArray().catch(() => [])).toString("utf8");
+  // Older masters do not have this endpoint.
+  return response.statusCode === 200 ? parseIndex(body) : null;
+}
+
+function parseIndex(json: string): number | null {
+  try {
+    const { index } = JSON.parse(json) as { readonly index?: unknown };
+    return typeof index === "number" ? index : null;
+  } catch {
+    return null;
+  }
+}

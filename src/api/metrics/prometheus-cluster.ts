@@ -1,0 +1,175 @@
+// Prometheus metrics about the cluster. They are the same on every master, except for counters, which start with each
+// process.
+import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
+import type { CountsByState } from "../../master/metrics/task-counts.ts";
+import type { Framework, TaskStateName } from "../../state/model.ts";
+import type { Store } from "../../state/stores.ts";
+import type { MetricsSample } from "./sample.ts";
+
+/** The non-terminal task states. */
+export const ACTIVE_STATES = ["TASK_STAGING", "TASK_STARTING", "TASK_RUNNING", "TASK_KILLING"] as const;
+export const TERMINAL_STATES = [
+  "TASK_FINISHED",
+  "TASK_FAILED",
+  "TASK_KILLED",
+  "TASK_ERROR",
+  "TASK_LOST",
+  "TASK_DROPPED",
+  "TASK_GONE",
+  "TASK_GONE_BY_OPERATOR",
+] as const;
+
+export function clusterMetrics(sample: MetricsSample): readonly MetricFamily[] {
+  return [
+    ...agentMetrics(sample),
+    ...taskMetrics(sample),
+    ...offerMetrics(sample),
+    ...frameworkMetrics(sample),
+    ...storeMetrics(sample),
+  ];
+}
+
+/** `TASK_RUNNING` becomes `running`. */
+export function shortName(state: TaskStateName): string {
+  return state.slice("TASK_".length).toLowerCase();
+}
+
+function agentMetrics({ counts, state }: MetricsSample): readonly MetricFamily[] {
+  const { kinds, registered, reregistered, removed, lost } = counts.agents;
+  return [
+    gauge(
+      "tepui_agents",
+      "Agents by state; a deactivated agent is connected but gets no new tasks.",
+      byLabel("state", kinds),
+    ),
+    gauge("tepui_agents_draining", "Agents that are being drained.", state.draining.size),
+    counter("tepui_agents_registered_total", "Agent registrations (new) and reregistrations (again).", [
+      [{ kind: "new" }, registered],
+      [{ kind: "again" }, reregistered],
+    ]),
+    counter("tepui_agents_lost_total", "Agents that became unreachable.", lost.completed),
+    counter("tepui_agents_removed_total", "Agents removed permanently, by cause.", byLabel("cause", removed)),
+  ];
+}
+
+function taskMetrics({ counts: { tasks }, nowMs }: MetricsSample): readonly MetricFamily[] {
+  const { live, ended, unreachable, launched, oldestStartingSince } = tasks;
+  const waitSeconds = oldestStartingSince === null ? 0 : Math.max(0, nowMs - oldestStartingSince) / 1_000;
+  return [
+    gauge("tepui_tasks", "Non-terminal tasks, by state.", [
+      ...statesOf(live, ACTIVE_STATES),
+      [{ state: "unreachable" }, unreachable],
+    ]),
+    counter("tepui_tasks_launched_total", "Tasks that frameworks launched.", launched),
+    counter(
+      "tepui_tasks_ended_total",
+      "Tasks that reached a terminal state, by state.",
+      statesOf(ended, TERMINAL_STATES),
+    ),
+    gauge(
+      "tepui_task_start_wait_seconds",
+      "Age of the oldest task that is not running yet; 0 if there is none.",
+      waitSeconds,
+    ),
+  ];
+}
+
+function storeMetrics({ state }: MetricsSample): readonly MetricFamily[] {
+  const stores = [...state.stores.all.values()];
+  const perStore = (size: (store: Store) => number) =>
+    stores.map((store) => [{ owner: store.owner, store: store.name }, size(store)] as const);
+  return [
+    gauge(
+      "tepui_store_keys",
+      "Keys in a framework's store.",
+      perStore(({ entries }) => entries.size),
+    ),
+    gauge(
+      "tepui_store_characters",
+      "Size of a store; the stores of one owner share a limit.",
+      perStore(({ characters }) => characters),
+    ),
+  ];
+}
+
+function offerMetrics({ counts, state }: MetricsSample): readonly MetricFamily[] {
+  const { made, ...ended } = counts.offers.sums;
+  return [
+    gauge("tepui_offers", "Outstanding offers.", state.offers.size),
+    counter("tepui_offers_made_total", "Offers made to frameworks.", made),
+    counter(
+      "tepui_offers_ended_total",
+      "Offers that were accepted, declined or rescinded.",
+      byLabel("outcome", ended),
+    ),
+  ];
+}
+
+function frameworkMetrics({ counts, state }: MetricsSample): readonly MetricFamily[] {
+  const disconnected = state.absentFrameworks.size;
+  const all = [...state.frameworks.values()].map((framework) => ({
+    labels: frameworkLabels(framework),
+    tasks: counts.tasks.byFramework.get(framework.id),
+    offers: counts.offers.byFramework.get(framework.id),
+    calls: counts.commands.byFramework.get(framework.id)?.calls,
+  }));
+  return [
+    gauge("tepui_frameworks", "Frameworks by state.", [
+      [{ state: "connected" }, state.frameworks.size - disconnected],
+      [{ state: "disconnected" }, disconnected],
+    ]),
+    gauge(
+      "tepui_framework_tasks",
+      "A framework's non-terminal tasks, by state; states without tasks are omitted.",
+      all.flatMap(({ labels, tasks }) => nonZeroSamples(labels, tasks?.live)),
+    ),
+    counter(
+      "tepui_framework_tasks_ended_total",
+      "A framework's tasks that reached a terminal state, by state.",
+      all.flatMap(({ labels, tasks }) => nonZeroSamples(labels, tasks?.ended)),
+    ),
+    counter(
+      "tepui_framework_offers_made_total",
+      "Offers made to a framework.",
+      all.flatMap(({ labels, offers }) => (offers === undefined ? [] : [[labels, offers.made] as const])),
+    ),
+    counter(
+      "tepui_framework_calls_total",
+      "A framework's calls that the leader processed.",
+      all.flatMap(({ labels, calls }) =>
+        calls === undefined ? [] : [[labels, sum(calls.values())] as const],
+      ),
+    ),
+  ];
+}
+
+export function frameworkLabels({ id, spec }: Framework): Labels {
+  return { framework: id, name: spec.name };
+}
+
+function nonZeroSamples(labels: Labels, counts: CountsByState = {}): readonly (readonly [Labels, number])[] {
+  const existing = Object.entries(counts) as [TaskStateName, number][];
+  return existing
+    .filter(([, count]) => count > 0)
+    .map(([state, count]) => [{ ...labels, state: shortName(state) }, count]);
+}
+
+function statesOf(
+  counts: CountsByState,
+  states: readonly TaskStateName[],
+): readonly (readonly [Labels, number])[] {
+  return states.map((state) => [{ state: shortName(state) }, counts[state] ?? 0]);
+}
+
+export function byLabel(
+  label: string,
+  values: Readonly<Record<string, number>>,
+): readonly (readonly [Labels, number])[] {
+  return Object.entries(values).map(([name, value]) => [{ [label]: name }, value]);
+}
+
+function sum(values: Iterable<number>): number {
+  let total = 0;
+  for (const value of values) total += value;
+  return total;
+}

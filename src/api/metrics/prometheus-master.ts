@@ -1,0 +1,146 @@
+// Prometheus metrics about one master: Raft, its log, its threads and its API calls.
+
+import { machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
+import { counter, gauge, histogram, type MetricFamily } from "../../contract/metrics/metric.ts";
+import type { MemberMetrics } from "../../master/metrics/types.ts";
+import { byLabel } from "./prometheus-cluster.ts";
+import type { MetricsSample } from "./sample.ts";
+
+export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {
+  const { member } = sample.measures;
+  return [
+    ...raftMetrics(sample),
+    ...(member === null ? [] : logMetrics(member)),
+    ...commandMetrics(sample),
+    ...callMetrics(sample),
+    ...threadMetrics(sample),
+    expiryMetric(sample),
+    ...machinePrometheusMetrics(sample.machine, sample.disk),
+  ];
+}
+
+function raftMetrics({
+  isLeader,
+  status,
+  version,
+  measures,
+  failures,
+}: MetricsSample): readonly MetricFamily[] {
+  const last = status.lastIndex;
+  const behind = (measures.member?.status.followers ?? []).map(
+    ({ id, match }) => [{ member: id }, Math.max(0, last - match)] as const,
+  );
+  return [
+    gauge("tepui_master_info", "Always 1; the labels identify this master.", [
+      [{ member: status.self, version }, 1],
+    ]),
+    gauge("tepui_master_leading", "1 if this master is the leader and accepts calls.", isLeader ? 1 : 0),
+    gauge("tepui_raft_leader_known", "1 if this master knows the leader.", status.leader === null ? 0 : 1),
+    gauge(
+      "tepui_raft_impeded",
+      "1 if this master cannot become leader because it has lost data; see tepui state.",
+      status.impediment === null ? 0 : 1,
+    ),
+    counter(
+      "tepui_master_failures_total",
+      "Fatal errors of this master since its data directory was created; disk: a write or sync failed, diverged: its state differed from the leader's.",
+      byLabel("cause", failures),
+    ),
+    gauge(
+      "tepui_raft_voters",
+      "Voting members.",
+      status.members.filter(({ kind }) => kind === "voter").length,
+    ),
+    gauge("tepui_raft_term", "Current Raft term.", status.term),
+    gauge("tepui_raft_last_index", "Index of the last log entry on this master.", last),
+    gauge(
+      "tepui_raft_commit_index",
+      "Highest log index that this master knows to be committed.",
+      status.commitIndex,
+    ),
+    gauge(
+      "tepui_raft_follower_behind_entries",
+      "Log entries that a follower is missing; reported by the leader.",
+      behind,
+    ),
+    gauge(
+      "tepui_log_archive_failing",
+      "1 if archiving of old log segments is failing.",
+      status.archive?.kind === "failing" ? 1 : 0,
+    ),
+  ];
+}
+
+function logMetrics({ log, appends, snapshotBytes }: MemberMetrics): readonly MetricFamily[] {
+  return [
+    histogram("tepui_log_append_seconds", "Time from appending a log entry until it is on disk.", [
+      [{}, appends],
+    ]),
+    counter("tepui_log_syncs_total", "Writes to the log, each with one sync.", log.batches),
+    counter("tepui_log_written_bytes_total", "Bytes written to the log.", log.bytes),
+    gauge("tepui_log_snapshot_bytes", "Size of the latest snapshot.", snapshotBytes),
+  ];
+}
+
+function commandMetrics({ counts, measures, state }: MetricsSample): readonly MetricFamily[] {
+  const outcomes = [...counts.commands.kinds].flatMap(([command, successes]) =>
+    Object.entries(successes).map(([outcome, count]) => [{ command, outcome }, count] as const),
+  );
+  return [
+    counter("tepui_events_total", "Events since the cluster was bootstrapped.", state.eventCount),
+    counter(
+      "tepui_commands_total",
+      "Commands that this master decided as leader; idle commands changed nothing.",
+      outcomes,
+    ),
+    gauge("tepui_commands_waiting", "Commands waiting to be decided.", measures.queued),
+    gauge(
+      "tepui_entries_uncommitted",
+      "Entries of this leader that a majority has not acknowledged yet.",
+      measures.inFlight,
+    ),
+    histogram("tepui_allocation_cycle_seconds", "Main-thread time per allocation cycle.", [
+      [{}, measures.cycles.work],
+    ]),
+    histogram("tepui_allocation_wait_seconds", "Time that each allocation cycle waited before it ran.", [
+      [{}, measures.cycles.waits],
+    ]),
+  ];
+}
+
+function callMetrics({ calls, operatorStreams, unreadBytes }: MetricsSample): readonly MetricFamily[] {
+  return [
+    calls.metric(),
+    gauge("tepui_calls_under_way", "API calls in flight, excluding streams.", calls.inFlight),
+    gauge("tepui_operator_streams", "Subscribers of the operator event stream.", operatorStreams),
+    gauge("tepui_unread_bytes", "Bytes of responses and streams queued for slow clients.", unreadBytes),
+  ];
+}
+
+function expiryMetric({ expiries, nowMs }: MetricsSample): MetricFamily {
+  return gauge(
+    "tepui_expires_in_seconds",
+    "Time until this master's certificates, and clients' tokens and certificates, expire; only those within 30 days.",
+    expiries.map(({ what, name, at }) => [{ what, name }, (at - nowMs) / 1_000] as const),
+  );
+}
+
+function threadMetrics({ watched, measures }: MetricsSample): readonly MetricFamily[] {
+  const raft = measures.member?.lag ?? null;
+  const lags = [
+    ...(watched === null ? [] : [[{ thread: "main" }, watched.lag()] as const]),
+    ...(raft === null ? [] : [[{ thread: "raft" }, raft] as const]),
+  ];
+  return [
+    histogram("tepui_event_loop_lag_seconds", "Event-loop lag of a thread.", lags),
+    ...(watched === null
+      ? []
+      : [
+          counter(
+            "tepui_clock_jumps_total",
+            "Jumps of the wall clock by a second or more.",
+            watched.clockJumps(),
+          ),
+        ]),
+  ];
+}

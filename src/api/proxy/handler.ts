@@ -1,0 +1,107 @@
+// /tepui/v1/pass/…: the web UI talks only to the master that served it, which proxies requests to the leader, the
+// agents and the services. The upstream authorizes each request by the client's Authorization header or, on agents, by
+// a ticket.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import type { AgentCallName } from "../../contract/calls/agent-calls.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import type { ApiContext } from "../context.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { forbidden, type Reply, text } from "../http/reply.ts";
+import { callTypeOf, checkAllowlist, type UpstreamKind } from "./allowlist.ts";
+import { forwardedHeaders, relayResponse, sendUpstream, type Upstream } from "./relay.ts";
+import { resolveUpstream } from "./upstreams.ts";
+
+const PATH_PATTERN = /^\/(?:(leader|services)|(agents)\/([^/]+))(\/.*)$/;
+/**
+ * On an agent: starts a command in a container, or attaches to its terminal. The browser then joins the session over a
+ * WebSocket.
+ */
+const SESSIONS_PATH = "/sessions";
+const SESSION_CALLS: readonly string[] = [
+  "LAUNCH_NESTED_CONTAINER_SESSION",
+  "ATTACH_CONTAINER_OUTPUT",
+] satisfies readonly AgentCallName[];
+
+export async function proxyRequest(
+  context: ApiContext,
+  { rest, method, query, body, principal }: PathRequest,
+  { request, response }: { readonly request: IncomingMessage; readonly response: ServerResponse },
+): Promise<Reply | null> {
+  const [, singleton, agents, id = "", subpath = ""] = PATH_PATTERN.exec(rest) ?? [];
+  const upstreamKind = (singleton ?? agents) as UpstreamKind | undefined;
+  if (upstreamKind === undefined) return text(404, "Expecting leader/…, agents/ID/… or services/…");
+  // Normalizes the path as the upstream would.
+  const { pathname: path } = new URL(`http://far${subpath}`);
+  const isSession = upstreamKind === "agents" && `${method} ${path}` === `POST ${SESSIONS_PATH}`;
+  const isAllowedSession = isSession && SESSION_CALLS.includes(callTypeOf(body));
+  const disallowed = isAllowedSession ? null : checkAllowlist(upstreamKind, { method, path, body });
+  if (disallowed !== null) return text(404, `Masters do not proxy ${disallowed}`);
+  const upstream = resolveUpstream(context, upstreamKind, id, principal !== null);
+  if (!upstream.ok) return upstream.error;
+  const authorization =
+    principal === null
+      ? null
+      : await upstreamAuthorization(context, { upstreamKind, upstream: upstream.value }, request, principal);
+  if (authorization?.ok === false) return authorization.error;
+  const headers = {
+    ...forwardedHeaders(request),
+    ...(authorization === null ? {} : { authorization: authorization.value }),
+  };
+  if (isSession) return await context.sessions.launch(upstream.value, body, headers, response);
+  const abort = new AbortController();
+  response.once("close", () => abort.abort());
+  const search = query.size === 0 ? "" : `?${query}`;
+  const upstreamResponse = await sendUpstream(
+    upstream.value,
+    { method, path: path + search, body, headers },
+    abort.signal,
+  );
+  if ("body" in upstreamResponse) return upstreamResponse;
+  const { statusCode = 0 } = upstreamResponse;
+  if (statusCode >= 300 && statusCode < 400) {
+    upstreamResponse.destroy();
+    return text(503, "The leader has changed: try again");
+  }
+  relayResponse(upstreamResponse, response, context.date());
+  return null;
+}
+
+/** Returns the Authorization header to send upstream for an authenticated client. */
+async function upstreamAuthorization(
+  context: ApiContext,
+  { upstreamKind, upstream }: { readonly upstreamKind: UpstreamKind; readonly upstream: Upstream },
+  { headers }: IncomingMessage,
+  principal: Principal,
+): Promise<Result<string, Reply>> {
+  const header =
+    headers.authorization === undefined
+      ? await tokenForCertificate(context, principal)
+      : ok(headers.authorization);
+  return header.ok && upstreamKind === "agents" ? await agentTicket(context, upstream, header.value) : header;
+}
+
+/** Only the leader can issue a token in place of a client certificate. */
+async function tokenForCertificate(
+  context: ApiContext,
+  principal: Principal,
+): Promise<Result<string, Reply>> {
+  if (!context.isLeading()) return err(forbidden(CERTIFICATE_NEEDS_LEADER));
+  return await context.tickets.forCertificate(principal, context.clock.monotonicMs());
+}
+
+async function agentTicket(
+  context: ApiContext,
+  agent: Upstream,
+  authorization: string,
+): Promise<Result<string, Reply>> {
+  const leader = resolveUpstream(context, "leader", "");
+  if (!leader.ok) return leader;
+  return await context.tickets.forAgent(
+    { leader: leader.value, agent, authorization },
+    context.clock.monotonicMs(),
+  );
+}
+
+const CERTIFICATE_NEEDS_LEADER =
+  "You authenticated with a certificate, for which only the leader can proxy requests: use the leader's web UI, or sign in with a principal and secret";

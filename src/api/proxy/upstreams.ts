@@ -1,0 +1,78 @@
+// Resolves the proxy's upstream servers. Only addresses from the cluster's own state are used.
+
+import type { FrameworkInfo } from "../../contract/types.ts";
+import type { Trust } from "../../http/client.ts";
+import { formatAddress } from "../../kernel/address.ts";
+import { type AgentId, asId } from "../../kernel/ids.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import type { ClusterState } from "../../state/model.ts";
+import type { BaseContext } from "../base-context.ts";
+import { type Reply, text } from "../http/reply.ts";
+import type { UpstreamKind } from "./allowlist.ts";
+import type { Upstream } from "./relay.ts";
+
+/** The framework name of the services. */
+const SERVICES_FRAMEWORK = "marathon";
+/**
+ * In a secured cluster the services must run as this principal. Any framework could claim their name and would then
+ * receive users' credentials.
+ */
+const SERVICES_PRINCIPAL = "services";
+
+export interface UpstreamContext extends Pick<BaseContext, "master" | "memberApiAddress"> {
+  /** The TLS settings for upstream requests, or null for plain HTTP. */
+  trust(): Trust | null;
+}
+
+/**
+ * @param id the agent's id, if the upstream is an agent
+ * @param isAuthenticated whether the client is authenticated
+ */
+export function resolveUpstream(
+  context: UpstreamContext,
+  upstreamKind: UpstreamKind,
+  id: string,
+  isAuthenticated = false,
+): Result<Upstream, Reply> {
+  const trust = context.trust();
+  switch (upstreamKind) {
+    case "leader": {
+      const { leader } = context.master.status();
+      const address = leader === null ? null : context.memberApiAddress(leader);
+      return address === null
+        ? err(text(503, "No leader elected"))
+        : ok({ name: "the leader", address, trust });
+    }
+    case "agents": {
+      const agent = context.master.state().agents.get(asId<AgentId>(id));
+      if (agent === undefined)
+        return err(text(404, `Agent '${id}' has left the cluster, so its files are no longer available`));
+      const { ip, hostname, port } = agent.spec;
+      const address = formatAddress({ host: ip ?? hostname, port });
+      return ok({ name: `the agent on ${hostname}`, address, trust });
+    }
+    case "services": {
+      const url = servicesUrl(context.master.state(), isAuthenticated);
+      if (url === null) return err(text(404, isAuthenticated ? NO_TRUSTED_SERVICES : NO_SERVICES));
+      return ok({
+        name: "the services framework",
+        address: url.host,
+        trust: url.protocol === "https:" ? (trust ?? {}) : null,
+      });
+    }
+  }
+}
+
+const NO_SERVICES = "No services run in this cluster; start them with tepui services";
+const NO_TRUSTED_SERVICES = `No services run in this cluster as the principal '${SERVICES_PRINCIPAL}', and credentials are not forwarded to other frameworks`;
+
+/** Returns the `webui_url` that the services subscribed with, preferring a connected framework. */
+function servicesUrl({ frameworks }: ClusterState, isAuthenticated: boolean): URL | null {
+  const all = [...frameworks.values()].filter(
+    ({ spec }) =>
+      spec.name === SERVICES_FRAMEWORK && (!isAuthenticated || spec.principal === SERVICES_PRINCIPAL),
+  );
+  const found = all.find(({ connection }) => connection.kind === "connected") ?? all[0];
+  const { webui_url: url = "" } = (found?.spec.wire ?? {}) as Partial<FrameworkInfo>;
+  return /^https?:/.test(url) && URL.canParse(url) ? new URL(url) : null;
+}

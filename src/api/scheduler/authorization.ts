@@ -1,0 +1,138 @@
+// Authorizes the operations of an ACCEPT. An unauthorized task or operation fails individually with a status update,
+// and the rest of the call proceeds.
+import { taskUser } from "../../access/task-user.ts";
+import type { RequiredPermission } from "../../contract/auth/permissions.ts";
+import type { ExecutorInfo, MasterCall, OfferOperation, TaskInfo } from "../../contract/types.ts";
+import type { Accept, Operation } from "../../state/commands.ts";
+import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
+import { CALL_AUTHORIZATIONS } from "../operator/authorization.ts";
+
+/** Returns the reason for the denial, or null if all requests are authorized. */
+export type Authorize = (requests: readonly RequiredPermission[]) => string | null;
+
+export interface AcceptAuthorizer {
+  readonly needs: Authorize;
+  /** Returns why the secrets that these messages refer to may not be used, or null if they may. */
+  readonly secrets: (launched: readonly unknown[]) => string | null;
+}
+
+/** @param wire the operations of the call that the command was built from */
+export function authorizeAccept(
+  accept: Accept,
+  wire: readonly OfferOperation[],
+  framework: FrameworkSpec,
+  state: ClusterState,
+  authorizer: AcceptAuthorizer,
+): Accept {
+  // Drops the operations that the command skipped, so that the indexes match.
+  const submitted = wire.filter(
+    ({ type = "UNKNOWN", launch_group }) =>
+      type !== "UNKNOWN" && (type !== "LAUNCH_GROUP" || launch_group !== undefined),
+  );
+  const operations = accept.operations.map((operation, i) => {
+    const wireOperation = submitted[i];
+    return wireOperation === undefined
+      ? operation
+      : authorizeOperation(operation, wireOperation, framework, state, authorizer);
+  });
+  return { ...accept, operations };
+}
+
+function authorizeOperation(
+  operation: Operation,
+  wireOperation: OfferOperation,
+  framework: FrameworkSpec,
+  state: ClusterState,
+  authorizer: AcceptAuthorizer,
+): Operation {
+  const authorizeTask = (task: TaskInfo | undefined, executor = task?.executor): string | null =>
+    authorizer.needs([runTaskRequest(task, executor, framework)]) ?? authorizer.secrets([task, executor]);
+  switch (operation.kind) {
+    case "launch": {
+      const infos = wireOperation.launch?.task_infos ?? [];
+      const tasks = operation.tasks.map((task, i) => {
+        const denial = task.invalid === null ? authorizeTask(infos[i]) : null;
+        return denial === null ? task : { ...task, invalid: denial, isForbidden: true as const };
+      });
+      return { ...operation, tasks };
+    }
+    case "launch-group": {
+      const { task_group, executor } = wireOperation.launch_group ?? {};
+      const denials = (task_group?.tasks ?? []).map((task) => authorizeTask(task, executor));
+      const denial = operation.invalid ?? denials.find((each) => each !== null) ?? null;
+      return {
+        ...operation,
+        invalid: denial,
+        ...(denial === operation.invalid ? {} : { isForbidden: true as const }),
+      };
+    }
+    case "convert":
+      return operation.invalid === null
+        ? { ...operation, invalid: authorizer.needs(conversionRequests(wireOperation, state)) }
+        : operation;
+    case "unsupported":
+      return operation;
+  }
+}
+
+function runTaskRequest(
+  task: TaskInfo | undefined,
+  executor: ExecutorInfo | undefined,
+  { user, principal }: FrameworkSpec,
+): RequiredPermission {
+  const { parameters } = (task?.container ?? executor?.container)?.docker ?? {};
+  const effectiveUser = taskUser(task?.command?.user ?? executor?.command?.user ?? user, parameters);
+  return {
+    permission: "run_tasks",
+    object: { user: effectiveUser, ...(principal === null ? {} : { principal }) },
+  };
+}
+
+/** Requires the same permissions as the equivalent operator call. */
+function conversionRequests(
+  wireOperation: OfferOperation,
+  state: ClusterState,
+): readonly RequiredPermission[] {
+  const call = equivalentCall(wireOperation);
+  return call === null ? [] : (CALL_AUTHORIZATIONS[call.type]?.(call, state) ?? []);
+}
+
+const NO_AGENT = { agent_id: { value: "" } };
+
+type EquivalentCall = MasterCall & { readonly type: keyof typeof CALL_AUTHORIZATIONS };
+
+/**
+ * Selects the payload by the operation's type. Other payloads are never executed, so authorizing one of them would
+ * bypass the check.
+ */
+function equivalentCall(operation: OfferOperation): EquivalentCall | null {
+  const { type, reserve, unreserve, create, destroy, grow_volume, shrink_volume } = operation;
+  switch (type) {
+    case "RESERVE":
+      return reserve === undefined
+        ? null
+        : { type: "RESERVE_RESOURCES", reserve_resources: { ...NO_AGENT, ...reserve } };
+    case "UNRESERVE":
+      return unreserve === undefined
+        ? null
+        : { type: "UNRESERVE_RESOURCES", unreserve_resources: { ...NO_AGENT, ...unreserve } };
+    case "CREATE":
+      return create === undefined
+        ? null
+        : { type: "CREATE_VOLUMES", create_volumes: { ...NO_AGENT, ...create } };
+    case "DESTROY":
+      return destroy === undefined
+        ? null
+        : { type: "DESTROY_VOLUMES", destroy_volumes: { ...NO_AGENT, ...destroy } };
+    case "GROW_VOLUME":
+      return grow_volume === undefined
+        ? null
+        : { type: "GROW_VOLUME", grow_volume: { ...NO_AGENT, ...grow_volume } };
+    case "SHRINK_VOLUME":
+      return shrink_volume === undefined
+        ? null
+        : { type: "SHRINK_VOLUME", shrink_volume: { ...NO_AGENT, ...shrink_volume } };
+    default:
+      return null;
+  }
+}

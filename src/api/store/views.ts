@@ -1,0 +1,61 @@
+// Renders store entries as JSON. Secrets are decrypted only for their owner.
+import type { Chunks } from "../../contract/codec/composer.ts";
+import type { Clock } from "../../kernel/ports.ts";
+import type { StoredEntry } from "../../state/stores.ts";
+import { PAGE_BYTES } from "../limits.ts";
+import { createTimeSlicer } from "../metrics/time-slicer.ts";
+import { type SecretBox, secretLocation } from "./secrets.ts";
+
+/** The part of a store that one client reads. */
+export interface StoreReader {
+  readonly storeName: string;
+  readonly prefix: string;
+  /** Null if the client may not read secrets or the master has no key. */
+  readonly secrets: SecretBox | null;
+}
+
+/** `hidden` marks a secret that this client may not read or this master cannot decrypt. */
+export function entryJson(entry: StoredEntry, { storeName, secrets }: StoreReader): string {
+  const { key, value, version, secret } = entry;
+  if (secret !== true) return JSON.stringify({ key, value, version });
+  const plaintext = secrets?.open(value, secretLocation(storeName, key)) ?? null;
+  return JSON.stringify(
+    plaintext === null
+      ? { key, value: "", version, secret, hidden: true }
+      : { key, value: plaintext, version, secret },
+  );
+}
+
+/** Returns the current entries that match the prefix. Entries are immutable, so the list can be encoded later. */
+export function matchingEntries(
+  entries: ReadonlyMap<string, StoredEntry> | undefined,
+  { prefix }: StoreReader,
+): readonly StoredEntry[] {
+  const matching: StoredEntry[] = [];
+  for (const entry of entries?.values() ?? []) if (entry.key.startsWith(prefix)) matching.push(entry);
+  return matching;
+}
+
+/** Encodes `head`, the comma-separated entries and `tail`, in time slices so that other work can run. */
+export async function encodeEntries(
+  head: string,
+  entries: readonly StoredEntry[],
+  tail: string,
+  reader: StoreReader,
+  clock: Clock,
+): Promise<Chunks> {
+  const pieces: Uint8Array[] = [];
+  let text = head;
+  let separator = "";
+  const pause = createTimeSlicer(clock);
+  for (const entry of entries) {
+    text += separator + entryJson(entry, reader);
+    separator = ",";
+    if (text.length < PAGE_BYTES) continue;
+    pieces.push(Buffer.from(text));
+    text = "";
+    await pause();
+  }
+  pieces.push(Buffer.from(text + tail));
+  return pieces;
+}

@@ -1,0 +1,210 @@
+// Lists the cluster's tasks from the leader's `/state`, and finds a task by ID or name.
+import { formatAddress } from "../../kernel/address.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
+import { type ClusterTarget, queryLeader } from "./masters.ts";
+
+export interface ClusterTask {
+  readonly id: string;
+  readonly name: string;
+  readonly framework: { readonly id: string; readonly name: string };
+  readonly agent: {
+    readonly id: string;
+    readonly hostname: string;
+    /** `host:port`; null if the agent is no longer registered. */
+    readonly address: string | null;
+  };
+  /** For example `TASK_RUNNING`. */
+  readonly state: string;
+  /** When the task entered that state; null if unknown. */
+  readonly since: string | null;
+  /** Such as `31000-31001` and `31080->80/tcp`. */
+  readonly ports: readonly string[];
+  /** The sandbox path for the agent's `/files` endpoints. */
+  readonly sandbox: string;
+  /** The container's ID, preceded by its ancestors, outermost first. Empty until the container exists. */
+  readonly containers: readonly string[];
+  /** Whether the task has a TTY to attach to. */
+  readonly hasTerminal: boolean;
+  /** Whether the task is in a terminal state. The name is part of `tepui ps --json`. */
+  readonly isOver: boolean;
+}
+
+/** The fields of the `/state` response that are needed here. */
+interface LegacyState {
+  readonly slaves: readonly { readonly id: string; readonly hostname: string; readonly pid: string }[];
+  readonly frameworks: readonly LegacyFramework[];
+  readonly completed_frameworks: readonly LegacyFramework[];
+}
+
+interface LegacyFramework {
+  readonly id: string;
+  readonly name: string;
+  readonly tasks: readonly LegacyTask[];
+  readonly unreachable_tasks: readonly LegacyTask[];
+  readonly completed_tasks: readonly LegacyTask[];
+}
+
+export interface LegacyTask {
+  readonly id: string;
+  readonly name: string;
+  readonly executor_id: string;
+  readonly slave_id: string;
+  readonly state: string;
+  readonly resources: Readonly<Record<string, number | string>>;
+  readonly statuses?: readonly {
+    readonly state: string;
+    readonly timestamp: number;
+    readonly container_status?: {
+      readonly container_id?: ContainerId;
+      readonly network_infos?: readonly NetworkInfo[];
+    };
+  }[];
+  readonly container?: {
+    readonly tty_info?: object;
+    readonly docker?: { readonly port_mappings?: readonly PortMapping[] };
+    readonly network_infos?: readonly NetworkInfo[];
+  };
+}
+
+interface NetworkInfo {
+  readonly port_mappings?: readonly PortMapping[];
+}
+
+interface ContainerId {
+  readonly value: string;
+  readonly parent?: ContainerId;
+}
+
+interface PortMapping {
+  readonly host_port: number;
+  readonly container_port: number;
+  readonly protocol?: string;
+}
+
+/** Running tasks first, then newest first. @throws as `queryLeader` */
+export async function fetchTasks(target: ClusterTarget): Promise<readonly ClusterTask[]> {
+  return tasksFromState((await queryLeader("/state", target)) as LegacyState);
+}
+
+export function tasksFromState({
+  slaves,
+  frameworks,
+  completed_frameworks,
+}: LegacyState): readonly ClusterTask[] {
+  const agents = new Map(slaves.map((agent) => [agent.id, agent]));
+  const tasks = [...frameworks, ...completed_frameworks].flatMap((framework) =>
+    [...framework.tasks, ...framework.unreachable_tasks, ...framework.completed_tasks].map((task) =>
+      toClusterTask(task, framework, agents.get(task.slave_id)),
+    ),
+  );
+  return tasks.sort(
+    (a, b) => Number(a.isOver) - Number(b.isOver) || (b.since ?? "").localeCompare(a.since ?? ""),
+  );
+}
+
+function toClusterTask(
+  task: LegacyTask,
+  framework: LegacyFramework,
+  agent: LegacyState["slaves"][number] | undefined,
+): ClusterTask {
+  const containers = containersOf(task);
+  const run = containers.length === 0 ? ["latest"] : containers;
+  const executor = task.executor_id === "" ? task.id : task.executor_id;
+  const last = task.statuses?.findLast(({ state }) => state === task.state);
+  return {
+    id: task.id,
+    name: task.name,
+    framework: { id: framework.id, name: framework.name },
+    agent: {
+      id: task.slave_id,
+      hostname: agent?.hostname ?? "",
+      // `slave(1)@10.0.0.7:5051`
+      address: agent === undefined ? null : agent.pid.replace(/^.*@/, ""),
+    },
+    state: task.state,
+    since: last === undefined ? null : `${new Date(last.timestamp * 1_000).toISOString().slice(0, 19)}Z`,
+    ports: portsOf(task),
+    sandbox: `/frameworks/${framework.id}/executors/${executor}/runs/${run.join("/containers/")}`,
+    containers,
+    hasTerminal: task.container?.tty_info !== undefined,
+    isOver: isTerminal(task.state),
+  };
+}
+
+function containersOf({ statuses = [] }: LegacyTask): readonly string[] {
+  const path: string[] = [];
+  let id = statuses.findLast(({ container_status }) => container_status?.container_id)?.container_status
+    ?.container_id;
+  for (; id !== undefined; id = id.parent) path.unshift(id.value);
+  return path;
+}
+
+/** The port mappings that the agent reports take precedence over the requested ones. */
+function portsOf({ resources, container, statuses = [] }: LegacyTask): readonly string[] {
+  const inNetworks = (networks: readonly NetworkInfo[] = []) =>
+    networks.flatMap(({ port_mappings = [] }) => port_mappings);
+  const reported = inNetworks(statuses.at(-1)?.container_status?.network_infos);
+  const requested = [...(container?.docker?.port_mappings ?? []), ...inNetworks(container?.network_infos)];
+  const mappings = reported.length > 0 ? reported : requested;
+  if (mappings.length > 0) {
+    return mappings.map(
+      (mapping) =>
+        `${mapping.host_port}->${mapping.container_port}/${(mapping.protocol ?? "tcp").toLowerCase()}`,
+    );
+  }
+  const ranges = String(resources.ports ?? "").replace(/[[\]]/g, "");
+  return ranges === ""
+    ? []
+    : ranges.split(", ").map((range) => {
+        const [begin, end] = range.split("-");
+        return begin === end ? String(begin) : range;
+      });
+}
+
+/** Every search term must occur in at least one of the task's fields. */
+export function matchesAll(terms: readonly string[], task: ClusterTask): boolean {
+  const text = [
+    task.id,
+    task.name,
+    task.framework.id,
+    task.framework.name,
+    task.agent.id,
+    task.agent.hostname,
+    task.state,
+    ...task.ports,
+  ].join("\n");
+  return terms.every((word) => text.toLowerCase().includes(word.toLowerCase()));
+}
+
+/** The most candidates to list in the error for an ambiguous name. */
+const CANDIDATES_MAX = 5;
+
+/**
+ * Finds a task by ID, then by name, then by a substring of either. Running tasks take precedence over terminated ones.
+ * @throws Error if no task matches, or several do
+ */
+export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+  const matchers: readonly ((task: ClusterTask) => boolean)[] = [
+    ({ id }) => id === query,
+    ({ name }) => name === query,
+    // The tasks of the service /shop/db are named db.shop.
+    ({ name }) => name === query.split("/").filter(Boolean).reverse().join("."),
+    ({ id, name }) => id.includes(query) || name.includes(query),
+  ];
+  const matches = matchers.map((matcher) => tasks.filter(matcher)).find((found) => found.length > 0) ?? [];
+  const live = matches.filter(({ isOver }) => !isOver);
+  const candidates = live.length > 0 ? live : matches;
+  const [only, another] = candidates;
+  if (only === undefined || query === "") throw new Error(`task "${query}" not found; see tepui ps -a`);
+  if (another === undefined) return only;
+  const names = candidates.slice(0, CANDIDATES_MAX).map(({ id, framework }) => `${id} (${framework.name})`);
+  const more = candidates.length - names.length;
+  const all = `${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  throw new Error(`"${query}" matches ${candidates.length} tasks; use an ID or a unique part of one: ${all}`);
+}
+
+/** Returns `hostname:port`, or the agent ID if the hostname is unknown. */
+export function formatAgentAddress({ agent }: ClusterTask): string {
+  const port = Number(/:(\d+)$/.exec(agent.address ?? "")?.[1] ?? 0);
+  return agent.hostname === "" ? agent.id : formatAddress({ host: agent.hostname, port });
+}

@@ -1,0 +1,35 @@
+// `tepui can-i`: checks a permission and prints the rule that grants or denies it.
+import { Command } from "commander";
+import { EXIT } from "../../../host/exit-codes.ts";
+import { clusterTarget, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print, printJson } from "../../output/terminal.ts";
+
+interface AccessDecision {
+  readonly name: string | null;
+  readonly permission: string;
+  readonly isAllowed: boolean;
+  readonly reason: string;
+}
+
+export function canICommand(): Command {
+  const command = new Command("can-i")
+    .description(
+      "Check whether you have a permission, and print the rule that applies. Exits with 1 if the permission is denied.",
+    )
+    .argument("<words...>", 'an action such as "kill task web", or an ACL permission and its object');
+  return withSettings(command, operatorSettings).action(canI);
+}
+
+async function canI(args: readonly string[], flags: OperatorFlags): Promise<void> {
+  const terms = args.flatMap((word) => word.trim().split(/\s+/));
+  const text = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/can-i", { words: terms });
+  const decision = JSON.parse(text) as AccessDecision;
+  if (flags.json === true) printJson(decision);
+  else {
+    const principal = decision.name === null ? "an anonymous user" : decision.name;
+    print(`${decision.isAllowed ? "yes" : "no"}, as ${principal}: ${decision.reason}`);
+  }
+  if (!decision.isAllowed) process.exitCode = EXIT.failed;
+}

@@ -1,0 +1,76 @@
+// `tepui certificates`: lists and revokes the certificates of clients and agents.
+import { readFile } from "node:fs/promises";
+import { Command } from "commander";
+import { pushAll } from "../../../kernel/lists.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+
+const DAY_MS = 86_400_000;
+
+interface CertificateView {
+  readonly id: string;
+  readonly name: string;
+  readonly role: string;
+  /** Milliseconds since the epoch, like the other times. */
+  readonly expiresAt: number;
+  readonly seenAt?: number;
+  readonly revokedAt?: number;
+  readonly agentId: string | null;
+}
+
+export function certificatesCommand(): Command {
+  const command = new Command("certificates").description("list and revoke client certificates");
+  withSettings(
+    command
+      .command("list")
+      .description("list the certificates that clients have presented, and revoked ones")
+      .action(list),
+    operatorSettings,
+  );
+  withSettings(
+    command
+      .command("revoke")
+      .description("revoke certificates; masters and agents reject them and close their connections")
+      .argument("<certificate...>", "certificate file, or an ID or name from `tepui certificates list`")
+      .action(revoke),
+    operatorSettings,
+  );
+  return command;
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const { certificates } = (await queryLeader("/tepui/v1/certificates", clusterTarget(flags))) as {
+    readonly certificates: readonly CertificateView[];
+  };
+  if (flags.json === true) printJson(certificates);
+  else if (certificates.length === 0) print("No client has presented a certificate yet.");
+  else print(table(["ID", "NAME", "ROLE", "AGENT", "EXPIRES", "STATE"], certificates.map(toRow)));
+}
+
+function toRow({ id, name, role, agentId, expiresAt, revokedAt }: CertificateView): readonly string[] {
+  const expires = `in ${Math.ceil((expiresAt - Date.now()) / DAY_MS)} days`;
+  const state = revokedAt === undefined ? "valid" : `revoked ${new Date(revokedAt).toISOString()}`;
+  return [id, name, role, agentId ?? "", expires, state];
+}
+
+async function revoke(certificates: readonly string[], flags: OperatorFlags): Promise<void> {
+  const revoked: CertificateView[] = [];
+  for (const certificate of certificates) {
+    const body = { certificate: await readIfFile(certificate) };
+    const response = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/revoked-certificates", body);
+    pushAll(revoked, (JSON.parse(response) as { readonly revoked: readonly CertificateView[] }).revoked);
+  }
+  if (flags.json === true) printJson(revoked);
+  else print(revoked.map(({ id, name }) => `Revoked certificate ${id} of ${name}.`));
+}
+
+/** Reads the certificate if the argument is a file. An ID or name is returned unchanged. */
+async function readIfFile(fileOrName: string): Promise<string> {
+  return await readFile(fileOrName, "utf8").catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "ENOENT" || /\/|\.(?:pem|crt|cer)$/.test(fileOrName)) throw error;
+    return fileOrName;
+  });
+}

@@ -1,0 +1,115 @@
+// `tepui login` and `tepui logout`. A login saves a revocable, expiring token and never the password.
+import { Command } from "commander";
+import { isToken } from "../../../access/tokens.ts";
+import { trustFromEnvironment } from "../../../http/client.ts";
+import { request, requestJson } from "../../client/http.ts";
+import { fetchAnyStatus, findLeader, leaderApi } from "../../client/masters.ts";
+import { findLogin, loginsFile, saveLogin } from "../../client/saved-logins.ts";
+import { mastersSetting } from "../../flags/common-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print } from "../../output/terminal.ts";
+import { readSecret } from "./secret-input.ts";
+
+const LEADER_TIMEOUT_MS = 10_000;
+
+interface LoginFlags {
+  readonly master: readonly string[];
+  readonly sso?: boolean;
+}
+
+interface Identity {
+  readonly name: string | null;
+  readonly role: string | null;
+}
+
+export function loginCommand(): Command {
+  const command = new Command("login")
+    .description("Log in to a cluster and save a token for later commands.")
+    .argument("[principal]", "principal to log in as with a password; omit it to enter a token")
+    .option("--sso", "log in through the cluster's OpenID Connect provider in a browser")
+    .addHelpText("after", "\nThe password or token is read from a prompt or from standard input.");
+  return withSettings(command, [mastersSetting]).action(login);
+}
+
+export function logoutCommand(): Command {
+  const command = new Command("logout").description("Log out of a cluster and revoke the saved token.");
+  return withSettings(command, [mastersSetting]).action(logout);
+}
+
+async function login(principal: string | undefined, flags: LoginFlags): Promise<void> {
+  const { master } = flags;
+  if (principal !== undefined && flags.sso === true) throw new Error("--sso cannot be used with a principal");
+  const credential =
+    flags.sso === true ? { token: await signInWithProvider(master) } : await promptForCredential(principal);
+  useCredential(credential);
+  const leader = await findLeader({ masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS });
+  const status = await fetchAnyStatus([leader]);
+  const reusesToken = flags.sso !== true && credential.token !== undefined;
+  const token = reusesToken ? credential.token : await createLoginToken(leader);
+  useCredential({ token });
+  const { name, role } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Identity;
+  if (name === null) throw new Error("login failed: the cluster did not recognize the password or token");
+  const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
+  const ca = trustFromEnvironment()?.ca;
+  await saveLogin(status.clusterId ?? leader, {
+    masters,
+    principal: name,
+    token,
+    ...(ca === undefined ? {} : { ca: String(ca) }),
+  });
+  print(`Logged in as ${name}${role === null ? "" : ` (${role})`}. The token is saved in ${loginsFile()}`);
+}
+
+async function promptForCredential(principal: string | undefined): Promise<Credential> {
+  const secret = await readSecret(principal === undefined ? "Token: " : `Password for ${principal}: `);
+  // A token identifies its principal, so a principal that is passed with a token is ignored.
+  const isTokenInput = principal === undefined || isToken(secret.trim());
+  return isTokenInput ? { token: secret.trim() } : { principal, secret };
+}
+
+/** Returns an ID token from the OpenID Connect provider. */
+async function signInWithProvider(masters: readonly string[]): Promise<string> {
+  // Every master serves the provider's settings without authentication.
+  const responses = masters.map((master) => requestJson(`http://${master}/tepui/v1/sign-in`));
+  const { issuer, client_id } = (await Promise.any(responses).catch(throwFirstError)) as {
+    readonly issuer: string;
+    readonly client_id: string;
+  };
+  const { signIn } = await import("./browser-login.ts");
+  return await signIn({ issuer, clientId: client_id });
+}
+
+function throwFirstError(error: unknown): never {
+  throw error instanceof AggregateError ? error.errors[0] : error;
+}
+
+async function logout({ master }: LoginFlags): Promise<void> {
+  const found = await findLogin(master);
+  if (found === undefined) throw new Error("not logged in to this cluster");
+  await saveLogin(found.cluster, null);
+  const status = await fetchAnyStatus(master).catch(() => null);
+  const leader = status === null ? null : leaderApi(status);
+  const isRevoked =
+    leader !== null &&
+    (await request(`http://${leader}/tepui/v1/login`, { method: "DELETE" })).status === 200;
+  print(
+    `Logged out ${found.login.principal}${isRevoked ? "" : "; the token could not be revoked and stays valid until it expires"}`,
+  );
+}
+
+interface Credential {
+  readonly token?: string;
+  readonly principal?: string;
+  readonly secret?: string;
+}
+
+/** Sets the credential for this process's requests. */
+function useCredential(credential: Credential): void {
+  const { token = "", principal = "", secret = "" } = credential;
+  Object.assign(process.env, { TEPUI_TOKEN: token, TEPUI_PRINCIPAL: principal, TEPUI_SECRET: secret });
+}
+
+async function createLoginToken(leader: string): Promise<string> {
+  return ((await requestJson(`http://${leader}/tepui/v1/login`, { body: {} })) as { readonly token: string })
+    .token;
+}

@@ -1,0 +1,93 @@
+// `tepui secret`: manages the secrets of services and jobs. Values are write-only.
+import { isUtf8 } from "node:buffer";
+import { readFile } from "node:fs/promises";
+import { Command } from "commander";
+import { createServicesClient } from "../../client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { readSecret } from "./secret-input.ts";
+
+const PATH = "/v2/secrets";
+const settings = [...serviceSettings, jsonSetting];
+
+interface SecretView {
+  readonly name: string;
+  readonly version: number;
+}
+
+export function secretCommand(): Command {
+  const command = new Command("secret").description("set, list and remove the secrets of services and jobs");
+  withSettings(
+    command
+      .command("set")
+      .description("set a secret from a prompt, standard input or a file")
+      .argument("<name>", "a path such as shop/db-password")
+      .allowExcessArguments()
+      .action(set),
+    [
+      { flags: "--from-file <path>", description: "read the value from this text file, unchanged" },
+      ...settings,
+    ],
+  );
+  withSettings(command.command("ls").description("list the names of secrets").action(list), settings);
+  withSettings(
+    command.command("rm").description("remove a secret").argument("<name>").action(remove),
+    settings,
+  );
+  return command;
+}
+
+async function set(
+  name: string,
+  flags: ServiceFlags & { readonly fromFile?: string },
+  command: Command,
+): Promise<void> {
+  if (command.args.length > 1 || name.includes("="))
+    command.error(
+      "error: other users can see arguments: type the value at the prompt, pipe it in, or use --from-file",
+    );
+  const client = await createServicesClient(flags);
+  const value =
+    flags.fromFile === undefined
+      ? await readSecret(`Value of ${name}: `)
+      : await readTextFile(flags.fromFile);
+  const secret = await client.send<SecretView>("PUT", secretPath(name), { value });
+  if (flags.json === true) printJson(secret);
+  else print(`Secret ${secret.name} is set. Running tasks keep their value until they are restarted.`);
+}
+
+async function list(flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const { secrets } = await client.get<{ readonly secrets: readonly SecretView[] }>(PATH);
+  if (flags.json === true) printJson(secrets);
+  else if (secrets.length === 0) print("No secrets. Create one with: tepui secret set NAME");
+  else
+    print(
+      table(
+        ["NAME", "VERSION"],
+        secrets.map(({ name, version }) => [name, `${version}`]),
+      ),
+    );
+}
+
+async function remove(name: string, flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const secret = await client.send<SecretView>("DELETE", secretPath(name));
+  if (flags.json === true) printJson(secret);
+  else print(`Secret ${secret.name} is removed. New tasks that use it will fail.`);
+}
+
+async function readTextFile(path: string): Promise<string> {
+  const bytes = await readFile(path);
+  if (bytes.length === 0) throw new Error(`${path} is empty`);
+  if (!isUtf8(bytes))
+    throw new Error(`${path} is not UTF-8 text: encode a binary secret first, for example with base64`);
+  return bytes.toString("utf8");
+}
+
+/** Encodes the name as one path segment, so that URL parsers do not resolve `..` in it. */
+function secretPath(name: string): string {
+  return `${PATH}/${encodeURIComponent(`/${name.trim()}`)}`;
+}

@@ -1,0 +1,127 @@
+// `tepui tokens`: manages API tokens. The cluster stores only their hashes, so a token is printed only when it is
+// created.
+import { Command } from "commander";
+import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { wholeNumber, withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+
+const PATH = "/tepui/v1/tokens";
+const HOUR_SECONDS = 3_600;
+const DAY_SECONDS = 24 * HOUR_SECONDS;
+const HOURS_MAX = 1_000;
+const DAYS_MAX = 3_650;
+
+const NO_ROLE_WARNING =
+  "Warning: this token has no role, so it may do everything that no ACL denies, including managing tokens. " +
+  `Limit it with --role (${PRINCIPAL_ROLES.join(", ")}).`;
+
+interface TokenView {
+  readonly id: string;
+  readonly principal: string;
+  readonly role: string | null;
+  readonly createdAt: number;
+  readonly expiresInMs: number | null;
+}
+
+interface CreateFlags extends OperatorFlags {
+  readonly role?: string;
+  readonly days?: number;
+  readonly hours?: number;
+}
+
+export function tokensCommand(): Command {
+  const command = new Command("tokens").description("create, list and revoke API tokens");
+  withSettings(
+    command
+      .command("create")
+      .description("create a token and print it; it cannot be retrieved later")
+      .argument("<principal>", "principal that the token authenticates as")
+      .action(create),
+    [
+      {
+        flags: "--role <role>",
+        description:
+          "access role that applies where no ACL matches; without one, the token may do everything that the ACLs do not deny",
+        variable: "TEPUI_TOKEN_ROLE",
+        choices: PRINCIPAL_ROLES,
+      },
+      {
+        flags: "--days <number>",
+        description: "lifetime in days",
+        defaultText: "valid until revoked",
+        parse: wholeNumber(1, DAYS_MAX),
+      },
+      {
+        flags: "--hours <number>",
+        description: "lifetime in hours, added to --days",
+        parse: wholeNumber(1, HOURS_MAX),
+        variable: "TEPUI_TOKEN_HOURS",
+      },
+      ...operatorSettings,
+    ],
+  );
+  withSettings(command.command("list").description("list valid tokens").action(withWatch(list)), [
+    watchSetting,
+    ...operatorSettings,
+  ]);
+  withSettings(
+    command
+      .command("revoke")
+      .description("revoke tokens; takes effect immediately on masters and within ten seconds on agents")
+      .argument("<id...>", "a token id from `tepui tokens list`, or the token itself")
+      .action(revoke),
+    operatorSettings,
+  );
+  return command;
+}
+
+async function create(principal: string, flags: CreateFlags): Promise<void> {
+  const { days = 0, hours = 0 } = flags;
+  const seconds = days * DAY_SECONDS + hours * HOUR_SECONDS || null;
+  const body = { principal, role: flags.role ?? null, seconds };
+  const created = JSON.parse(await sendToLeader(clusterTarget(flags), "POST", PATH, body)) as {
+    readonly token: string;
+  };
+  if (flags.json === true) printJson(created);
+  else print(created.token);
+  if (flags.role === undefined) print(NO_ROLE_WARNING, process.stderr);
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const { tokens } = (await queryLeader(PATH, clusterTarget(flags))) as {
+    readonly tokens: readonly TokenView[];
+  };
+  if (flags.json === true) printJson(tokens);
+  else if (tokens.length === 0) print("No tokens. Create one with: tepui tokens create PRINCIPAL");
+  else {
+    const rows = tokens.map((token) => [
+      token.id,
+      token.principal,
+      token.role ?? "",
+      new Date(token.createdAt).toISOString(),
+      formatExpiry(token),
+    ]);
+    print(table(["ID", "PRINCIPAL", "ROLE", "CREATED", "EXPIRES"], rows));
+  }
+}
+
+function formatExpiry({ expiresInMs }: TokenView): string {
+  if (expiresInMs === null) return "never";
+  const seconds = expiresInMs / 1_000;
+  if (seconds > 2 * DAY_SECONDS) return `in ${Math.ceil(seconds / DAY_SECONDS)} days`;
+  const hours = Math.ceil(seconds / HOUR_SECONDS);
+  return `in ${hours} ${hours === 1 ? "hour" : "hours"}`;
+}
+
+async function revoke(ids: readonly string[], flags: OperatorFlags): Promise<void> {
+  for (const id of ids) {
+    // Accepts a whole token too, such as one that has leaked.
+    const tokenId = id.replace(/^tepui_/, "").replace(/_.*/, "");
+    await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ id: tokenId })}`);
+    print(`${tokenId} is revoked`);
+  }
+}

@@ -1,0 +1,262 @@
+// `tepui agents`: lists agents and takes them out of service (deactivate, drain, mark gone).
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command, InvalidArgumentError } from "commander";
+import { formatAddress } from "../../../kernel/address.ts";
+import { RejectedError } from "../../client/http.ts";
+import { clusterTarget, operatorUpdate, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { type Line, print, printJson, printNotice } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+import { invite, inviteSettings } from "./invite.ts";
+
+const LIST_COMMAND = "tepui agents list";
+const POLL_MS = 250;
+
+/** The fields of the `/state` response that this command reads. */
+export interface AgentsState {
+  readonly slaves: readonly AgentRow[];
+  readonly unreachable_slaves?: number;
+  readonly frameworks: readonly { readonly tasks: readonly { readonly slave_id: string }[] }[];
+}
+
+export interface AgentRow {
+  readonly id: string;
+  readonly hostname: string;
+  readonly port: number;
+  readonly active: boolean;
+  /** Mesos omits unreachable agents from `/state`; `list` adds them. */
+  readonly unreachable?: true;
+  readonly deactivated: boolean;
+  readonly drain_info?: {
+    readonly state: string;
+    readonly config: {
+      readonly max_grace_period?: { readonly nanoseconds: number };
+      readonly mark_gone?: boolean;
+    };
+  };
+  readonly estimated_drain_start_time_seconds?: number;
+}
+
+interface DrainFlags extends OperatorFlags {
+  readonly maxGrace?: number;
+  readonly markGone?: boolean;
+  readonly wait?: number;
+}
+
+const AGENT_ARGUMENT = "<agent>";
+const AGENT_ARGUMENT_HELP =
+  "agent ID or its last part (S3), host:port, or hostname if the host has only one agent";
+
+const drainSettings: readonly Setting[] = [
+  ...operatorSettings,
+  {
+    flags: "--max-grace <seconds>",
+    description: "upper limit on each task's kill grace period",
+    parse: parseSeconds,
+  },
+  { flags: "--mark-gone", description: "mark the agent as permanently gone once it is drained" },
+  {
+    flags: "--wait <seconds>",
+    description: "wait up to this long for the drain to finish",
+    parse: parseSeconds,
+  },
+];
+
+export function agentsCommand(): Command {
+  const command = new Command("agents").description("list, invite, deactivate and drain agents");
+  addSubcommand(command, "list", "list agents with their state and number of tasks", [
+    watchSetting,
+    ...operatorSettings,
+  ]).action(withWatch(list));
+  withSettings(
+    command
+      .command("invite")
+      .description("print the command that joins a new agent to the cluster")
+      .action(invite),
+    inviteSettings,
+  );
+  addSubcommand(command, "deactivate", "stop offering an agent's resources; its tasks keep running")
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action((agentName: string, flags: OperatorFlags) =>
+      updateAndList("DEACTIVATE_AGENT", agentName, {}, flags, true),
+    );
+  addSubcommand(command, "reactivate", "resume offering the resources of a deactivated or drained agent")
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action((agentName: string, flags: OperatorFlags) =>
+      updateAndList("REACTIVATE_AGENT", agentName, {}, flags, false),
+    );
+  addSubcommand(
+    command,
+    "drain",
+    "deactivate an agent and kill its tasks, so that frameworks can reschedule them; run it again to change " +
+      "the options of a drain in progress",
+    drainSettings,
+  )
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action(drain);
+  addSubcommand(
+    command,
+    "mark-gone",
+    "mark an agent as permanently gone; its tasks become TASK_GONE_BY_OPERATOR, and it is shut down if still connected",
+  )
+    .alias("gone")
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action((agentName: string, flags: OperatorFlags) =>
+      updateAndList("MARK_AGENT_GONE", agentName, {}, flags, true),
+    );
+  addSubcommand(
+    command,
+    "release",
+    "unbind an agent ID from its certificate, so that a reinstalled host can reuse the ID",
+  )
+    .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
+    .action(release);
+  return command;
+}
+
+function addSubcommand(
+  parent: Command,
+  name: string,
+  description: string,
+  settings: readonly Setting[] = operatorSettings,
+): Command {
+  const command = parent.command(name).description(description);
+  return withSettings(command, settings);
+}
+
+/** @throws InvalidArgumentError */
+export function parseSeconds(text: string): number {
+  const seconds = Number(text);
+  if (/^\d+(\.\d{1,3})?$/.test(text) && seconds <= 1e9) return seconds;
+  throw new InvalidArgumentError("It must be a number of seconds with at most three decimals.");
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const state = await withUnreachable(await fetchAgentsState(flags), flags);
+  if (flags.json === true) printJson(state.slaves);
+  else print(state.slaves.length === 0 ? "No agents are registered." : agentsTable(state, Date.now()));
+}
+
+async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {
+  if ((state.unreachable_slaves ?? 0) === 0) return state;
+  const path = "/tepui/v1/history/agents?state=unreachable&limit=1000";
+  const response = await queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
+    printNotice(`cannot list ${state.unreachable_slaves} unreachable agents: ${error.message}`);
+    return { rows: [] };
+  });
+  const { rows } = response as { readonly rows: readonly { id: string; host: string; port: number }[] };
+  const unreachable = rows.map(
+    ({ id, host, port }): AgentRow => ({
+      id,
+      hostname: host,
+      port,
+      active: false,
+      deactivated: false,
+      unreachable: true,
+    }),
+  );
+  return { ...state, slaves: [...state.slaves, ...unreachable] };
+}
+
+/** @param now milliseconds since the epoch */
+export function agentsTable({ slaves, frameworks }: AgentsState, now: number): readonly Line[] {
+  const tasks = frameworks.flatMap((framework) => framework.tasks);
+  const rows = slaves.map((agent) => [
+    agent.id,
+    formatAddress({ host: agent.hostname, port: agent.port }),
+    formatAgentState(agent, now),
+    String(tasks.filter(({ slave_id }) => slave_id === agent.id).length),
+  ]);
+  return table(["ID", "ADDRESS", "STATE", "TASKS"], rows);
+}
+
+export function formatAgentState(agent: AgentRow, now: number): string {
+  if (agent.unreachable === true) return "unreachable";
+  const { drain_info: drain, estimated_drain_start_time_seconds: since = 0 } = agent;
+  if (drain === undefined)
+    return agent.deactivated ? "deactivated" : agent.active ? "active" : "disconnected";
+  const seconds = Math.max(0, Math.round(now / 1_000 - since));
+  const gone = drain.config.mark_gone === true ? ", then gone" : "";
+  return drain.state === "DRAINED" ? "drained" : `draining for ${seconds} s${gone}`;
+}
+
+async function drain(agentName: string, flags: DrainFlags): Promise<void> {
+  const { maxGrace, markGone = false, wait } = flags;
+  const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
+  const fields = { ...grace, ...(markGone ? { mark_gone: true } : {}) };
+  const agentId = await updateAgent("DRAIN_AGENT", agentName, fields, flags, true);
+  if (wait !== undefined) await waitUntilDrained(agentId, flags, performance.now() + wait * 1_000);
+  await list(flags);
+}
+
+/** Converts to a google.protobuf.Duration. */
+export function toDuration(seconds: number): { readonly seconds: number; readonly nanos: number } {
+  const whole = Math.floor(seconds);
+  return { seconds: whole, nanos: Math.round((seconds - whole) * 1_000) * 1_000_000 };
+}
+
+async function updateAndList(
+  type: string,
+  agentName: string,
+  fields: object,
+  flags: OperatorFlags,
+  idempotent: boolean,
+): Promise<void> {
+  await updateAgent(type, agentName, fields, flags, idempotent);
+  await list(flags);
+}
+
+async function updateAgent(
+  type: string,
+  agentName: string,
+  fields: object,
+  flags: OperatorFlags,
+  idempotent: boolean,
+): Promise<string> {
+  const id = resolveAgentId(agentName, await withUnreachable(await fetchAgentsState(flags), flags));
+  const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...fields } };
+  try {
+    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
+  } catch (error) {
+    if (!(error instanceof RejectedError && error.code === "agent-not-found")) throw error;
+    throw new Error(`agent "${agentName}" not found; see ${LIST_COMMAND}`, { cause: error });
+  }
+  return id;
+}
+
+/** A name that matches no agent is treated as an ID. @throws Error if the name is ambiguous */
+export function resolveAgentId(agentName: string, { slaves }: AgentsState): string {
+  const namesOf = ({ id, hostname: host, port }: AgentRow) => [id, host, formatAddress({ host, port })];
+  const exact = slaves.filter((agent) => namesOf(agent).includes(agentName));
+  const matches = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${agentName}`));
+  if (matches.length < 2) return matches[0]?.id ?? agentName;
+  throw new Error(
+    `"${agentName}" matches ${matches.length} agents; use an ID (${matches.map(({ id }) => id).join(", ")})`,
+  );
+}
+
+async function release(agentName: string, flags: OperatorFlags): Promise<void> {
+  const id = resolveAgentId(agentName, await fetchAgentsState(flags));
+  const query = new URLSearchParams({ agent: id });
+  await sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/agent-holder?${query}`);
+  print(`Released ${id}. It will be bound to the next certificate that registers with this ID.`);
+}
+
+async function waitUntilDrained(agentId: string, flags: OperatorFlags, deadlineMs: number): Promise<void> {
+  for (;;) {
+    const agent = (await fetchAgentsState(flags)).slaves.find(({ id }) => id === agentId);
+    if (agent === undefined || agent.drain_info?.state === "DRAINED") return;
+    if (performance.now() > deadlineMs) {
+      throw new Error(
+        `timed out waiting for agent ${agentId} to drain; check with ${LIST_COMMAND}, or run the command again to keep waiting`,
+      );
+    }
+    await sleep(POLL_MS);
+  }
+}
+
+async function fetchAgentsState(flags: OperatorFlags): Promise<AgentsState> {
+  return (await queryLeader("/state", clusterTarget(flags))) as AgentsState;
+}

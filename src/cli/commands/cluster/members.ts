@@ -1,0 +1,235 @@
+// `tepui members`: lists the masters and changes the membership, one member at a time.
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command } from "commander";
+import { trustFromEnvironment } from "../../../http/client.ts";
+import { fetchMemberStatus } from "../../client/masters.ts";
+import {
+  changeMembers,
+  fetchMembers,
+  type Member,
+  type MembershipChange,
+  type MembersView,
+} from "../../client/members.ts";
+import { mastersSetting } from "../../flags/common-settings.ts";
+import { parseMemberAddresses } from "../../flags/member-addresses.ts";
+import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { createProgressBar } from "../../output/progress-bar.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+
+const TIMEOUT_SECONDS = 600;
+/** Listing the members uses a shorter timeout than changing them. */
+const LIST_TIMEOUT_SECONDS = 10;
+const POLL_MS = 250;
+
+const settings: readonly Setting[] = [
+  mastersSetting,
+  { flags: "--json", description: "print the resulting membership as JSON" },
+  {
+    flags: "--timeout <seconds>",
+    description:
+      "maximum time to wait for a leader, for another membership change, or for a learner to catch up",
+    default: TIMEOUT_SECONDS,
+    parse: wholeNumber(1, 1_000_000),
+  },
+];
+
+interface Flags {
+  readonly master: readonly string[];
+  readonly json?: boolean;
+  readonly timeout: number;
+}
+
+interface AddFlags extends Flags {
+  readonly promote?: boolean;
+}
+
+export function membersCommand(): Command {
+  const command = new Command("members").description("list, add and remove masters");
+  withSettings(
+    command
+      .command("list")
+      .description("list the masters with their Raft role and replication progress")
+      .action(withWatch(list)),
+    [watchSetting, ...settings],
+  );
+  withSettings(
+    command
+      .command("add")
+      .description(
+        "add a master as a learner, which replicates the log but does not vote until it is promoted\n" +
+          "(start it with: tepui master --join --id ID --member ID=RAFT,API)",
+      )
+      .argument("<id>", "id of the new master; never reuse the id of a master whose data was lost")
+      .argument("<raft>", "host:port at which the other members reach its Raft listener")
+      .argument("<api>", "host:port of its API")
+      .action(add),
+    [
+      ...settings,
+      { flags: "--promote", description: "wait until the learner has caught up, then promote it to a voter" },
+    ],
+  );
+  withSettings(
+    command
+      .command("promote")
+      .description("wait until a learner has caught up, then promote it to a voter")
+      .argument("<id>")
+      .action(promote),
+    settings,
+  );
+  withSettings(
+    command
+      .command("remove")
+      .description("remove a master, which may be the leader; stop its process afterward")
+      .argument("<id>")
+      .action(remove),
+    settings,
+  );
+  withSettings(
+    command
+      .command("transfer")
+      .description("transfer leadership to the given voter, or to the most up-to-date one")
+      .argument("[id]")
+      .action(transfer),
+    settings,
+  );
+  return command;
+}
+
+async function list(flags: Flags): Promise<void> {
+  const timeout = Math.min(flags.timeout, LIST_TIMEOUT_SECONDS);
+  await printMembers(await fetchMembers(toTarget({ ...flags, timeout })), flags);
+}
+
+async function add(id: string, raft: string, api: string, flags: AddFlags): Promise<void> {
+  const { raftAddress, apiAddress } = parseMemberAddresses(raft, api);
+  await applyChange({ kind: "add-learner", id, raftAddress, apiAddress }, flags);
+  printUnlessJson(
+    flags,
+    `Added ${id} as a learner. If it is not running yet, start it with an empty data directory:`,
+  );
+  printUnlessJson(flags, `  tepui master --join --id ${id} --member ${id}=${raftAddress},${apiAddress} …`);
+  if (flags.promote === true) await promote(id, flags);
+  else {
+    printUnlessJson(flags, `Then promote it to a voter: tepui members promote ${id}`, "");
+    await list(flags);
+  }
+}
+
+async function promote(id: string, flags: Flags): Promise<void> {
+  const target = toTarget(flags);
+  const bar = createProgressBar(process.stderr);
+  try {
+    for (;;) {
+      const outcome = await changeMembers({ kind: "promote", id }, target);
+      if (outcome.kind === "done") break;
+      if (outcome.reason !== "not-caught-up")
+        throw new Error(rejectionMessage({ kind: "promote", id }, outcome.reason));
+      const view = await fetchMembers(target);
+      const member = view.members.find((each) => each.id === id);
+      if (performance.now() > target.deadlineMs) throw new Error(catchUpTimeoutMessage(id, member));
+      bar.update(member?.progress?.match ?? 0, Math.max(1, view.lastIndex), `entries replicated to ${id}`);
+      await sleep(POLL_MS);
+    }
+  } finally {
+    bar.end();
+  }
+  printUnlessJson(flags, `Promoted ${id} to a voter.`, "");
+  await list(flags);
+}
+
+async function remove(id: string, flags: Flags): Promise<void> {
+  await applyChange({ kind: "remove", id }, flags);
+  printUnlessJson(
+    flags,
+    `Removed ${id} from the cluster. Stop its process; its data directory is no longer needed.`,
+    "",
+  );
+  await list(flags);
+}
+
+async function transfer(id: string | undefined, flags: Flags): Promise<void> {
+  await applyChange({ kind: "transfer", ...(id === undefined ? {} : { id }) }, flags);
+  await list(flags);
+}
+
+/** @throws Error with the reason for a rejection and how to resolve it */
+async function applyChange(change: MembershipChange, flags: Flags): Promise<void> {
+  const outcome = await changeMembers(change, toTarget(flags));
+  if (outcome.kind === "refused") throw new Error(rejectionMessage(change, outcome.reason));
+}
+
+function toTarget(flags: Flags): { readonly masters: readonly string[]; readonly deadlineMs: number } {
+  return { masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1000 };
+}
+
+function rejectionMessage(change: MembershipChange, reason: string): string {
+  const { id = "the other voter" } = change;
+  switch (reason) {
+    case "already-member":
+      return change.kind === "promote"
+        ? `${id} is already a voter`
+        : `${id} is already a member; a replacement master needs a new id`;
+    case "unknown-member":
+      return `${id} is not a member; see tepui members list`;
+    case "not-voter":
+      return `${id} is a learner; promote it first: tepui members promote ${id}`;
+    case "last-voter":
+      return change.kind === "transfer"
+        ? "there is no other voter"
+        : `${id} is the only voter; add and promote another first`;
+    case "too-many":
+      return "the cluster has the maximum number of members; remove one first";
+    case "transfer-failed":
+      return `leadership transfer to ${id} timed out; check with tepui members list that it is running and has caught up`;
+    default:
+      return `rejected: ${reason}`;
+  }
+}
+
+function catchUpTimeoutMessage(id: string, member: Member | undefined): string {
+  const match = member?.progress?.match ?? 0;
+  return match === 0
+    ? `timed out before any log entries reached ${id}; check that it is running (tepui master --join --id ${id} …) and that the other members can reach ${member?.raftAddress ?? "its Raft address"}`
+    : `timed out waiting for ${id} to catch up; run the command again to keep waiting`;
+}
+
+async function printMembers(view: MembersView, flags: Flags): Promise<void> {
+  const responding = await Promise.all(view.members.map(isResponding));
+  if (flags.json === true) {
+    const { leader, lastIndex, groupId } = view;
+    const members = view.members.map((member, i) => ({ ...member, answers: responding[i] === true }));
+    printJson({ leader, lastIndex, groupId, members });
+    return;
+  }
+  const rows = view.members.map((member, i) => [
+    member.id,
+    member.raftAddress,
+    formatApiAddress(member.apiAddress),
+    member.id === view.leader ? "leader" : member.kind,
+    String(member.id === view.leader ? view.lastIndex : (member.progress?.match ?? "")),
+    formatState(member, responding[i] === true),
+  ]);
+  print(table(["ID", "RAFT", "API", "ROLE", "ENTRIES", "STATE"], rows));
+}
+
+/** Adds the scheme if the cluster uses HTTPS, so that the address works in a browser. */
+function formatApiAddress(address: string): string {
+  return trustFromEnvironment() === null ? address : `https://${address}`;
+}
+
+/** Checks the id too, because another master may have taken over the address. */
+async function isResponding({ id, apiAddress }: Member): Promise<boolean> {
+  return (await fetchMemberStatus(apiAddress))?.self === id;
+}
+
+/** The leader's last known progress does not show whether the member is still running. */
+function formatState({ progress }: Member, responds: boolean): string {
+  if (!responds) return "not responding";
+  return progress?.healing === true ? "healing" : (progress?.state ?? "");
+}
+
+function printUnlessJson(flags: Flags, ...lines: readonly string[]): void {
+  if (flags.json !== true) print(lines);
+}

@@ -1,0 +1,171 @@
+// `tepui quota`: manages the resource guarantees and limits of roles.
+import { Command } from "commander";
+import { RejectedError } from "../../client/http.ts";
+import { clusterTarget, operatorQuery, operatorUpdate, queryLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type Amounts, formatAmounts, parseAmounts } from "../../flags/resource-amounts.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { type Line, print, printJson } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+
+const LIST_COMMAND = "tepui quota list";
+
+const setSettings: readonly Setting[] = [
+  {
+    flags: "--guarantee <amounts>",
+    description: 'resources guaranteed to the role, such as "cpus:10;mem:4096"; mem and disk are in MB',
+    defaultText: "none",
+    parse: parseAmounts,
+  },
+  {
+    flags: "--limit <amounts>",
+    description: "maximum resources of the role and its descendants; omitted resources are unlimited",
+    defaultText: "none",
+    parse: parseAmounts,
+  },
+  {
+    flags: "--force",
+    description:
+      "set the quota even if the guarantees exceed the cluster's capacity or the role already exceeds the limit",
+  },
+  ...operatorSettings,
+];
+
+interface SetFlags extends OperatorFlags {
+  readonly guarantee?: Amounts;
+  readonly limit?: Amounts;
+  readonly force?: boolean;
+}
+
+/** A role's quota, with amounts keyed by resource name. */
+export interface QuotaView {
+  readonly role: string;
+  readonly guarantees: Amounts;
+  readonly limits: Amounts;
+  /** Allocated to or reserved by the role and its descendants. Excludes offers. */
+  readonly consumed: Amounts;
+}
+
+export function quotaCommand(): Command {
+  const command = new Command("quota").description("manage the resource guarantees and limits of roles");
+  withSettings(
+    command.command("list").description("list quotas and their consumption").action(withWatch(list)),
+    [watchSetting, ...operatorSettings],
+  );
+  withSettings(
+    command
+      .command("set")
+      .description("set or replace a role's quota; conflicting offers are rescinded")
+      .argument("<role>", "role name; its guarantees must cover those of its descendants")
+      .action(set),
+    setSettings,
+  );
+  withSettings(
+    command
+      .command("remove")
+      .description("remove a role's guarantees and limits; the limits of its ancestors still apply")
+      .argument("<role>")
+      .action(remove),
+    operatorSettings,
+  );
+  return command;
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const quotas = await fetchQuotas(flags);
+  if (flags.json === true) {
+    printJson(quotas);
+    return;
+  }
+  if (quotas.length === 0) print("No role has a quota. Set one with tepui quota set ROLE --limit cpus:10");
+  else print(quotaTable(quotas));
+}
+
+async function set(role: string, flags: SetFlags): Promise<void> {
+  const { guarantee, limit, force = false } = flags;
+  if (guarantee === undefined && limit === undefined) {
+    throw new Error("specify --guarantee or --limit; to remove a quota, use tepui quota remove");
+  }
+  const config = {
+    role,
+    ...(guarantee === undefined ? {} : { guarantees: toScalars(guarantee) }),
+    ...(limit === undefined ? {} : { limits: toScalars(limit) }),
+  };
+  const call = { type: "UPDATE_QUOTA", update_quota: { force, quota_configs: [config] } };
+  await sendUpdate(call, flags, true);
+  await list(flags);
+}
+
+async function remove(role: string, flags: OperatorFlags): Promise<void> {
+  await sendUpdate({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, false);
+  if (flags.json !== true) print(`Removed the quota of role ${role}.`);
+  else await list(flags);
+}
+
+async function sendUpdate(call: object, flags: OperatorFlags, idempotent: boolean): Promise<void> {
+  try {
+    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
+  } catch (error) {
+    if (error instanceof RejectedError) throw new Error(formatQuotaError(error.message), { cause: error });
+    throw error;
+  }
+}
+
+/** Rewrites the master's error message in terms of this command's flags. */
+export function formatQuotaError(text: string): string {
+  const message = text
+    .replace(/^Invalid QuotaConfig: |^Failed to validate remove quota request: /, "")
+    .replace("use 'force' flag to bypass this check", "use --force to set it anyway");
+  return /has no quota set/.test(message) ? `${message}; see ${LIST_COMMAND}` : message;
+}
+
+/** @throws Error if a request fails */
+export async function fetchQuotas(flags: OperatorFlags): Promise<readonly QuotaView[]> {
+  const target = clusterTarget(flags);
+  const response = (await operatorQuery({ type: "GET_QUOTA" }, target)) as QuotaResponse;
+  const { roles } = (await queryLeader("/roles", target)) as RolesResponse;
+  const consumed = new Map(roles.map(({ name, quota }) => [name, quota.consumed]));
+  return (response.get_quota?.status?.configs ?? []).map(({ role, guarantees = {}, limits = {} }) => ({
+    role,
+    guarantees: toAmounts(guarantees),
+    limits: toAmounts(limits),
+    consumed: consumed.get(role) ?? {},
+  }));
+}
+
+type Scalars = Readonly<Record<string, { readonly value: number }>>;
+
+interface QuotaResponse {
+  readonly get_quota?: {
+    readonly status?: {
+      readonly configs?: readonly {
+        readonly role: string;
+        readonly guarantees?: Scalars;
+        readonly limits?: Scalars;
+      }[];
+    };
+  };
+}
+
+interface RolesResponse {
+  readonly roles: readonly { readonly name: string; readonly quota: { readonly consumed: Amounts } }[];
+}
+
+export function quotaTable(quotas: readonly QuotaView[]): readonly Line[] {
+  const rows = quotas.map(({ role, guarantees, limits, consumed }) => [
+    role,
+    formatAmounts(guarantees),
+    formatAmounts(limits),
+    formatAmounts(consumed),
+  ]);
+  return table(["ROLE", "GUARANTEED", "LIMIT", "CONSUMED"], rows);
+}
+
+function toScalars(amounts: Amounts): Scalars {
+  return Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, { value }]));
+}
+
+function toAmounts(scalars: Scalars): Amounts {
+  return Object.fromEntries(Object.entries(scalars).map(([name, { value }]) => [name, value]));
+}

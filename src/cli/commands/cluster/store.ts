@@ -1,0 +1,210 @@
+// `tepui store`: reads and writes the key-value stores in which frameworks persist their state.
+import { text } from "node:stream/consumers";
+import { Command } from "commander";
+import { Store, type StoreChange } from "../../../frameworks/sdk/index.ts";
+import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { sanitizeOutput } from "../../output/sanitize.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { readSecret } from "../auth/secret-input.ts";
+import { checkStoreOwner } from "./store-owner.ts";
+
+const PATH = "/tepui/v1/stores";
+
+const settings: readonly Setting[] = [
+  {
+    flags: "--owner <principal>",
+    description: "principal that owns the store",
+    defaultText: "your principal",
+  },
+  ...operatorSettings,
+];
+
+interface StoreFlags extends OperatorFlags {
+  readonly owner?: string;
+}
+
+interface PutFlags extends StoreFlags {
+  readonly secret?: boolean;
+  readonly expect?: number;
+}
+
+interface EntryView {
+  readonly key: string;
+  readonly value: string;
+  readonly version: number;
+  readonly secret?: true;
+  readonly hidden?: true;
+}
+
+interface StoreView {
+  readonly owner: string;
+  readonly name: string;
+  readonly keys: number;
+  readonly characters: number;
+}
+
+export function storeCommand(): Command {
+  const command = new Command("store").description("read and write the cluster's key-value stores");
+  withSettings(
+    command
+      .command("ls")
+      .description("list the stores, or the keys in one store")
+      .argument("[store]")
+      .argument("[prefix]", "list only keys with this prefix")
+      .action(list),
+    settings,
+  );
+  withSettings(
+    command
+      .command("get")
+      .description("print the value of a key")
+      .argument("<store>")
+      .argument("<key>")
+      .action(get),
+    settings,
+  );
+  withSettings(
+    command
+      .command("put")
+      .description("set the value of a key")
+      .argument("<store>")
+      .argument("<key>")
+      .argument("[value]", "read from standard input if omitted")
+      .action(put),
+    [
+      {
+        flags: "--secret",
+        description:
+          "encrypt the value, and read it from a prompt or standard input because other users can see arguments",
+      },
+      {
+        flags: "--expect <version>",
+        description:
+          "write only if the key has this version (compare-and-swap); 0 means that the key must not exist",
+        parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
+      },
+      ...settings,
+    ],
+  );
+  withSettings(
+    command.command("rm").description("remove keys").argument("<store>").argument("<keys...>").action(remove),
+    settings,
+  );
+  withSettings(
+    command
+      .command("watch")
+      .description("stream changes as JSON, one per line")
+      .argument("<store>")
+      .argument("[prefix]", "watch only keys with this prefix")
+      .action(watch),
+    settings,
+  );
+  return command;
+}
+
+async function list(store: string | undefined, prefix: string | undefined, flags: StoreFlags): Promise<void> {
+  if (store === undefined) {
+    await listStores(flags);
+    return;
+  }
+  const entries = await fetchEntries(store, { prefix: prefix ?? "" }, flags);
+  if (flags.json === true) printJson(entries);
+  else {
+    const rows = entries.map(({ key, version, value, secret }) => [
+      key,
+      `${version}`,
+      secret === true ? "secret" : `${value.length}`,
+    ]);
+    print(rows.length === 0 ? "No keys found." : table(["KEY", "VERSION", "CHARACTERS"], rows));
+  }
+}
+
+async function visibleStores(flags: StoreFlags): Promise<readonly StoreView[]> {
+  const { stores } = (await queryLeader(PATH, clusterTarget(flags))) as {
+    readonly stores: readonly StoreView[];
+  };
+  return stores;
+}
+
+async function listStores(flags: StoreFlags): Promise<void> {
+  const stores = await visibleStores(flags);
+  const matching = stores.filter(({ owner }) => flags.owner === undefined || flags.owner === owner);
+  if (flags.json === true) printJson(matching);
+  else if (matching.length === 0) print("No stores found.");
+  else {
+    const rows = matching.map(({ owner, name, keys, characters }) => [
+      name,
+      owner,
+      `${keys}`,
+      `${characters}`,
+    ]);
+    print(table(["STORE", "OWNER", "KEYS", "CHARACTERS"], rows));
+  }
+}
+
+async function get(store: string, key: string, flags: StoreFlags): Promise<void> {
+  const [entry] = await fetchEntries(store, { key }, flags);
+  if (entry === undefined) throw new Error(`key ${key} not found in store ${store}`);
+  if (entry.hidden === true) throw new Error(`${key} is a secret; only its owner can read it`);
+  if (flags.json === true) printJson(entry);
+  else process.stdout.write(`${process.stdout.isTTY ? sanitizeOutput(entry.value) : entry.value}\n`);
+}
+
+async function put(store: string, key: string, argument: string | undefined, flags: PutFlags): Promise<void> {
+  if (flags.secret === true && argument !== undefined)
+    throw new Error(
+      "do not pass a secret as an argument: type it at the prompt or pipe it to standard input",
+    );
+  if (flags.owner === undefined) {
+    const owners = (await visibleStores(flags))
+      .filter(({ name }) => name === store)
+      .map(({ owner }) => owner);
+    await checkStoreOwner(store, owners, flags.master);
+  }
+  const value =
+    flags.secret === true
+      ? ({ value: await readSecret(`Value of ${key}: `), secret: true } as const)
+      : (argument ?? (await text(process.stdin)).replace(/\r?\n$/, ""));
+  await change(store, { put: { [key]: value }, ...expected(key, flags) }, flags);
+}
+
+async function remove(store: string, keys: readonly string[], flags: StoreFlags): Promise<void> {
+  await change(store, { delete: keys }, flags);
+}
+
+async function watch(store: string, prefix: string | undefined, flags: StoreFlags): Promise<void> {
+  for await (const event of openStore(store, flags).watch(prefix)) print(JSON.stringify(event));
+}
+
+function expected(key: string, { expect }: PutFlags): Pick<StoreChange, "expect"> {
+  return expect === undefined ? {} : { expect: { [key]: expect } };
+}
+
+async function change(store: string, update: StoreChange, flags: StoreFlags): Promise<void> {
+  const result = await openStore(store, flags).change(update);
+  if (result.ok) {
+    if (flags.json === true) printJson(result.value);
+  } else if (result.error.kind === "too-large") throw new Error(result.error.message);
+  else throw new Error(`${result.error.keys.join(", ")}: version mismatch`);
+}
+
+function openStore(name: string, { master, owner, timeout }: StoreFlags): Store {
+  const ownerField = owner === undefined ? {} : { owner };
+  return new Store({ masters: master, name, timeoutMs: timeout * 1_000, ...ownerField });
+}
+
+async function fetchEntries(
+  store: string,
+  query: Readonly<Record<string, string>>,
+  flags: StoreFlags,
+): Promise<readonly EntryView[]> {
+  const ownerField = flags.owner === undefined ? {} : { owner: flags.owner };
+  const path = `${PATH}/${encodeURIComponent(store)}?${new URLSearchParams({ ...query, ...ownerField })}`;
+  const { entries } = (await queryLeader(path, clusterTarget(flags))) as {
+    readonly entries: readonly EntryView[];
+  };
+  return [...entries].sort((a, b) => (a.key < b.key ? -1 : 1));
+}

@@ -1,0 +1,273 @@
+// `tepui agent`: runs an agent.
+import { Command, InvalidArgumentError } from "commander";
+import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
+import { parseDomain } from "../../../host/config/domain.ts";
+import {
+  DEFAULT_CONTAINERD_ADDRESS,
+  DEFAULT_HOSTS_DIR,
+  type RunningAgent,
+  runAgent,
+} from "../../../host/daemons/run-agent.ts";
+import type { LogLevel } from "../../../host/logging/levels.ts";
+import { createLogger } from "../../../host/logging/pino-logger.ts";
+import { createVerbosity } from "../../../host/logging/verbosity.ts";
+import { advertisedIp } from "../../../host/net/host-ip.ts";
+import { nodeClock } from "../../../host/node/clock.ts";
+import { joinWithInvitation } from "../../../host/tls/join.ts";
+import { parseAllowedHosts } from "../../../http/origin-guard.ts";
+import {
+  allowedHostsSetting,
+  domainSetting,
+  logFileSetting,
+  logSettings,
+  masterAddressesSetting,
+  parseHost,
+  parsePort,
+} from "../../flags/common-settings.ts";
+import { wholeNumber } from "../../flags/setting-values.ts";
+import { type Setting, validated, withSettings } from "../../flags/settings.ts";
+import { type AgentAccessFlags, agentAccessSettings, toAgentAccessConfig } from "./auth-settings.ts";
+import { type FetcherFlags, fetcherSettings, toFetcherCache } from "./fetcher-settings.ts";
+import { type IsolationFlags, isolationSettings, toIsolation } from "./isolation-settings.ts";
+import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network-settings.ts";
+import { reportedAgentFlags } from "./reported-flags.ts";
+import { watchShutdown } from "./shutdown.ts";
+import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
+
+const settings: readonly Setting[] = [
+  masterAddressesSetting,
+  {
+    flags: "--port <port>",
+    description: "port of the agent's HTTP API",
+    default: 5051,
+    parse: parsePort,
+  },
+  {
+    flags: "--listen <host>",
+    description: "address to listen on; also advertised to tasks and frameworks unless --ip is set",
+    default: "127.0.0.1",
+    parse: parseHost,
+  },
+  ...tlsSettings,
+  {
+    flags: "--ip <address>",
+    description: "address to advertise to tasks and frameworks",
+    defaultText: "the --listen address",
+    parse: parseHost,
+  },
+  {
+    flags: "--hostname <name>",
+    description: "hostname to report in offers",
+    defaultText: "the system's hostname",
+  },
+  {
+    flags: "--work-dir <path>",
+    description: "directory for checkpoints and sandboxes; must persist across restarts",
+    default: "tepui-agent",
+  },
+  {
+    flags: "--runtime <runtime>",
+    description: "runtime for tasks",
+    default: "process",
+    choices: ["process", "containerd"],
+  },
+  {
+    flags: "--no-switch-user",
+    description: "run tasks without an image as the agent's user, whichever user they request",
+  },
+  {
+    flags: "--containerd-address <path>",
+    description: "path of the containerd socket",
+    default: DEFAULT_CONTAINERD_ADDRESS,
+  },
+  { flags: "--containerd-namespace <name>", description: "containerd namespace", default: "tepui" },
+  {
+    flags: "--containerd-snapshotter <name>",
+    description: "containerd snapshotter",
+    defaultText: "overlayfs if supported, otherwise native",
+  },
+  {
+    flags: "--registry-hosts <path>",
+    description:
+      "directory of containerd hosts.toml files, which configure registry mirrors, plain HTTP and certificates",
+    default: DEFAULT_HOSTS_DIR,
+  },
+  {
+    flags: "--docker-config <path>",
+    description: "Docker config.json with registry credentials",
+    defaultText: "$DOCKER_CONFIG/config.json or ~/.docker/config.json, if it exists",
+  },
+  {
+    flags: "--image-disk-headroom <share>",
+    description:
+      "remove unused images when the free fraction of the disk under --image-dir falls below this, such as 0.1; they are pulled again " +
+      "when needed",
+    defaultText: "never remove images",
+    parse: parseFraction,
+  },
+  {
+    flags: "--image-dir <path>",
+    formerName: "image-folder",
+    description: "directory in which containerd stores images",
+    default: "/var/lib/containerd",
+  },
+  ...networkSettings,
+  ...fetcherSettings,
+  {
+    flags: "--enforce-container-disk-quota",
+    description: "kill tasks that exceed their disk allocation, counting both sandbox and image",
+  },
+  {
+    flags: "--container-disk-watch-interval <seconds>",
+    description: "interval between disk usage checks",
+    default: 15,
+    parse: wholeNumber(1, 86_400),
+  },
+  {
+    flags: "--resources <text>",
+    description:
+      'resources to offer, such as "cpus:4;mem:8192;disk:20000;ports:[31000-32000]"; mem and disk in MB',
+    defaultText: "detected from the host",
+    joiner: ";",
+    file: "lines",
+    parse: (text) => validated(text, configuredResources),
+  },
+  domainSetting,
+  {
+    flags: "--attributes <text>",
+    description: 'agent attributes, such as "rack:r1;zone:z1"',
+    default: "",
+    joiner: ";",
+    file: "lines",
+    parse: (text) => validated(text, parseAttributes),
+  },
+  ...isolationSettings,
+  ...agentAccessSettings,
+  allowedHostsSetting,
+  ...logSettings,
+  logFileSetting,
+];
+
+/** Interval between checks of the free space on the image disk. */
+const IMAGE_GC_INTERVAL_MS = 60_000;
+
+interface AgentFlags extends NetworkFlags, IsolationFlags, FetcherFlags, AgentAccessFlags, TlsSettings {
+  readonly master: readonly string[];
+  readonly port: number;
+  readonly listen: string;
+  readonly ip?: string;
+  readonly hostname?: string;
+  readonly workDir: string;
+  readonly runtime: "process" | "containerd";
+  readonly switchUser: boolean;
+  readonly containerdAddress: string;
+  readonly containerdNamespace: string;
+  readonly containerdSnapshotter?: string;
+  readonly registryHosts: string;
+  readonly dockerConfig?: string;
+  readonly imageDiskHeadroom?: number;
+  readonly imageDir: string;
+  readonly enforceContainerDiskQuota?: boolean;
+  readonly containerDiskWatchInterval: number;
+  readonly resources?: string;
+  readonly attributes: string;
+  readonly domain?: string;
+  readonly allowedHosts?: readonly string[];
+  readonly logLevel: LogLevel;
+  readonly logFormat: string;
+  readonly externalLogFile?: string;
+}
+
+export function agentCommand(): Command {
+  const command = new Command("agent").description(
+    "Run an agent in the foreground. SIGTERM stops the agent and leaves its tasks running. SIGUSR1 kills the tasks and removes the agent from the cluster.",
+  );
+  return withSettings(command, settings).action(run);
+}
+
+async function run(flags: AgentFlags): Promise<void> {
+  // Install the handlers first, so that a signal during startup is not lost.
+  const leaveRequested = waitForLeaveSignal();
+  const shutdown = watchShutdown();
+  const logger = await createLogger({
+    level: flags.logLevel,
+    name: `agent ${flags.port}`,
+    pretty: flags.logFormat === "text",
+  });
+  const fetcherCache = toFetcherCache(flags);
+  const { join: invitation, workDir, hostname, ip } = flags;
+  const joined =
+    invitation === undefined ? null : await joinWithInvitation(workDir, invitation, { hostname, ip });
+  joined?.startRenewal(logger);
+  const agent = await runAgent({
+    masters: joined?.masters ?? flags.master,
+    listenHost: flags.listen,
+    port: flags.port,
+    ip: await advertisedIp(flags.ip, flags.listen),
+    hostname: flags.hostname ?? null,
+    workDirectory: flags.workDir,
+    runtime: toRuntimeConfig(flags),
+    switchUser: flags.switchUser,
+    networks: toNetworkSettings(flags),
+    fetcherCache,
+    diskWatchMs: flags.enforceContainerDiskQuota === true ? flags.containerDiskWatchInterval * 1_000 : null,
+    resources: flags.resources ?? null,
+    attributes: parseAttributes(flags.attributes),
+    domain: flags.domain === undefined ? null : parseDomain(flags.domain),
+    allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
+    access: toAgentAccessConfig(flags),
+    tls: joined === null ? toApiTls(flags) : { paths: joined.tls, isOptional: flags.tlsOptional === true },
+    logger,
+    logFile: flags.externalLogFile ?? null,
+    flags: reportedAgentFlags({
+      // The former name of --image-dir, for clients that read it from /flags.
+      imageFolder: flags.imageDir,
+      ...flags,
+      fetcherCacheDir: fetcherCache.dir,
+      ...(joined === null ? {} : { join: "***" }),
+    }),
+    verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
+  });
+  await stopAgent(agent, await Promise.race([leaveRequested, shutdown.requested()]));
+  shutdown.exit();
+}
+
+/** Uses `on` rather than `once`, because the signal may be repeated. */
+function waitForLeaveSignal(): Promise<"leave"> {
+  return new Promise((resolve) => process.on("SIGUSR1", () => resolve("leave")));
+}
+
+async function stopAgent(agent: RunningAgent, cause: string): Promise<void> {
+  // If the parent process has died, nothing else would clean up the tasks.
+  if (cause === "leave" || cause === "orphaned") await agent.shutdown();
+  else await agent.stop();
+}
+
+function toRuntimeConfig(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"] {
+  if (flags.runtime === "process") return { kind: "process" };
+  return {
+    kind: "containerd",
+    address: flags.containerdAddress,
+    namespace: flags.containerdNamespace,
+    snapshotter: flags.containerdSnapshotter ?? null,
+    registryHosts: flags.registryHosts,
+    dockerConfig: flags.dockerConfig ?? null,
+    isolation: toIsolation(flags),
+    collection:
+      flags.imageDiskHeadroom === undefined
+        ? null
+        : {
+            headroom: flags.imageDiskHeadroom,
+            dir: flags.imageDir,
+            intervalMs: IMAGE_GC_INTERVAL_MS,
+            excluded: [],
+          },
+  };
+}
+
+function parseFraction(text: string): number {
+  const value = Number(text);
+  if (text.trim() === "" || !(value > 0 && value < 1))
+    throw new InvalidArgumentError("It must be a fraction between 0 and 1.");
+  return value;
+}

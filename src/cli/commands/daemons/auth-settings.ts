@@ -1,0 +1,200 @@
+// Authentication and authorization settings of masters and agents.
+import { InvalidArgumentError } from "commander";
+import { parseRoleRule, type RoleRule } from "../../../access/oidc.ts";
+import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
+import type { AccessPaths } from "../../../host/auth/access-files.ts";
+import type { AgentAccessConfig } from "../../../host/auth/agent-access.ts";
+import type { MasterAccessConfig } from "../../../host/auth/master-access.ts";
+import { isLoopbackHttp, type OidcSettings } from "../../../host/auth/oidc.ts";
+import { type Setting, validated } from "../../flags/settings.ts";
+
+const BOOLEAN_CHOICES = ["true", "false"];
+
+const sharedSettings: readonly Setting[] = [
+  {
+    flags: "--jwt-secret-key <file>",
+    description:
+      "key for verifying JSON Web Tokens: an HS256 secret or a public key in PEM format; the sub claim is the principal",
+  },
+  {
+    flags: "--acls <file|json>",
+    description: "access control lists in Mesos' format; the file is reloaded when it changes",
+    isJson: true,
+  },
+  authenticationSetting("readonly", "reads"),
+  authenticationSetting("readwrite", "write endpoints and all calls to /api/v1"),
+];
+
+export const masterAccessSettings: readonly Setting[] = [
+  {
+    flags: "--credentials <file>",
+    description:
+      "file of principals and passwords, one pair per line or as JSON, each with an optional role (admin, operator, viewer, " +
+      "framework, agent); enables authentication and is reloaded when it changes",
+  },
+  ...sharedSettings,
+  {
+    flags: "--oidc-issuer <url>",
+    description: "OpenID Connect provider for single sign-on (tepui login --sso)",
+    parse: parseIssuer,
+  },
+  { flags: "--oidc-client-id <id>", description: "client ID of this cluster at the OpenID Connect provider" },
+  {
+    flags: "--oidc-principal <claim>",
+    description: "ID token claim to use as the principal",
+    default: "email",
+  },
+  {
+    flags: "--oidc-roles <claim:value=role,...>",
+    description:
+      `rules that map claims to roles, such as groups:admins=admin,*=operator. Roles: ${PRINCIPAL_ROLES.join(", ")}. ` +
+      "The first match wins; users without a match are viewers",
+    separator: ",",
+    parse: (text) => validated(text, roleRuleFlag),
+  },
+  authenticationSetting("frameworks", "frameworks"),
+  {
+    flags: "--rate-limits <file|json>",
+    description:
+      "calls per second for each principal, in Mesos' format; excess calls are queued up to the capacity, then rejected with " +
+      "429. The file is reloaded when it changes",
+  },
+  {
+    flags: "--authenticate-agents [true|false]",
+    description: "require agents to authenticate (see the agent's --credential)",
+    defaultText: "true with --credentials or --jwt-secret-key",
+    choices: BOOLEAN_CHOICES,
+  },
+];
+
+export const agentAccessSettings: readonly Setting[] = [
+  {
+    flags: "--credential <file>",
+    description:
+      "principal and password, or token, for authenticating to the masters; also enables authentication on the agent, " +
+      "which verifies its clients' credentials with the masters",
+  },
+  {
+    flags: "--join <invitation>",
+    description:
+      "join a cluster with an invitation from tepui agents invite; the masters issue a certificate, " +
+      "which the agent stores in its work directory and renews",
+  },
+  {
+    flags: "--http-credentials <file>",
+    description:
+      "additional principals that the agent authenticates locally, in the format of the master's --credentials",
+  },
+  ...sharedSettings,
+  authenticationSetting("executors", "executors, each of which gets a token for its own container"),
+];
+
+function authenticationSetting(realm: string, subject: string): Setting {
+  return {
+    flags: `--authenticate-http-${realm} [true|false]`,
+    description: `require authentication for ${subject}`,
+    defaultText: "true if an authentication method is configured",
+    choices: BOOLEAN_CHOICES,
+  };
+}
+
+type BooleanFlag = true | "true" | "false";
+
+interface SharedFlags {
+  readonly jwtSecretKey?: string;
+  readonly acls?: string;
+  readonly authenticateHttpReadonly?: BooleanFlag;
+  readonly authenticateHttpReadwrite?: BooleanFlag;
+}
+
+export interface MasterAccessFlags extends SharedFlags {
+  readonly oidcIssuer?: string;
+  readonly oidcClientId?: string;
+  readonly oidcPrincipal?: string;
+  readonly oidcRoles?: readonly string[];
+  readonly rateLimits?: string;
+  readonly credentials?: string;
+  readonly authenticateHttpFrameworks?: BooleanFlag;
+  readonly authenticateAgents?: BooleanFlag;
+}
+
+export interface AgentAccessFlags extends SharedFlags {
+  readonly join?: string;
+  readonly credential?: string;
+  readonly httpCredentials?: string;
+  readonly authenticateHttpExecutors?: BooleanFlag;
+}
+
+export function toMasterAccessConfig(flags: MasterAccessFlags): MasterAccessConfig {
+  const signIn = toOidcSettings(flags);
+  const hasAuthMethod =
+    flags.credentials !== undefined || flags.jwtSecretKey !== undefined || signIn !== null;
+  return {
+    ...(signIn === null ? {} : { signIn }),
+    paths: {
+      ...toAccessPaths(flags.credentials, flags),
+      ...(flags.rateLimits === undefined ? {} : { rateLimits: flags.rateLimits }),
+    },
+    asks: {
+      readonly: isEnabled(flags.authenticateHttpReadonly, hasAuthMethod),
+      readwrite: isEnabled(flags.authenticateHttpReadwrite, hasAuthMethod),
+      frameworks: isEnabled(flags.authenticateHttpFrameworks, hasAuthMethod),
+      agents: isEnabled(flags.authenticateAgents, hasAuthMethod),
+    },
+  };
+}
+
+/** @throws Error if only one of the issuer and the client ID is set */
+function toOidcSettings({
+  oidcIssuer,
+  oidcClientId,
+  oidcPrincipal = "email",
+  oidcRoles = [],
+}: MasterAccessFlags): OidcSettings | null {
+  if (oidcIssuer === undefined && oidcClientId === undefined) return null;
+  if (oidcIssuer === undefined || oidcClientId === undefined)
+    throw new Error("--oidc-issuer and --oidc-client-id must be set together");
+  const roles = oidcRoles.map(roleRuleFlag);
+  return { issuer: oidcIssuer, clientId: oidcClientId.trim(), principal: oidcPrincipal.trim(), roles };
+}
+
+function parseIssuer(text: string): string {
+  const issuer = text.trim();
+  if (URL.canParse(issuer) && (issuer.startsWith("https://") || isLoopbackHttp(new URL(issuer))))
+    return issuer;
+  throw new InvalidArgumentError("It must start with https://.");
+}
+
+function roleRuleFlag(text: string): RoleRule {
+  const rule = parseRoleRule(text);
+  if (rule !== null) return rule;
+  throw new InvalidArgumentError(
+    `"${text}" is not of the form groups:admins=admin. Valid roles: ${PRINCIPAL_ROLES.join(", ")}.`,
+  );
+}
+
+export function toAgentAccessConfig(flags: AgentAccessFlags): AgentAccessConfig {
+  const { join, credential, httpCredentials, jwtSecretKey } = flags;
+  const hasAuthMethod = [join, credential, httpCredentials, jwtSecretKey].some((path) => path !== undefined);
+  return {
+    paths: toAccessPaths(httpCredentials, flags),
+    ...(credential === undefined ? {} : { credential }),
+    asks: {
+      readonly: isEnabled(flags.authenticateHttpReadonly, hasAuthMethod),
+      readwrite: isEnabled(flags.authenticateHttpReadwrite, hasAuthMethod),
+      executor: isEnabled(flags.authenticateHttpExecutors, hasAuthMethod),
+    },
+  };
+}
+
+function toAccessPaths(credentials: string | undefined, { jwtSecretKey, acls }: SharedFlags): AccessPaths {
+  return {
+    ...(credentials === undefined ? {} : { credentials }),
+    ...(jwtSecretKey === undefined ? {} : { jwtKey: jwtSecretKey }),
+    ...(acls === undefined ? {} : { acls }),
+  };
+}
+
+function isEnabled(value: BooleanFlag | undefined, fallback: boolean): boolean {
+  return value === undefined ? fallback : value !== "false";
+}

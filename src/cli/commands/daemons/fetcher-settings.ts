@@ -1,0 +1,44 @@
+// Settings of the agent's fetcher cache. The flags have the same names as in Mesos.
+import { createHash } from "node:crypto";
+import { join, resolve } from "node:path";
+import { InvalidArgumentError } from "commander";
+import { parseBytes } from "../../../host/containers/docker-options.ts";
+import type { Setting } from "../../flags/settings.ts";
+
+export const fetcherSettings: readonly Setting[] = [
+  {
+    flags: "--fetcher-cache-size <size>",
+    description: 'maximum size of the cache for URIs that set "cache", such as 500MB',
+    default: "2GB",
+    parse: parseSize,
+  },
+  {
+    flags: "--fetcher-cache-dir <path>",
+    description: "directory for the cache; each agent creates its own subdirectory and empties it at startup",
+    defaultText: "inside --work-dir",
+  },
+];
+
+export interface FetcherFlags {
+  readonly workDir: string;
+  readonly fetcherCacheSize: string;
+  readonly fetcherCacheDir?: string;
+}
+
+export interface FetcherCache {
+  readonly dir: string;
+  readonly bytesMax: number;
+}
+
+/** Agents on one host may share `--fetcher-cache-dir`, so each gets its own subdirectory. */
+export function toFetcherCache({ workDir, fetcherCacheSize, fetcherCacheDir }: FetcherFlags): FetcherCache {
+  const agentHash = createHash("sha256").update(resolve(workDir)).digest("hex").slice(0, 12);
+  const dir =
+    fetcherCacheDir === undefined ? join(workDir, "fetched") : join(fetcherCacheDir, `tepui-${agentHash}`);
+  return { dir: resolve(dir), bytesMax: parseBytes(fetcherCacheSize) ?? 0 };
+}
+
+function parseSize(text: string): string {
+  if (parseBytes(text) === undefined) throw new InvalidArgumentError('It must be a size, such as "2GB".');
+  return text.trim();
+}

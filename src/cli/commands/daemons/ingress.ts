@@ -1,0 +1,76 @@
+// `tepui ingress`: a load balancer that forwards ports on this host, or on every agent, to the healthy instances of
+// services.
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command } from "commander";
+import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
+import { INGRESS_POLL_MS } from "../../../frameworks/services/ingress/limits.ts";
+import { INGRESS_PATH, type IngressApp, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
+import type { LogLevel } from "../../../host/logging/levels.ts";
+import { createLogger } from "../../../host/logging/pino-logger.ts";
+import { AccessDeniedError } from "../../client/http.ts";
+import { createServicesClient } from "../../client/services.ts";
+import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { logSettings, parseHost } from "../../flags/common-settings.ts";
+import { messageOf } from "../../flags/setting-values.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { untilStopped } from "../../stop-signal.ts";
+import { deployIngress } from "./ingress-deploy.ts";
+
+const settings: readonly Setting[] = [
+  {
+    flags: "--everywhere",
+    description:
+      "deploy the ingress on every agent as the service /ingress; Tepui must be installed at the same path there",
+  },
+  {
+    flags: "--listen <host>",
+    description: "address to listen on",
+    default: "0.0.0.0",
+    parse: parseHost,
+  },
+  ...serviceSettings,
+  ...logSettings,
+];
+
+interface IngressFlags extends ServiceFlags {
+  readonly everywhere?: boolean;
+  readonly listen: string;
+  readonly logLevel: LogLevel;
+  readonly logFormat: string;
+}
+
+export function ingressCommand(): Command {
+  const command = new Command("ingress").description(
+    "Run a load balancer that listens on the ports of services deployed with --ingress and forwards connections to healthy instances.",
+  );
+  return withSettings(command, settings).action(run);
+}
+
+async function run(flags: IngressFlags): Promise<void> {
+  if (flags.everywhere === true) return await deployIngress(flags);
+  const logger = await createLogger({
+    level: flags.logLevel,
+    name: "ingress",
+    pretty: flags.logFormat === "text",
+  });
+  const ingress = new Ingress(flags.listen, logger);
+  void untilStopped().then(() => process.exit());
+  let hasRoutes = false;
+  for (;;) {
+    try {
+      const client = await createServicesClient(flags);
+      for (;;) {
+        const { apps } = await client.get<{ readonly apps: readonly IngressApp[] }>(INGRESS_PATH);
+        ingress.setTargets(targetsOf(apps));
+        hasRoutes = true;
+        await sleep(INGRESS_POLL_MS);
+      }
+    } catch (error) {
+      // Without a valid credential, the ingress would appear to run but never open a port.
+      if (error instanceof AccessDeniedError && !hasRoutes) throw error;
+      // The open ports keep their last known backends.
+      logger.warn("ingress.no-services", { error: messageOf(error) });
+      await sleep(INGRESS_POLL_MS);
+    }
+  }
+}

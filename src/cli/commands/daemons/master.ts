@@ -1,0 +1,241 @@
+// `tepui master`: runs a master.
+import { Command } from "commander";
+import { parseDomain } from "../../../host/config/domain.ts";
+import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
+import { runMaster } from "../../../host/daemons/run-master.ts";
+import type { LogLevel } from "../../../host/logging/levels.ts";
+import { createLogger, type LoggingOptions } from "../../../host/logging/pino-logger.ts";
+import { createVerbosity } from "../../../host/logging/verbosity.ts";
+import { nodeClock } from "../../../host/node/clock.ts";
+import type { TlsPaths } from "../../../host/tls/files.ts";
+import { parseAllowedHosts } from "../../../http/origin-guard.ts";
+import { asId, type MemberId } from "../../../kernel/ids.ts";
+import {
+  allowedHostsSetting,
+  domainSetting,
+  logFileSetting,
+  logSettings,
+  parseHost,
+} from "../../flags/common-settings.ts";
+import { parseMembers } from "../../flags/member-addresses.ts";
+import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { type MasterAccessFlags, masterAccessSettings, toMasterAccessConfig } from "./auth-settings.ts";
+import { type DnsFlags, dnsSettings, toDnsConfig } from "./dns-settings.ts";
+import { type OfferFlags, offerSettings, policyFromFlags } from "./offer-settings.ts";
+import { reportedMasterFlags } from "./reported-flags.ts";
+import { watchShutdown } from "./shutdown.ts";
+import { caKeySetting, type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
+
+const SECONDS_MAX = 10_000_000;
+
+const settings: readonly Setting[] = [
+  { flags: "--id <name>", description: "unique member id of this master", default: "m1" },
+  {
+    flags: "--member <name=raft,api>",
+    description:
+      "a member of the cluster: its id and the host:port of its Raft and API listeners, as the other members reach them; " +
+      "repeat the flag or separate members with semicolons, and use the same list on every master",
+    default: ["m1=127.0.0.1:5052,127.0.0.1:5050"],
+    defaultText: "m1=127.0.0.1:5052,127.0.0.1:5050",
+    separator: ";",
+  },
+  {
+    flags: "--cluster <name>",
+    description: "cluster name; masters with a different name are rejected",
+    default: "tepui",
+  },
+  {
+    flags: "--data-dir <path>",
+    description: "directory for the replicated log and snapshots; must persist across restarts",
+    default: "tepui-master",
+  },
+  {
+    flags: "--listen <host>",
+    description: "bind address of the API and Raft listeners; 127.0.0.1 accepts only local connections",
+    default: "127.0.0.1",
+    parse: parseHost,
+  },
+  {
+    flags: "--raft-cert <file>",
+    description:
+      "PEM certificate for Raft connections; its common name or one of its DNS names must be this master's id",
+  },
+  { flags: "--raft-key <file>", description: "PEM private key for --raft-cert" },
+  {
+    flags: "--raft-ca <file>",
+    description:
+      "PEM certificate of the CA for Raft connections; this CA must sign only the masters' certificates",
+  },
+  {
+    flags: "--insecure-raft",
+    description:
+      "allow Raft without TLS on a non-loopback address; any host that can reach the port can then impersonate a member",
+  },
+  ...tlsSettings,
+  caKeySetting,
+  {
+    flags: "--store-key <file>",
+    description:
+      "file with the key that encrypts the secrets stored in the cluster; must be the same on every master and at " +
+      "least 32 characters long (generate one with openssl rand -base64 32)",
+  },
+  {
+    flags: "--join",
+    description:
+      "wait to be added to an existing cluster (tepui members add) instead of bootstrapping a new one; only this " +
+      "master's own --member entry is used",
+  },
+  {
+    flags: "--agent-reconnect-timeout <seconds>",
+    description: "time after which a disconnected agent is marked unreachable",
+    default: 75,
+    parse: wholeNumber(1, SECONDS_MAX),
+  },
+  {
+    flags: "--framework-reconnect-timeout <seconds>",
+    description: "minimum time that frameworks have to resubscribe after a leader change",
+    default: 600,
+    parse: wholeNumber(1, SECONDS_MAX),
+  },
+  ...offerSettings,
+  domainSetting,
+  {
+    flags: "--require-agent-domain",
+    description:
+      "reject agents without a fault domain; by default they count as being in the masters' region",
+  },
+  {
+    flags: "--weights <role=weight>",
+    description:
+      "initial role weights, such as dev=2.5,web=1; all are ignored once any weight has been set through the " +
+      "API",
+    separator: ",",
+    file: "lines",
+  },
+  {
+    flags: "--snapshot-interval <entries>",
+    description: "number of log entries between snapshots; must be the same on every master",
+    default: 20_000,
+    parse: wholeNumber(10, 100_000_000),
+  },
+  {
+    flags: "--log-archive-bytes <bytes>",
+    description:
+      "maximum size of the archive of compressed log segments and their snapshots; 0 disables the archive",
+    default: 4 * 1024 ** 3,
+    defaultText: "4294967296, or 4 GiB",
+    parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
+  },
+  {
+    flags: "--log-archive-age <seconds>",
+    description: "maximum age of archived log segments",
+    default: 365 * 86_400,
+    defaultText: "31536000, or one year",
+    parse: wholeNumber(0, 1_000_000_000),
+  },
+  {
+    flags: "--export-redis <url>",
+    description:
+      "also write every committed event to the Redis stream tepui:<cluster>:events at this redis:// URL",
+  },
+  ...masterAccessSettings,
+  ...dnsSettings,
+  allowedHostsSetting,
+  {
+    flags: "--allow-jsonp",
+    description:
+      "support ?jsonp= on Mesos' v0 endpoints; any website open in a user's browser can then read them",
+  },
+  ...logSettings,
+  logFileSetting,
+];
+
+interface MasterFlags extends OfferFlags, MasterAccessFlags, TlsSettings, DnsFlags {
+  readonly tlsCaKey?: string;
+  readonly storeKey?: string;
+  readonly id: string;
+  readonly member: readonly string[];
+  readonly cluster: string;
+  readonly dataDir: string;
+  readonly listen: string;
+  readonly raftCert?: string;
+  readonly raftKey?: string;
+  readonly raftCa?: string;
+  readonly insecureRaft?: boolean;
+  readonly join?: boolean;
+  readonly agentReconnectTimeout: number;
+  readonly frameworkReconnectTimeout: number;
+  readonly domain?: string;
+  readonly requireAgentDomain?: boolean;
+  readonly weights?: readonly string[];
+  readonly snapshotInterval: number;
+  readonly logArchiveBytes: number;
+  readonly logArchiveAge: number;
+  readonly exportRedis?: string;
+  readonly allowedHosts?: readonly string[];
+  readonly allowJsonp?: boolean;
+  readonly logLevel: LogLevel;
+  readonly logFormat: string;
+  readonly externalLogFile?: string;
+}
+
+export function masterCommand(): Command {
+  const command = new Command("master").description("run a master in the foreground");
+  return withSettings(command, settings).action(run);
+}
+
+async function run(flags: MasterFlags): Promise<void> {
+  const shutdown = watchShutdown();
+  const logging: LoggingOptions = {
+    level: flags.logLevel,
+    name: `master ${flags.id}`,
+    pretty: flags.logFormat === "text",
+  };
+  const logger = await createLogger(logging);
+  logger.info("v8 settings", { flags: process.execArgv.join(" ") });
+  const master = await runMaster({
+    self: asId<MemberId>(flags.id.trim()),
+    members: parseMembers(flags.member),
+    joining: flags.join === true,
+    clusterName: flags.cluster,
+    dataDirectory: flags.dataDir,
+    listenHost: flags.listen,
+    raftTls: tlsPaths(flags),
+    insecureRaft: flags.insecureRaft === true,
+    apiTls: toApiTls(flags),
+    signingKey: flags.tlsCaKey ?? null,
+    storeKey: flags.storeKey ?? null,
+    settings: {
+      agentReconnectMs: flags.agentReconnectTimeout * 1000,
+      frameworkReconnectMs: flags.frameworkReconnectTimeout * 1000,
+      initialWeights: parseInitialWeights(flags.weights ?? []),
+      ...(flags.domain === undefined ? {} : { domain: parseDomain(flags.domain) }),
+      requireAgentDomain: flags.requireAgentDomain === true,
+    },
+    policy: policyFromFlags(flags),
+    whitelistPath: flags.whitelist ?? null,
+    snapshotIntervalEntries: flags.snapshotInterval,
+    archive: { bytesMax: flags.logArchiveBytes, ageMsMax: flags.logArchiveAge * 1000 },
+    exportRedis: flags.exportRedis ?? null,
+    names: toDnsConfig(flags),
+    allowedHosts: parseAllowedHosts(flags.allowedHosts ?? []),
+    allowJsonp: flags.allowJsonp === true,
+    access: toMasterAccessConfig(flags),
+    flags: reportedMasterFlags(flags),
+    logger,
+    logFile: flags.externalLogFile ?? null,
+    verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
+    logging,
+  });
+  await shutdown.requested();
+  await master.stop();
+  shutdown.exit();
+}
+
+function tlsPaths({ raftCert, raftKey, raftCa }: MasterFlags): Partial<TlsPaths> {
+  return {
+    ...(raftCert === undefined ? {} : { cert: raftCert }),
+    ...(raftKey === undefined ? {} : { key: raftKey }),
+    ...(raftCa === undefined ? {} : { ca: raftCa }),
+  };
+}

@@ -1,0 +1,68 @@
+// Container networking settings of `tepui agent`. The names match Mesos' flags where those exist.
+import { InvalidArgumentError } from "commander";
+import {
+  DEFAULT_CONFIGURATIONS,
+  DEFAULT_PLUGINS,
+  type DefaultDns,
+  type NetworkSettings,
+  parseDefaultDns,
+  parseSubnet,
+  type Subnet,
+} from "../../../host/containers/networks.ts";
+import { messageOf } from "../../flags/setting-values.ts";
+import { type Setting, validated } from "../../flags/settings.ts";
+
+export const networkSettings: readonly Setting[] = [
+  {
+    flags: "--network-cni-config-dir <path>",
+    description: "directory of CNI network configurations; reloaded at each launch",
+    default: DEFAULT_CONFIGURATIONS,
+  },
+  {
+    flags: "--network-cni-plugins-dir <path>",
+    description: "colon-separated directories of CNI plugins",
+    default: DEFAULT_PLUGINS.join(":"),
+  },
+  {
+    flags: "--bridge-subnet <subnet>",
+    description: "IPv4 subnet of the bridge for containers with published ports, such as 10.209.0.0/16",
+    defaultText: "a subnet that this machine has no route to",
+    parse: parseSubnetFlag,
+  },
+  {
+    flags: "--default-container-dns <json>",
+    description:
+      "DNS settings for containers with their own network, in the format of Mesos' --default_container_dns",
+    defaultText: "this machine's DNS settings",
+    file: "json",
+    parse: (text) => validated(text, parseDefaultDns),
+  },
+];
+
+function parseSubnetFlag(text: string): Subnet {
+  try {
+    return parseSubnet(text);
+  } catch (error) {
+    throw new InvalidArgumentError(`${messageOf(error)}.`);
+  }
+}
+
+export interface NetworkFlags {
+  readonly networkCniConfigDir: string;
+  readonly networkCniPluginsDir: string;
+  readonly bridgeSubnet?: Subnet;
+  readonly defaultContainerDns?: string;
+}
+
+export function toNetworkSettings(flags: NetworkFlags): NetworkSettings {
+  return {
+    configurations: flags.networkCniConfigDir,
+    plugins: flags.networkCniPluginsDir.split(":").filter((dir) => dir !== ""),
+    bridgeSubnet: flags.bridgeSubnet ?? null,
+    defaultDns: toDefaultDns(flags.defaultContainerDns),
+  };
+}
+
+function toDefaultDns(text: string | undefined): DefaultDns {
+  return text === undefined ? [] : parseDefaultDns(text);
+}

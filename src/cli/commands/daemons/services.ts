@@ -1,0 +1,132 @@
+// `tepui services`: runs the scheduler for services and jobs, which serves Marathon's REST API.
+import { Command } from "commander";
+import { defaultSettings, type Feature } from "../../../frameworks/services/definitions/index.ts";
+import { runServices } from "../../../host/daemons/run-services.ts";
+import type { LogLevel } from "../../../host/logging/levels.ts";
+import { createLogger } from "../../../host/logging/pino-logger.ts";
+import { createVerbosity } from "../../../host/logging/verbosity.ts";
+import { nodeClock } from "../../../host/node/clock.ts";
+import { type AllowedHost, parseAllowedHosts } from "../../../http/origin-guard.ts";
+import { DEFAULT_PORTS } from "../../../kernel/address.ts";
+import {
+  allowedHostsSetting,
+  logSettings,
+  mastersSetting,
+  parseHost,
+  parsePort,
+} from "../../flags/common-settings.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { print } from "../../output/terminal.ts";
+import { watchShutdown } from "./shutdown.ts";
+import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
+
+const settings: readonly Setting[] = [
+  mastersSetting,
+  {
+    flags: "--listen <host>",
+    description: "bind address of the REST API; 127.0.0.1 accepts only local connections",
+    default: "127.0.0.1",
+    parse: parseHost,
+  },
+  {
+    flags: "-p, --port <port>",
+    description: "port of the REST API",
+    default: DEFAULT_PORTS.services,
+    parse: parsePort,
+  },
+  {
+    flags: "--hostname <host>",
+    description: "hostname or IP address advertised to the other services processes",
+    defaultText: "the bind address, or this machine's hostname",
+    parse: parseHost,
+  },
+  {
+    flags: "--enable-features <list>",
+    description:
+      "comma-separated features that definitions may use: gpu_resources, secrets (enabled by default)",
+    parse: parseFeatures,
+  },
+  {
+    flags: "--disable-features <list>",
+    description: "default features to disable, unless listed in --enable-features: secrets",
+    parse: parseFeatures,
+  },
+  {
+    flags: "--mesos-role <role>",
+    description: "default role of apps and pods",
+    default: defaultSettings.mesosRole,
+  },
+  ...tlsSettings,
+  allowedHostsSetting,
+  ...logSettings,
+];
+
+interface ServicesFlags extends TlsSettings {
+  readonly master: readonly string[];
+  readonly listen: string;
+  readonly port: number;
+  readonly hostname?: string;
+  readonly enableFeatures?: ReadonlySet<Feature>;
+  readonly disableFeatures?: ReadonlySet<Feature>;
+  readonly mesosRole: string;
+  readonly allowedHosts?: readonly string[];
+  readonly logLevel: LogLevel;
+  readonly logFormat: string;
+}
+
+export function servicesCommand(): Command {
+  const command = new Command("services")
+    .description(
+      "run the scheduler for services and jobs, with Marathon's REST API; if several run, one is active and the others stand by",
+    )
+    .addHelpText(
+      "after",
+      "\nIt authenticates to the masters with a saved login (tepui login), TEPUI_TOKEN, or TEPUI_PRINCIPAL and TEPUI_SECRET.",
+    );
+  return withSettings(command, settings).action(run);
+}
+
+/** Marathon's external_volumes feature is not accepted, because agents do not support it. */
+function parseFeatures(text: string): ReadonlySet<Feature> {
+  const names = text
+    .split(",")
+    .map((name) => name.trim())
+    .filter((name) => name !== "");
+  return new Set(names.map(parseFeature));
+}
+
+function parseFeature(name: string): Feature {
+  if (name === "secrets" || name === "gpu_resources") return name;
+  throw new Error(`"${name}" is not one of: secrets, gpu_resources`);
+}
+
+function enabledFeatures({ enableFeatures, disableFeatures }: ServicesFlags): ReadonlySet<Feature> {
+  const features = new Set(enableFeatures);
+  return disableFeatures?.has("secrets") === true ? features : features.add("secrets");
+}
+
+async function run(flags: ServicesFlags): Promise<void> {
+  const shutdown = watchShutdown();
+  const isText = flags.logFormat === "text";
+  const logger = await createLogger({ level: flags.logLevel, name: "services", pretty: isText });
+  const allowedHosts: readonly AllowedHost[] = parseAllowedHosts(flags.allowedHosts ?? []);
+  const services = await runServices({
+    masters: flags.master,
+    definitions: {
+      ...defaultSettings,
+      features: enabledFeatures(flags),
+      mesosRole: flags.mesosRole,
+    },
+    listenHost: flags.listen,
+    port: flags.port,
+    ...(flags.hostname === undefined ? {} : { advertisedHost: flags.hostname }),
+    apiTls: toApiTls(flags),
+    allowedHosts,
+    verbosity: createVerbosity(logger.setLevel, flags.logLevel, nodeClock),
+    logger,
+  });
+  print(`services: ${flags.tlsCert === undefined ? "http" : "https"}://${services.address}`);
+  await shutdown.requested();
+  await services.stop();
+  shutdown.exit();
+}

@@ -1,0 +1,66 @@
+// `tepui debug`: a debugger for the event log. Runs one command from its arguments, or starts a prompt.
+import { setImmediate as turn } from "node:timers/promises";
+import { Command } from "commander";
+import { EXIT } from "../../../host/exit-codes.ts";
+import { openOfflineHistory } from "../../../host/log-tools/offline-history.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { overwriteLine, print, printJson } from "../../output/terminal.ts";
+import { DEBUG_COMMANDS_HELP } from "./commands.ts";
+import { runDebugCommand } from "./dispatch.ts";
+import { runPrompt } from "./prompt.ts";
+import { type Cancellation, type Reply, startDebugSession } from "./session.ts";
+
+const settings: readonly Setting[] = [
+  {
+    flags: "--at <position>",
+    description: "log position to start at, in the same form as for goto",
+    defaultText: "the end of the log",
+  },
+  { flags: "--json", description: "print each result as a JSON object" },
+];
+
+interface DebugFlags {
+  readonly at?: string;
+  readonly json?: boolean;
+}
+
+export function debugCommand(): Command {
+  const command = new Command("debug")
+    .description(
+      "Step forward and backward through a cluster's event log to find out when and why something went wrong.",
+    )
+    .argument(
+      "<data-dir-or-file>",
+      "data directory of a running or stopped master, or a file from tepui log export",
+    )
+    .argument(
+      "[command...]",
+      "debugger command to run; without one, commands are read from standard input, one per line",
+    )
+    .addHelpText("after", `\nDebugger commands:\n${DEBUG_COMMANDS_HELP}`);
+  return withSettings(command, settings).action(debug);
+}
+
+async function debug(source: string, args: readonly string[], flags: DebugFlags): Promise<void> {
+  const cancellation: Cancellation = { isCanceled: false };
+  const history = await openOfflineHistory(source, {
+    onProgress: (index) => {
+      if (process.stderr.isTTY) overwriteLine(process.stderr, `reading the log: entry ${index}`);
+    },
+    async pause() {
+      await turn();
+      if (cancellation.isCanceled) throw new Error("interrupted");
+    },
+  });
+  if (process.stderr.isTTY) overwriteLine(process.stderr, "");
+  const show = (reply: Reply): void => (flags.json === true ? printJson(reply.json) : print(reply.lines));
+  try {
+    const session = await startDebugSession(source, history, flags.at);
+    if (args.length === 0) return await runPrompt(session, cancellation, show);
+    const reply = await runDebugCommand(session, args.join(" "));
+    show(reply);
+    if (reply.isNotFound === true) process.exitCode = EXIT.failed;
+  } finally {
+    await history.close();
+  }
+}

@@ -1,0 +1,185 @@
+// The state of a debugger session, and the parsing of log positions and event filters.
+import {
+  type Breakpoint,
+  describeEvent,
+  type EventFilter,
+  type Expression,
+  findTableBySingular,
+  type IndexedEntry,
+  parseExpression,
+  type Table,
+} from "../../../debugger/index.ts";
+import type { OfflineHistory } from "../../../host/log-tools/offline-history.ts";
+import type { Event } from "../../../state/events.ts";
+import { parseLogPositionAt as momentIn } from "../../flags/log-position.ts";
+import type { Line } from "../../output/terminal.ts";
+import { DisplayNames } from "./display-names.ts";
+
+export interface DebugSession {
+  readonly source: string;
+  readonly history: OfflineHistory;
+  readonly names: DisplayNames;
+  /** The current position. Commands see the state after this entry. */
+  at: number;
+  /** Breakpoints and watchpoints, keyed by number. */
+  readonly breakpoints: Map<number, NumberedBreakpoint>;
+  /** The entries marked in a manual bisection. */
+  bisection: { readonly good: number | null; readonly bad: number | null };
+}
+
+export interface NumberedBreakpoint extends Breakpoint {
+  /** The breakpoint as the user typed it. */
+  readonly text: string;
+}
+
+export interface Reply {
+  readonly json: unknown;
+  readonly lines: readonly Line[];
+  /** The search found nothing. */
+  readonly isNotFound?: true;
+}
+
+/** Set when the user presses Ctrl-C. */
+export interface Cancellation {
+  isCanceled: boolean;
+}
+
+export async function startDebugSession(
+  source: string,
+  history: OfflineHistory,
+  at: string | undefined,
+): Promise<DebugSession> {
+  const session: DebugSession = {
+    source,
+    history,
+    names: new DisplayNames(),
+    at: history.past.last,
+    breakpoints: new Map(),
+    bisection: { good: null, bad: null },
+  };
+  await collectNames(session);
+  if (at !== undefined) session.at = await resolvePosition(session, at);
+  return session;
+}
+
+/** Collects the names of the frameworks and agents at the current position. */
+export async function collectNames({ history, names, at }: DebugSession): Promise<void> {
+  await history.past.readState(at, (state) => names.addFrom(state));
+}
+
+export const POSITION_HELP =
+  "an entry index, an offset (+10, -10), first, last, a time (14:05, 2026-12-21T14:05), or a duration before the end of the log (10m)";
+
+/** Resolves a position to an entry index. @throws Error that lists the valid forms */
+export async function resolvePosition({ history, at }: DebugSession, text: string): Promise<number> {
+  const { past } = history;
+  const named: Readonly<Record<string, number>> = {
+    first: past.first,
+    last: past.last,
+    end: past.last,
+    here: at,
+  };
+  const name = Object.hasOwn(named, text) ? named[text] : undefined;
+  if (name !== undefined) return name;
+  if (/^[+-]\d{1,12}$/.test(text)) return clampToLog(past, at + Number(text));
+  const end = await past.readState(past.last, ({ wall }) => wall);
+  const position = parsePosition(text, end);
+  if (position.kind === "time") return await history.indexAt(position.ms);
+  if (position.index < past.first || position.index > past.last)
+    throw new Error(`position out of range: the log has entries ${past.first} to ${past.last}`);
+  return position.index;
+}
+
+/** The current position for history queries, which do not accept a position before the first entry. */
+export function queryPosition({ history, at }: DebugSession): string {
+  return String(Math.max(at, history.past.first + 1));
+}
+
+function clampToLog({ first, last }: OfflineHistory["past"], index: number): number {
+  return Math.min(Math.max(index, first), last);
+}
+
+function parsePosition(text: string, end: number) {
+  try {
+    return momentIn(text, end);
+  } catch {
+    throw new Error(`invalid position "${text}": expected ${POSITION_HELP}`);
+  }
+}
+
+/** @throws Error if the expression is invalid */
+export function requireExpression({ history }: DebugSession, text: string): Expression {
+  const read = parseExpression(text, history.past.matchTaskName);
+  if (read.ok) return read.value;
+  throw new Error(`${text.trim() === "" ? "" : `"${text.trim()}": `}${read.error}`);
+}
+
+/**
+ * Parses a breakpoint: terms that an event must all match, and an optional condition. Examples: `TaskStatusUpdated`,
+ * `task web failed`, `agent node1 if tasks.running < 3`, `if leader == "m2"`.
+ */
+export async function parseBreakpoint(session: DebugSession, text: string): Promise<NumberedBreakpoint> {
+  const [, before = "", condition] = /^(.*?)(?:(?:^|\s+)if\s+(.*))?$/s.exec(text.trim()) ?? [];
+  const events = await parseEventFilter(session, before);
+  return {
+    text: text.trim(),
+    events,
+    condition: condition === undefined ? null : requireExpression(session, condition),
+    watched: null,
+  };
+}
+
+/** Null if the filter is empty. */
+export async function parseEventFilter(session: DebugSession, text: string): Promise<EventFilter | null> {
+  const words = splitArguments(text).filter((word) => word !== "event");
+  const about: ReadonlySet<string>[] = [];
+  const rest: string[] = [];
+  for (let i = 0; i < words.length; i++) {
+    const word = words[i] ?? "";
+    const name = words[i + 1];
+    const table = findTableBySingular(word);
+    if (table === undefined || name === undefined) rest.push(word.toLowerCase());
+    else {
+      about.push(await resolveIds(session, table, name));
+      i++;
+    }
+  }
+  const lineOf = (event: Event): string => {
+    const line = describeEvent(event);
+    return `${line}\n${session.names.substitute(line)}`;
+  };
+  return words.length === 0 ? null : { about, words: rest, formatEvent: lineOf };
+}
+
+/** Splits at whitespace, except inside quotes. */
+export function splitArguments(text: string): readonly string[] {
+  return [...text.matchAll(/"([^"]*)"|'([^']*)'|(\S+)/g)].map(([, a, b, c]) => a ?? b ?? c ?? "");
+}
+
+/**
+ * The IDs of the objects with this name at the current position or at the end of the log. The name itself also counts
+ * as an ID.
+ */
+async function resolveIds(
+  { history, at }: DebugSession,
+  table: Table,
+  name: string,
+): Promise<ReadonlySet<string>> {
+  const { past } = history;
+  const ids = new Set<string>([name]);
+  for (const index of new Set([at, past.last])) {
+    await past.readState(index, (state) => {
+      for (const row of table.rows(state))
+        if (row.hasName(name, past.matchTaskName)) ids.add(String(row.cell("id") ?? row.cell("name")));
+    });
+  }
+  return ids;
+}
+
+/** Null for Raft's internal entries. */
+export async function entryAt({ history }: DebugSession, index: number): Promise<IndexedEntry | null> {
+  if (index <= history.past.first) return null;
+  const part = await history.past.segmentAt(index);
+  for (const entry of part.entries()) if (entry.index === index) return entry;
+  return null;
+}

@@ -1,0 +1,96 @@
+// `tepui simulate`: serves a simulated cluster on real local ports, for testing frameworks in any language with
+// injected faults.
+import { createInterface } from "node:readline";
+import { Command } from "commander";
+import { uiFiles } from "../../../host/ui-files.ts";
+import { packageVersion } from "../../../host/version.ts";
+import { parseFault } from "../../../testkit/faults/parse.ts";
+import { ServedCluster } from "../../../testkit/served-cluster.ts";
+import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
+import { messageOf } from "../../flags/setting-values.ts";
+import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { print, printNotice } from "../../output/terminal.ts";
+import { untilStopped } from "../../stop-signal.ts";
+
+const settings: readonly Setting[] = [
+  {
+    flags: "--masters <n>",
+    description: "number of masters; should be odd",
+    default: 3,
+    parse: wholeNumber(1, 9),
+  },
+  { flags: "--agents <n>", description: "number of agents", default: 3, parse: wholeNumber(0, 20_000) },
+  { flags: "--cpus <n>", description: "CPUs per agent", default: 4, parse: positiveNumber },
+  { flags: "--mem <mb>", description: "memory per agent in MB", default: 8_192, parse: positiveNumber },
+  {
+    flags: "--port <p>",
+    description: "port of the first master on 127.0.0.1; the others use the following ports",
+    default: DEFAULT_PORT,
+    parse: parsePort,
+  },
+  {
+    flags: "--speed <n>",
+    description: "simulation speed as a multiple of real time",
+    default: 1,
+    parse: positiveNumber,
+  },
+  {
+    flags: "--seed <text>",
+    description: "seed for the random number generator",
+    defaultText: "random",
+  },
+];
+
+interface SimulateFlags {
+  readonly masters: number;
+  readonly agents: number;
+  readonly cpus: number;
+  readonly mem: number;
+  readonly port: number;
+  readonly speed: number;
+  readonly seed?: string;
+}
+
+const HELP = `
+Inject faults by writing them to standard input, one per line:
+  leader dies
+  agent lost on a3 for 30s
+Tasks are simulated, not executed: "sleep 30; exit 1" fails after 30 seconds, and other commands run until killed.`;
+
+export function simulateCommand(): Command {
+  const command = new Command("simulate")
+    .description(
+      "run a simulated cluster on real ports, to test frameworks in any language with injected faults",
+    )
+    .addHelpText("after", HELP);
+  return withSettings(command, settings).action(simulate);
+}
+
+async function simulate({ agents, cpus, mem, ...flags }: SimulateFlags): Promise<void> {
+  const stopped = untilStopped();
+  const cluster = new ServedCluster({
+    ...flags,
+    agents: [{ count: agents, cpus, mem }],
+    version: packageVersion(),
+    ui: uiFiles(),
+    onFault: (event) => print(event),
+    onError: (error) => printNotice(messageOf(error)),
+  });
+  await cluster.start();
+  print(`masters at ${cluster.addresses.join(", ")}, seed ${cluster.seed}`);
+  const lines = createInterface({ input: process.stdin });
+  lines.on("line", (line) => injectFault(cluster, line));
+  await stopped;
+  lines.close();
+  await cluster.close();
+  process.exit();
+}
+
+function injectFault(cluster: ServedCluster, line: string): void {
+  if (line.trim() === "") return;
+  try {
+    cluster.inject(parseFault(line));
+  } catch (error) {
+    printNotice(messageOf(error));
+  }
+}

@@ -1,0 +1,285 @@
+// `tepui up`: starts a local cluster of real processes and runs the example job.
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cpus, tmpdir, totalmem } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { Command } from "commander";
+import { newStoreKey } from "../../../host/auth/store-key.ts";
+import { chooseRuntime, type PreparedRuntime } from "../../../host/containers/prepare-runtime.ts";
+import {
+  findDnsPorts,
+  isPortFree,
+  type LocalCluster,
+  startLocalCluster,
+} from "../../../host/daemons/local-cluster.ts";
+import { EXIT } from "../../../host/exit-codes.ts";
+import { launcherCommand } from "../../../host/launcher.ts";
+import { LOG_LEVELS, type LogLevel } from "../../../host/logging/levels.ts";
+import { DEFAULT_PORTS } from "../../../kernel/address.ts";
+import { request } from "../../client/http.ts";
+import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
+import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { print } from "../../output/terminal.ts";
+import { untilStopped } from "../../stop-signal.ts";
+import { runPiJob, waitForLeader } from "./pi-job.ts";
+import { webUiUrl } from "./web-ui-address.ts";
+
+/** The services port is relative to the base port, so that several clusters can run on one machine. */
+const SERVICES_PORT_OFFSET = DEFAULT_PORTS.services - DEFAULT_PORTS.api;
+/** The cluster is usable without the services, so it is reported as ready after this time regardless. */
+const SERVICES_TIMEOUT_MS = 30_000;
+const SERVICES_POLL_MS = 50;
+/** The master address that commands use by default. */
+const DEFAULT_MASTER = `127.0.0.1:${DEFAULT_PORT}`;
+
+const settings: readonly Setting[] = [
+  {
+    flags: "--masters <n>",
+    description: "number of masters; should be odd",
+    default: 3,
+    parse: wholeNumber(1, 9),
+  },
+  { flags: "--agents <n>", description: "number of agents", default: 2, parse: wholeNumber(0, 50) },
+  {
+    flags: "--port <p>",
+    description:
+      "base port: masters use P, P+10, …; agents P+1, P+11, …; Raft P+2, P+12, …; DNS P+3, P+4, P+13, …",
+    default: DEFAULT_PORT,
+    parse: parsePort,
+  },
+  {
+    flags: "--data-dir <path>",
+    description:
+      "directory for logs and sandboxes, kept after exit; by default a temporary directory is used",
+  },
+  {
+    flags: "--runtime <runtime>",
+    description: "task runtime; auto uses containerd if it is installed, and plain processes otherwise",
+    default: "auto",
+    choices: ["auto", "containerd", "process"],
+  },
+  {
+    flags: "--example <name>",
+    description: "example job to run: pi, which kills the leading master halfway, or none",
+    default: "pi",
+    choices: ["pi", "none"],
+  },
+  {
+    flags: "--services-port <p>",
+    description: "port of the services API (Marathon's REST API)",
+    defaultText: `--port plus ${SERVICES_PORT_OFFSET}, normally ${DEFAULT_PORTS.services}`,
+    parse: parsePort,
+  },
+  { flags: "--no-services", description: "do not start the scheduler for services and jobs" },
+  { flags: "--once", description: "exit when the example job finishes, with code 0 if it succeeded" },
+  {
+    flags: "--log-level <level>",
+    description:
+      "print the logs of masters and agents at this level and above; silent writes them to <data-dir>/logs instead",
+    default: "silent",
+    choices: LOG_LEVELS,
+  },
+];
+
+interface UpFlags {
+  readonly masters: number;
+  readonly agents: number;
+  readonly port: number;
+  readonly dataDir?: string;
+  readonly runtime: "auto" | "containerd" | "process";
+  readonly example: "pi" | "none";
+  readonly services: boolean;
+  readonly servicesPort?: number;
+  readonly once?: boolean;
+  readonly logLevel: LogLevel;
+}
+
+export function upCommand(): Command {
+  const command = new Command("up").description("start a local development cluster and run the example job");
+  return withSettings(command, settings).action(up);
+}
+
+async function up(flags: UpFlags): Promise<void> {
+  const startedMs = performance.now();
+  const stopRequested = untilStopped();
+  const dataDirectory =
+    flags.dataDir === undefined ? await mkdtemp(join(tmpdir(), "tepui-")) : resolve(flags.dataDir);
+  const runtime = await chooseRuntime(flags.runtime, dataDirectory);
+  let isClean = false;
+  try {
+    isClean = await runCluster(runtime, { flags, dataDirectory, startedMs, stopRequested });
+  } finally {
+    await runtime.close();
+    const failed = process.exitCode === EXIT.failed;
+    if (flags.dataDir === undefined && isClean && !failed)
+      await rm(dataDirectory, { recursive: true, force: true });
+  }
+  process.exit();
+}
+
+interface UpRun {
+  readonly flags: UpFlags;
+  readonly dataDirectory: string;
+  readonly startedMs: number;
+  readonly stopRequested: ReturnType<typeof untilStopped>;
+}
+
+/** Sets the exit code, and resolves once all child processes have exited. @returns whether they shut down cleanly */
+async function runCluster(
+  runtime: PreparedRuntime,
+  { flags, dataDirectory, ...run }: UpRun,
+): Promise<boolean> {
+  await ensureStoreKey(storeKeyPath(dataDirectory));
+  const servicesPort = await chooseServicesPort(flags);
+  // With --once, the cluster stops before DNS could be used.
+  const dnsPorts = flags.once === true ? [] : await findDnsPorts(flags.masters, flags.port);
+  const options = clusterOptions(flags, dataDirectory, runtime, servicesPort);
+  const cluster = await startLocalCluster({ ...options, dnsPorts });
+  cluster.onUnexpectedExit((member, code, signal) => {
+    print([
+      "",
+      `${member.name} exited unexpectedly (${signal ?? `code ${code}`}); see ${dataDirectory}/logs/${member.name}.log`,
+    ]);
+  });
+  printMembers(
+    cluster,
+    runtime,
+    dataDirectory,
+    dnsPorts.map(({ dns }) => dns),
+  );
+  try {
+    const outcome = await Promise.race([
+      runExample(flags, cluster, runtime, run.startedMs),
+      run.stopRequested,
+    ]);
+    if (outcome === "done" && flags.once !== true) {
+      print([
+        "",
+        ...connectionHint(cluster),
+        "The cluster is running. Press Ctrl-C to stop it and kill its tasks.",
+      ]);
+      await run.stopRequested;
+    }
+    if (outcome !== "done") process.exitCode = EXIT.interrupted;
+  } catch (error) {
+    print(["", `The job failed: ${error instanceof Error ? error.message : String(error)}`]);
+    print(`The logs of the masters and agents are in ${dataDirectory}/logs.`);
+    process.exitCode = EXIT.failed;
+  }
+  print(["", "Stopping …"]);
+  const killed = await cluster.stop({ keepTasks: false });
+  const names = killed.map(({ name }) => name).join(", ");
+  print(
+    killed.length === 0
+      ? "Stopped. No tasks are left running."
+      : `Stopped. ${names} had to be killed, so tasks may still be running; their sandboxes are in ${dataDirectory}.`,
+  );
+  return killed.length === 0;
+}
+
+async function runExample(
+  flags: UpFlags,
+  cluster: LocalCluster,
+  runtime: PreparedRuntime,
+  startedMs: number,
+): Promise<"done"> {
+  if (flags.example === "pi" && flags.agents > 0)
+    await runPiJob({
+      cluster,
+      image: runtime.image,
+      startedMs,
+      // Starting the services earlier would delay the first task.
+      onFirstLaunch: () => cluster.services?.start(),
+    });
+  else {
+    const masters = cluster.masters.map(({ api }) => api);
+    print(`Web UI: ${webUiUrl(masters, (await waitForLeader(masters)).api)}`);
+    cluster.services?.start();
+  }
+  if (cluster.services !== undefined) await waitForResponse(`http://${cluster.services.api}/ping`);
+  return "done";
+}
+
+/** Explains how to point other commands at a cluster that is not on the default port. */
+function connectionHint({ masters }: LocalCluster): readonly string[] {
+  const apis = masters.map(({ api }) => api);
+  return apis.includes(DEFAULT_MASTER)
+    ? []
+    : [`To use this cluster from another terminal: export TEPUI_MASTER=${apis.join(",")}`];
+}
+
+/** Waits for the API to respond, so that it can be used as soon as the cluster is reported as running. */
+async function waitForResponse(url: string): Promise<void> {
+  const deadline = performance.now() + SERVICES_TIMEOUT_MS;
+  while (performance.now() < deadline) {
+    const response = await request(url, { isPlain: true }).catch(() => undefined);
+    if (response !== undefined) return;
+    await new Promise((resolve) => setTimeout(resolve, SERVICES_POLL_MS));
+  }
+}
+
+/** Returns undefined if the services are disabled or the port is in use. The cluster works without them. */
+async function chooseServicesPort(flags: UpFlags): Promise<number | undefined> {
+  // With --once, the cluster stops before the services could be used.
+  if (!flags.services || flags.once === true) return undefined;
+  const port = flags.servicesPort ?? flags.port + SERVICES_PORT_OFFSET;
+  if (await isPortFree("127.0.0.1", port)) return port;
+  print(`Port ${port} is in use, so services are disabled. Choose another port with --services-port.`);
+  return undefined;
+}
+
+function clusterOptions(
+  flags: UpFlags,
+  dataDirectory: string,
+  runtime: PreparedRuntime,
+  servicesPort: number | undefined,
+): Parameters<typeof startLocalCluster>[0] {
+  const logsToTerminal = flags.logLevel !== "silent";
+  const logFlags = [
+    "--log-level",
+    logsToTerminal ? flags.logLevel : "info",
+    "--log-format",
+    logsToTerminal ? "text" : "json",
+  ];
+  return {
+    command: launcherCommand(),
+    masters: flags.masters,
+    agents: flags.agents,
+    port: flags.port,
+    dataDirectory,
+    masterFlags: [...logFlags, "--store-key", storeKeyPath(dataDirectory)],
+    agentFlags: [...logFlags, ...runtime.agentFlags],
+    ...(servicesPort === undefined ? {} : { services: { port: servicesPort, flags: logFlags } }),
+    cpus: Math.max(2, cpus().length),
+    mem: Math.floor(totalmem() / 1024 / 1024 / 2 / Math.max(1, flags.agents)),
+    logsToTerminal,
+  };
+}
+
+function storeKeyPath(dataDirectory: string): string {
+  return join(dataDirectory, "store.key");
+}
+
+/** Creates the store key unless an earlier run did. */
+async function ensureStoreKey(path: string): Promise<void> {
+  await mkdir(dirname(path), { recursive: true });
+  await writeFile(path, newStoreKey(), { flag: "wx", mode: 0o600 }).catch((error: NodeJS.ErrnoException) => {
+    if (error.code !== "EEXIST") throw error;
+  });
+}
+
+function printMembers(
+  cluster: LocalCluster,
+  runtime: PreparedRuntime,
+  dataDirectory: string,
+  dnsPorts: readonly number[],
+): void {
+  for (const { kind, name, api } of [...cluster.masters, ...cluster.agents])
+    print(`${kind.padEnd(6)} ${name}  http://${api}`);
+  if (cluster.services !== undefined)
+    print(`services   http://${cluster.services.api}  (Marathon's REST API)`);
+  if (dnsPorts.length > 0)
+    print(
+      `DNS        127.0.0.1, ports ${dnsPorts.join(", ")}  (task names such as web.marathon.mesos; see tepui dns ls)`,
+    );
+  print(`tasks run as ${runtime.description}; data in ${dataDirectory}`);
+}

@@ -1,0 +1,57 @@
+// Fetches diagnoses from the masters and the stderr of a crashed task from its agent, both as the user who runs the command.
+import { causeLine, type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
+import { queryLeader } from "../../client/masters.ts";
+import { fetchFileSize, readRange } from "../../client/sandbox-file.ts";
+import { fetchTasks } from "../../client/tasks.ts";
+
+const STDERR_BYTES_MAX = 2_048;
+const STDERR_LINES_MAX = 5;
+
+/**
+ * Returns an empty list if the masters are too old or deny the request, so that commands can still print the rest.
+ * @param query `search` names a service or a job; without it, all services with a problem are returned
+ */
+export async function fetchDiagnoses(
+  masters: readonly string[],
+  query: Readonly<Record<string, string>> = {},
+): Promise<readonly DiagnosisReport[]> {
+  const path = `/tepui/v1/history/diagnoses?${new URLSearchParams(query)}`;
+  const response = await queryLeader(path, { masters, deadlineMs: performance.now() }).catch(() => undefined);
+  return (response as { readonly diagnoses: readonly DiagnosisReport[] } | undefined)?.diagnoses ?? [];
+}
+
+/** The causes on one line, for progress messages; undefined if there is none. */
+export async function fetchCausesLine(
+  masters: readonly string[],
+  kind: DiagnosisReport["kind"],
+  name: string,
+): Promise<string | undefined> {
+  const diagnosis = (await fetchDiagnoses(masters, { search: name })).find((each) => each.kind === kind);
+  return diagnosis?.causes.map(causeLine).join("; ") || undefined;
+}
+
+export async function linesWithStderr(
+  diagnosis: DiagnosisReport,
+  masters: readonly string[],
+): Promise<readonly string[]> {
+  const crash = diagnosis.causes.find(({ kind }) => kind === "crash-loop");
+  if (crash?.kind !== "crash-loop") return reportLines(diagnosis);
+  const stderr = await fetchStderrTail(crash.task.id, masters).then(
+    (lines) =>
+      lines.length === 0 ? ["  stderr is empty"] : ["  stderr:", ...lines.map((line) => `    ${line}`)],
+    (error: Error) => [`  stderr is unavailable: ${error.message}`],
+  );
+  return [...reportLines(diagnosis), ...stderr];
+}
+
+async function fetchStderrTail(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
+  const tasks = await fetchTasks({ masters, deadlineMs: performance.now() });
+  const task = tasks.find(({ id }) => id === taskId);
+  if (task === undefined || task.agent.address === null)
+    throw new Error("the task or its agent no longer exists");
+  const sandbox = { agent: task.agent.address, path: task.sandbox };
+  const size = await fetchFileSize(sandbox, "stderr");
+  if (size === 0) return [];
+  const bytes = await readRange(sandbox, "stderr", Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
+  return Buffer.from(bytes).toString("utf8").trimEnd().split(/\r?\n/).slice(-STDERR_LINES_MAX);
+}

@@ -1,0 +1,132 @@
+// Summarizes a `tepui why` report as one sentence on why a task is pending.
+import { parseResources } from "../../../allocator/index.ts";
+import { agentName, quotaBoundText, rejectionText } from "../../../host/format/why-report.ts";
+import { minOf } from "../../../kernel/lists.ts";
+import type { Readable, WhyReport } from "../../../state/why.ts";
+
+type Report = Readable<WhyReport>;
+type Agent = Report["agents"][number];
+
+export interface PendingReason {
+  /** Identifies the reason, independent of the amounts in the text. */
+  readonly key: string;
+  readonly text: string;
+}
+
+const UNITS: Readonly<Record<string, (amount: number) => string>> = {
+  cpus: (amount) => (amount === 1 ? "1 CPU" : `${amount} CPUs`),
+  mem: (amount) => `${amount} MB of memory`,
+  disk: (amount) => `${amount} MB of disk`,
+};
+
+/** Maximum number of frameworks listed as using the resources that the task needs. */
+const NAMES_LISTED_MAX = 3;
+
+/** Returns null if nothing is known to block the task, because an offer is outstanding or due. */
+export function pendingReason(report: Report): PendingReason | null {
+  const { agents, wanted } = report;
+  if (agents.length === 0) return { key: "no-agents", text: "no agent is registered" };
+  const largeEnough = agents.filter(({ lacksTotal }) => lacksTotal === "");
+  if (largeEnough.length === 0) return missingPort(agents) ?? tooLarge(agents, parseScalars(wanted));
+  const causes = new Map<string, { readonly text: string; more: number }>();
+  for (const agent of largeEnough) {
+    const cause = causeAt(agent, report);
+    if (cause === "comes") return null;
+    if (cause === null) continue;
+    const known = causes.get(cause.key);
+    if (known === undefined)
+      causes.set(cause.key, { text: `${agentName(agent, agents)} ${cause.text}`, more: 0 });
+    else known.more++;
+  }
+  if (causes.size === 0) return null;
+  const parts = [...causes.values()].map(({ text, more }) =>
+    more === 0 ? text : `${text} (and ${more} more for the same reason)`,
+  );
+  const fitting = largeEnough.length === 1 ? "one agent" : `${largeEnough.length} agents`;
+  return {
+    key: [...causes.keys()].sort().join(),
+    text: `${wanted} would fit on ${fitting}, but ${parts.join(", and ")}`,
+  };
+}
+
+/** Returns null unless a requested port is missing from every agent's resources. */
+function missingPort(agents: readonly Agent[]): PendingReason | null {
+  const [first = [], ...others] = agents.map(({ lacksTotal }) => parsePorts(lacksTotal));
+  const port = first.find((each) => others.every((ports) => ports.includes(each)));
+  if (port === undefined) return null;
+  const text = `no agent offers port ${port} (see the agents' --resources)`;
+  return { key: text, text };
+}
+
+/** Returns the first port of each range. */
+function parsePorts(resources: string): readonly number[] {
+  const parsed = parseResources(resources);
+  return (parsed.ok ? parsed.value : []).flatMap(({ name, value }) =>
+    name === "ports" && value.kind === "ranges" ? value.ranges.map(({ begin }) => begin) : [],
+  );
+}
+
+function tooLarge(agents: readonly Agent[], wanted: ReadonlyMap<string, number>): PendingReason {
+  const short = [...wanted].flatMap(([name, amount]) => {
+    const least = minOf(agents.map(({ lacksTotal }) => parseScalars(lacksTotal).get(name) ?? 0));
+    return least > 0 ? [{ name, amount, largest: Math.round((amount - least) * 1_000) / 1_000 }] : [];
+  });
+  const text =
+    short.length > 0
+      ? short
+          .map(
+            ({ name, amount, largest }) =>
+              `no agent has ${formatAmount(name, amount)}; the largest has ${largest}`,
+          )
+          .join(", and ")
+      : `no agent has ${[...wanted].map(([name, amount]) => formatAmount(name, amount)).join(" and ")} together`;
+  return { key: text, text };
+}
+
+function formatAmount(name: string, amount: number): string {
+  return UNITS[name]?.(amount) ?? `${name}:${amount}`;
+}
+
+function parseScalars(resources: string): ReadonlyMap<string, number> {
+  const parsed = parseResources(resources);
+  const scalars = (parsed.ok ? parsed.value : []).flatMap(({ name, value }) =>
+    value.kind === "scalar" ? [[name, value.millis / 1_000] as const] : [],
+  );
+  return new Map(scalars);
+}
+
+/**
+ * The text follows the agent's name. Returns null if the cause is unknown because the framework has just declined the
+ * resources.
+ */
+function causeAt(
+  { verdict, lacksFree, holders, keptOut }: Agent,
+  { framework, at }: Report,
+): PendingReason | "comes" | null {
+  const others = holders.filter(({ frameworkId }) => frameworkId !== framework.id);
+  if (verdict.kind === "closed" && verdict.reason.kind === "inactive") {
+    const state = keptOut === null ? "not connected" : keptOut.kind;
+    return { key: state, text: `is ${state}` };
+  }
+  if (verdict.kind === "offered") {
+    const heldBack = verdict.parts.flatMap((part) => part.heldBack ?? []);
+    if (lacksFree === "") return "comes";
+    if (heldBack.length > 0)
+      return { key: "quota", text: `is restricted by quota: ${heldBack.map(quotaBoundText).join(", and ")}` };
+  }
+  if (lacksFree !== "") return others.length === 0 ? null : inUse(others.map(({ name }) => name));
+  if (verdict.kind === "outranked") return { key: "outranked", text: "is offered to other frameworks first" };
+  const rejections =
+    verdict.kind === "refused" ? verdict.reasons : verdict.kind === "closed" ? verdict.own : [];
+  const [rejection] = rejections.filter(({ reason }) => reason.kind !== "filter");
+  if (rejection === undefined) return null;
+  return { key: rejection.reason.kind, text: rejectionText(rejection.role, rejection.reason, at) };
+}
+
+function inUse(names: readonly string[]): PendingReason {
+  const distinct = [...new Set(names)].sort();
+  const more = distinct.length - NAMES_LISTED_MAX;
+  const listed = distinct.slice(0, NAMES_LISTED_MAX).map((name) => `"${name}"`);
+  const text = `is in use by ${listed.join(", ")}${more > 0 ? ` and ${more} others` : ""}`;
+  return { key: "in-use", text };
+}

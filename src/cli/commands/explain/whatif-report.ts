@@ -1,0 +1,178 @@
+// Formats the report of `tepui whatif`.
+import {
+  mean,
+  type OfferHolder,
+  type StatsRow,
+  settingsText,
+  type WhatifReport,
+} from "../../../debugger/index.ts";
+import type { RoleQuota } from "../../../state/events.ts";
+import { table } from "../../output/table.ts";
+import type { Line } from "../../output/terminal.ts";
+
+const ASSUMPTIONS = `Assumptions:
+- Demand consists of the tasks launched in the log. Tasks that were never launched are not recorded.
+- A task is pending from the time its framework subscribed, revived offers, or last declined an offer that would have fit it.
+- Tasks run as long as they did in the log, on any agent. Agents differ only in size, and ports are always available.
+- A framework responds to an offer after its usual delay, launches the first tasks that fit, and declines the rest with
+  the filter duration it used in the log. A real framework might have responded differently to different offers.`.split(
+  "\n",
+);
+
+/** The report warns if the simulated baseline's role shares differ from the recorded ones by at least this much. */
+const SHARE_ERROR_WARNING = 0.1;
+const OFFERS_LISTED_MAX = 5;
+
+export function formatWhatifReport(report: WhatifReport): readonly Line[] {
+  const { recorded, baseline, other } = report;
+  const seconds = (report.until - report.from) / 1_000;
+  const from = new Date(report.from).toISOString();
+  return [
+    `Replayed ${seconds} s from ${from}. Alternative policy: ${formatPolicy(report.policy)}.`,
+    "Each column shows recorded policy → alternative policy (difference). Both are simulated. USED is the mean dominant",
+    "share used by tasks; OFFERED is the mean dominant share held in offers.",
+    "",
+    ...differences(baseline.rows, other.rows),
+    "",
+    ...formatOfferChanges(report),
+    "",
+    "Accuracy of the simulation under the recorded policy (actual → simulated):",
+    "",
+    ...differences(recorded.rows.filter(isRoleRow), baseline.rows.filter(isRoleRow)),
+    formatShareError(shareDistance(recorded.rows, baseline.rows)),
+    "",
+    ...ASSUMPTIONS,
+  ];
+}
+
+function formatPolicy({ plain, settings, weights, quotas }: WhatifReport["policy"]): string {
+  const parts = [
+    ...(plain ? ["equal weights and no quotas"] : []),
+    ...weights.map(({ role, weightMillis }) => `weight of ${role} ${weightMillis / 1_000}`),
+    ...quotas.map(formatQuota),
+    ...(Object.keys(settings).length > 0 ? [settingsText(settings)] : []),
+  ];
+  return parts.length === 0 ? "same as recorded" : parts.join(", ");
+}
+
+function formatQuota({ role, quota }: RoleQuota): string {
+  if (quota === null) return `no quota for ${role}`;
+  const [guarantees, limits] = [quota.guarantees, quota.limits].map((amounts) =>
+    amounts.map(([name, millis]) => `${name}:${millis / 1_000}`).join(";"),
+  );
+  return `quota of ${role} ${guarantees}/${limits}`;
+}
+
+function differences(before: readonly StatsRow[], after: readonly StatsRow[]): readonly Line[] {
+  const others = new Map(after.map((row) => [keyOf(row), row]));
+  const rows = before.map((row) => [row, others.get(keyOf(row)) ?? EMPTY_ROW] as const);
+  const known = new Set(before.map(keyOf));
+  for (const row of after) if (!known.has(keyOf(row))) rows.push([{ ...row, ...EMPTY_ROW }, row]);
+  const hasFrameworks = rows.some(([row]) => !isRoleRow(row));
+  const headers = ["STARTED", "WAITING", "MEAN WAIT", "P99 WAIT", "USED", "OFFERED", "OFFERS"];
+  return table(
+    ["ROLE", ...(hasFrameworks ? ["FRAMEWORK"] : []), ...headers],
+    rows.map(([a, b]) => [
+      a.role,
+      ...(hasFrameworks ? [isRoleRow(a) ? "" : formatFramework(a)] : []),
+      ...cells(a, b),
+    ]),
+  );
+}
+
+const EMPTY_ROW = {
+  offers: 0,
+  started: 0,
+  waiting: 0,
+  meanWaitMs: null,
+  p99WaitMs: null,
+  meanShare: 0,
+  meanOffered: 0,
+};
+type Numbers = typeof EMPTY_ROW | StatsRow;
+
+/** Formats one kind of value. */
+interface Unit {
+  /** Rounds to the displayed precision, so that the difference matches the displayed values. */
+  readonly round: (value: number) => number;
+  readonly text: (value: number) => string;
+}
+
+const COUNT: Unit = { round: (value) => value, text: String };
+const SECONDS: Unit = { round: Math.round, text: (ms) => `${(ms / 1_000).toFixed(3)} s` };
+const PERCENT: Unit = {
+  round: (part) => Math.round(part * 1_000),
+  text: (mille) => `${(mille / 10).toFixed(1)} %`,
+};
+
+function cells(a: StatsRow, b: Numbers): readonly string[] {
+  return [
+    change(a.started, b.started, COUNT),
+    change(a.waiting, b.waiting, COUNT),
+    change(a.meanWaitMs, b.meanWaitMs, SECONDS),
+    change(a.p99WaitMs, b.p99WaitMs, SECONDS),
+    change(a.meanShare, b.meanShare, PERCENT),
+    change(a.meanOffered, b.meanOffered, PERCENT),
+    change(a.offers, b.offers, COUNT),
+  ];
+}
+
+function change(a: number | null, b: number | null, { round, text }: Unit): string {
+  const [before, after] = [a, b].map((value) => (value === null ? "-" : text(round(value))));
+  if (before === after) return `${before}`;
+  if (a === null || b === null) return `${before} → ${after}`;
+  return `${before} → ${after} (${b > a ? "+" : ""}${text(round(b) - round(a))})`;
+}
+
+/** Lists only the first offers that differ, because the two runs diverge after them. */
+function formatOfferChanges(report: WhatifReport): readonly string[] {
+  const { moments, differing, first } = report.offers;
+  if (differing === 0) return [`No offers change: all ${moments} allocations went to the same frameworks.`];
+  const names = new Map(
+    [...report.baseline.rows, ...report.other.rows].map((row) => [row.frameworkId, formatFramework(row)]),
+  );
+  const formatHolders = (holders: readonly OfferHolder[]): string =>
+    holders.length === 0
+      ? "none"
+      : holders.map(({ frameworkId, role }) => `${names.get(frameworkId)} in ${role}`).join(", ");
+  const lines = first.slice(0, OFFERS_LISTED_MAX).map(({ at, agentId, before, after }) => {
+    const seconds = ((at - report.from) / 1_000).toFixed(3);
+    return `  after ${seconds} s, agent ${shortId(agentId)}: ${formatHolders(before)} → ${formatHolders(after)}`;
+  });
+  const head = `${differing} of ${moments} allocations went to different frameworks. The first differences:`;
+  return [head, ...lines];
+}
+
+function shareDistance(a: readonly StatsRow[], b: readonly StatsRow[]): number {
+  const others = new Map(b.map((row) => [keyOf(row), row]));
+  const distances = a.filter(isRoleRow).map((row) => {
+    const other = others.get(keyOf(row))?.shares ?? [];
+    return mean(row.shares.map((share, at) => Math.abs(share - (other[at] ?? 0))));
+  });
+  return distances.length === 0 ? 0 : mean(distances);
+}
+
+function formatShareError(distance: number): string {
+  const summary = `Simulated role shares are off by ${PERCENT.text(PERCENT.round(distance))} of the cluster on average.`;
+  return distance < SHARE_ERROR_WARNING
+    ? summary
+    : `${summary} This error is large: trust the direction of the differences above, but not their size.`;
+}
+
+function isRoleRow({ frameworkId }: Pick<StatsRow, "frameworkId">): boolean {
+  return frameworkId === null;
+}
+
+function keyOf({ role, frameworkId }: StatsRow): string {
+  return JSON.stringify([role, frameworkId]);
+}
+
+function formatFramework({ name, frameworkId }: StatsRow): string {
+  const id = shortId(frameworkId ?? "");
+  return name === null ? id : `${name} (${id})`;
+}
+
+/** Strips the cluster id prefix, which all ids share. */
+function shortId(id: string): string {
+  return id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-/, "…");
+}

@@ -1,0 +1,225 @@
+// `tepui why`: explains why a framework gets no offers or why a task is pending. It can also explain any past log
+// position, because the allocator is deterministic.
+import { Command } from "commander";
+import { parseResources } from "../../../allocator/index.ts";
+import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
+import {
+  BUILT_IN_FRAMEWORKS,
+  findDiagnoses,
+  findWaiter,
+  formatResourceRequest,
+  type PendingWorkload,
+} from "../../../host/format/waiters.ts";
+import { formatWhyReport } from "../../../host/format/why-report.ts";
+import { stateBefore } from "../../../host/log-tools/log-dir.ts";
+import { historyQueryHelpers } from "../../../host/read-replica/query-helpers.ts";
+import { asMillis, type Millis } from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import { isTerminal } from "../../../state/statuses.ts";
+import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../state/why.ts";
+import { RejectedError } from "../../client/http.ts";
+import { queryLeader } from "../../client/masters.ts";
+import { mastersSetting } from "../../flags/common-settings.ts";
+import {
+  type LogPosition,
+  lastIndexAt,
+  POSITION_FORMATS,
+  parseLogPosition,
+} from "../../flags/log-position.ts";
+import { parseRequirements } from "../../flags/resource-amounts.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { promptLine } from "../../output/confirm.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { fetchDiagnoses, linesWithStderr } from "./diagnosis.ts";
+
+const LEADER_TIMEOUT_MS = 10_000;
+const BUILT_IN_FRAMEWORK_NAMES: readonly string[] = Object.values(BUILT_IN_FRAMEWORKS);
+
+class SubjectNotFoundError extends Error {}
+
+const settings: readonly Setting[] = [
+  mastersSetting,
+  {
+    flags: "--needs <resources>",
+    description: 'resources that a task would need, such as "cpus:1;mem:128"',
+    parse: parseRequirements,
+  },
+  {
+    flags: "--data-dir <path>",
+    description: "read a master's data directory instead of querying a running cluster",
+  },
+  {
+    flags: "--at <position>",
+    description: `explain the state at this log position: ${POSITION_FORMATS}`,
+    parse: parseLogPosition,
+  },
+  { flags: "--json", description: "print the full report as JSON" },
+];
+
+interface WhyFlags {
+  readonly master: readonly string[];
+  readonly needs?: string;
+  readonly dataDir?: string;
+  readonly at?: LogPosition;
+  readonly json?: boolean;
+}
+
+type Report = Readable<WhyReport>;
+
+export function whyCommand(): Command {
+  const command = new Command("why")
+    .description("explain why a service, a job or a task is not running, or why a framework gets no offers")
+    .argument("<framework-or-task>", "id or name of a framework, a task, a service or a job, or a role");
+  return withSettings(command, settings).action(explain);
+}
+
+async function explain(subject: string, flags: WhyFlags): Promise<void> {
+  if (subject.trim() === "") throw new Error("specify a framework, task or role; tepui state lists them");
+  const source = flags.dataDir === undefined ? leaderSource(flags) : await logSource(flags.dataDir, flags.at);
+  const diagnoses = await source.diagnoses(subject);
+  const reports = await fetchReports(subject, flags.needs, source, diagnoses[0]).catch((error: unknown) => {
+    // The user may see a service without seeing its scheduler.
+    if (error instanceof SubjectNotFoundError && diagnoses.length > 0) return [];
+    throw error;
+  });
+  if (diagnoses.length === 0) {
+    if (flags.json === true) return printJson(reports);
+    return print(joinReports((await promptForMatch(subject, preferActive(reports))).map(formatWhyReport)));
+  }
+  if (flags.json === true)
+    return printJson((reports.length === 0 ? [{}] : reports).map((report) => ({ ...report, diagnoses })));
+  for (const diagnosis of diagnoses)
+    print(
+      flags.dataDir === undefined ? await linesWithStderr(diagnosis, flags.master) : reportLines(diagnosis),
+    );
+  // The allocator's report helps only when the diagnosis finds nothing but a missing offer.
+  const wantsOffers =
+    flags.needs !== undefined || diagnoses.some(({ causes }) => causes[0]?.kind === "waiting-for-offer");
+  const relevant = preferActive(reports).filter(
+    ({ framework }) => wantsOffers || !BUILT_IN_FRAMEWORK_NAMES.includes(framework.name),
+  );
+  if (relevant.length > 0) print(["", ...joinReports(relevant.map(formatWhyReport))]);
+}
+
+/** The cluster's state at one point in time. */
+interface Source {
+  /** @throws SubjectNotFoundError */
+  reports(subject: string, needs: string | undefined): Promise<readonly Report[]>;
+  diagnoses(name: string): Promise<readonly DiagnosisReport[]>;
+  /** Returns null if nothing with this name is pending, or if that cannot be determined. */
+  waiter(name: string): Promise<PendingWorkload | null>;
+}
+
+/** A pending instance of a service or job is not a task yet, so the report is requested for its framework. */
+async function fetchReports(
+  subject: string,
+  needs: string | undefined,
+  source: Source,
+  diagnosis: DiagnosisReport | undefined,
+): Promise<readonly Report[]> {
+  const found = await source.reports(subject, needs).catch((error: Error) => error);
+  if (found instanceof Error && !(found instanceof SubjectNotFoundError)) throw found;
+  const isBuiltIn = ({ framework, task }: Report) =>
+    (task !== null || diagnosis !== undefined) && BUILT_IN_FRAMEWORK_NAMES.includes(framework.name);
+  const waiter = found instanceof Error || found.every(isBuiltIn) ? await source.waiter(subject) : null;
+  if (waiter !== null)
+    return await source.reports(waiter.frameworkId, needs ?? formatResourceRequest(waiter.needs));
+  if (!(found instanceof Error)) return found;
+  if (diagnosis === undefined) throw found;
+  return await source.reports(BUILT_IN_FRAMEWORKS[diagnosis.kind], needs);
+}
+
+/** Joins reports, printing the framework's line only once for consecutive tasks of the same framework. */
+function joinReports(texts: readonly (readonly string[])[]): readonly string[] {
+  return texts.flatMap((lines, i) => {
+    if (i === 0) return lines;
+    return lines[0] === texts[i - 1]?.[0] ? lines.slice(1) : ["", ...lines];
+  });
+}
+
+/** Prefers active frameworks and tasks, because completed ones are not waiting for anything. */
+function preferActive(reports: readonly Report[]): readonly Report[] {
+  const active = reports.filter(
+    ({ roles, task }) => roles !== null && (task === null || !isTerminal(task.state)),
+  );
+  return active.length > 0 ? active : reports;
+}
+
+/** Asks the user to choose a match. Returns all matches if the terminal is not interactive. */
+async function promptForMatch(subject: string, reports: readonly Report[]): Promise<readonly Report[]> {
+  if (reports.length < 2 || !process.stdin.isTTY || !process.stdout.isTTY) return reports;
+  const choice = reports.map(({ framework, task }, i) => {
+    const frameworkLabel = `framework "${framework.name}" (${framework.id})`;
+    return `  ${i + 1}  ${task === null ? frameworkLabel : `task ${task.id} (${task.state}) of ${frameworkLabel}`}`;
+  });
+  print([`"${subject}" has several matches:`, ...choice]);
+  const answer = await promptLine(`Which one? 1 to ${reports.length}, or Enter for all: `);
+  return answer === "" ? reports : reports.slice(Number(answer) - 1, Number(answer));
+}
+
+/** Also supports past positions, which the master reads from its history. */
+function leaderSource({ master, at }: WhyFlags): Source {
+  const atQuery =
+    at === undefined ? {} : { at: at.kind === "index" ? `${at.index}` : new Date(at.ms).toISOString() };
+  const get = (path: string, query: Readonly<Record<string, string>>) => {
+    const target = { masters: master, deadlineMs: performance.now() + LEADER_TIMEOUT_MS };
+    return queryLeader(`/tepui/v1/${path}?${new URLSearchParams({ ...query, ...atQuery })}`, target);
+  };
+  return {
+    async reports(subject, needs) {
+      // Older masters call the parameter `wanted`.
+      const query = { subject, ...(needs === undefined ? {} : { wanted: needs, needs }) };
+      try {
+        const reports = (await get(at === undefined ? "why" : "history/why", query)) as readonly Report[];
+        // An entry without a framework holds only a diagnosis.
+        return reports.filter((report) => "framework" in report);
+      } catch (error) {
+        if (!(error instanceof RejectedError)) throw error;
+        throw new SubjectNotFoundError(`${error.message}; see tepui state`, { cause: error });
+      }
+    },
+    diagnoses: (name) => fetchDiagnoses(master, { search: name, ...atQuery }),
+    waiter: (name) =>
+      get(`history/waiting/${encodeURIComponent(name)}`, {}).then(
+        (waiter) => waiter as PendingWorkload,
+        () => null,
+      ),
+  };
+}
+
+async function logSource(dataDirectory: string, at: LogPosition | undefined): Promise<Source> {
+  const { state, now } = await stateAt(dataDirectory, at);
+  return {
+    async reports(subject, needs) {
+      const wanted = needs === undefined ? null : parseResources(needs);
+      if (wanted?.ok === false) throw new Error(`--needs: ${wanted.error}`);
+      const found = findSubjects(state, subject, historyQueryHelpers.matchTaskName(subject));
+      if (found.length === 0)
+        throw new SubjectNotFoundError(
+          `no framework, task or role named "${subject}" existed at that position`,
+        );
+      const reports = found.flatMap((each) => why(state, now, each, wanted?.value ?? null) ?? []);
+      return reports.map((report) => JSON.parse(whyJson(report)) as Report);
+    },
+    diagnoses: async (name) => findDiagnoses(state, name),
+    waiter: async (name) => findWaiter(state, name),
+  };
+}
+
+/** The leader's state at a log position, and the time against which filters and offers expire. */
+interface PastState {
+  readonly state: ClusterState;
+  readonly now: Millis;
+}
+
+/** @param at defaults to the end of the log */
+async function stateAt(dataDirectory: string, at: LogPosition | undefined): Promise<PastState> {
+  const end: LogPosition = at ?? { kind: "time", ms: Number.POSITIVE_INFINITY, isTimeOfDay: false };
+  const state = await stateBefore(dataDirectory, (await lastIndexAt(dataDirectory, end)) + 1);
+  if (at?.kind !== "time") return asOf(state);
+  return { state, now: asMillis(state.time + Math.max(0, at.ms - state.wall)) };
+}
+
+function asOf(state: ClusterState): PastState {
+  return { state, now: state.time };
+}

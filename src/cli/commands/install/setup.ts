@@ -1,0 +1,291 @@
+// `tepui setup`: generates a ready-to-copy directory for each machine of a secured cluster.
+import { access, mkdir, readFile, writeFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import { Command } from "commander";
+import { newStoreKey } from "../../../host/auth/store-key.ts";
+import { newAdminPassword } from "../../../host/setup/admin-password.ts";
+import {
+  adminFiles,
+  agentFiles,
+  type ClusterPlan,
+  type ClusterSecrets,
+  configDir,
+  type Files,
+  isLocalMachine,
+  type Machine,
+  masterFiles,
+  raftAddressOf,
+  SERVICES_VARIABLES,
+} from "../../../host/setup/machines.ts";
+import { createCa, type KeyPair } from "../../../host/tls/ca.ts";
+import { type Address, DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print } from "../../output/terminal.ts";
+
+interface SetupFlags {
+  readonly masters?: readonly string[];
+  readonly agents?: readonly string[];
+  readonly renew?: boolean;
+}
+
+const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
+/** These are siblings of the machines' directories. A machine with such a name would receive their contents. */
+const RESERVED_NAMES = ["authority", "admin", "machines.json"];
+/** Only the owner may read the keys. */
+const FILE_MODE = 0o600;
+const DIR_MODE = 0o700;
+
+export function setupCommand(): Command {
+  const command = new Command("setup")
+    .description("generate certificates, settings and systemd units for the machines of a cluster")
+    .argument(
+      "<dir>",
+      "output directory, whose name becomes the cluster name; use an existing one to add machines",
+    );
+  return withSettings(command, [
+    {
+      flags: "--masters <host>",
+      description: "comma-separated master machines, each as host, host:port or name=host:port",
+      separator: ",",
+      variable: "TEPUI_SETUP_MASTERS",
+    },
+    {
+      flags: "--agents <host>",
+      description: "agent machines, in the same format; more can join later (tepui agents invite)",
+      separator: ",",
+      variable: "TEPUI_SETUP_AGENTS",
+    },
+    {
+      flags: "--renew",
+      description: "renew the certificates of all existing machines for one year",
+      variable: "TEPUI_SETUP_RENEW",
+    },
+  ]).action(setup);
+}
+
+async function setup(name: string, flags: SetupFlags): Promise<void> {
+  const dir = resolve(name);
+  const cluster = dir.split("/").at(-1) ?? "";
+  if (!NAME.test(cluster))
+    throw new Error(`invalid cluster name "${cluster}": use letters, digits, dots and dashes`);
+  const existing = await readPlan(dir);
+  const isNew = existing.masters.length === 0;
+  if (flags.renew === true) {
+    if (isNew) throw new Error(`there is nothing to renew in ${dir}`);
+    if (flags.masters !== undefined || flags.agents !== undefined)
+      throw new Error(
+        "--renew cannot be combined with --masters or --agents; add machines in a separate run",
+      );
+    const plan: ClusterPlan = { cluster, ...existing, initialMembers: null };
+    await renew(dir, plan);
+    print(await renewalSteps(name, dir, plan));
+    return;
+  }
+  const added = {
+    masters: (flags.masters ?? []).map((text, i) =>
+      parseMachine(text, `m${existing.masters.length + i + 1}`, DEFAULT_PORTS.api),
+    ),
+    agents: (flags.agents ?? []).map((text, i) =>
+      parseMachine(text, `a${existing.agents.length + i + 1}`, DEFAULT_PORTS.agent),
+    ),
+  };
+  if (isNew && added.masters.length === 0)
+    throw new Error("a cluster needs at least one master: specify it with --masters");
+  const masters = [...existing.masters, ...added.masters];
+  const agents = [...existing.agents, ...added.agents];
+  rejectDuplicates([...masters, ...agents]);
+  const plan: ClusterPlan = { cluster, masters, agents, initialMembers: isNew ? masters : null };
+  if (isNew) await writeAdminPassword(dir);
+  const authorities = await loadOrCreateAuthorities(join(dir, "authority"), cluster);
+  const now = Date.now();
+  for (const machine of added.masters)
+    await write(join(dir, machine.name), await masterFiles(plan, machine, authorities, now));
+  for (const machine of added.agents)
+    await write(join(dir, machine.name), await agentFiles(plan, machine, authorities, now));
+  await write(join(dir, "admin"), await adminFiles(plan, authorities, join(dir, "admin"), now));
+  await write(dir, { "machines.json": `${JSON.stringify({ masters, agents }, null, 2)}\n` });
+  print(nextSteps(name, plan, added));
+  for (const { address } of isNew ? masters.slice(0, 1) : [])
+    print(
+      `Web UI: https://${formatAddress(address)}/ui/ as admin, with the password in ${name}/admin/password`,
+    );
+}
+
+/** Only for a new cluster: a master that is added later must know the same passwords as the others. */
+async function writeAdminPassword(directory: string): Promise<void> {
+  const { password, credentials } = newAdminPassword();
+  await write(join(directory, "authority"), { credentials });
+  await write(join(directory, "admin"), { password: `${password}\n` });
+}
+
+/** The files that a renewal replaces. Settings files are left alone because they may have been edited. */
+const RENEWED_FILES = ["tls.pem", "tls.key", "raft.pem", "raft.key", "services.pem", "services.key"];
+
+async function renew(dir: string, plan: ClusterPlan): Promise<void> {
+  const authorities = await loadOrCreateAuthorities(join(dir, "authority"), plan.cluster);
+  const now = Date.now();
+  const renewed = (files: Files): Files =>
+    Object.fromEntries(Object.entries(files).filter(([name]) => RENEWED_FILES.includes(name)));
+  for (const machine of plan.masters)
+    await write(join(dir, machine.name), renewed(await masterFiles(plan, machine, authorities, now)));
+  for (const machine of plan.agents)
+    await write(join(dir, machine.name), renewed(await agentFiles(plan, machine, authorities, now)));
+  const admin = join(dir, "admin");
+  await write(admin, renewed(await adminFiles(plan, authorities, admin, now)));
+}
+
+async function renewalSteps(name: string, dir: string, plan: ClusterPlan): Promise<readonly string[]> {
+  const copy = (daemon: "master" | "agent", files: string) => async (machine: Machine) => {
+    // Uses the original install directory. The default may have changed if another process was added to the machine.
+    const unit = await readFile(join(dir, machine.name, `tepui-${daemon}.service`), "utf8").catch(() => "");
+    const remoteDir = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? configDir(plan, machine, daemon);
+    return `  scp ${name}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
+  };
+  if (isLocalCluster(plan))
+    return [`Renewed the certificates in ${name}. They are reloaded without a restart.`];
+  return [
+    `Renewed the certificates in ${name}. Copy them to the machines, where they are reloaded without a restart:`,
+    "",
+    ...(await Promise.all(plan.masters.map(copy("master", "{tls,raft,services}.{pem,key}")))),
+    ...(await Promise.all(plan.agents.map(copy("agent", "tls.*")))),
+  ];
+}
+
+/** Reads the machines that the directory already contains. */
+async function readPlan(dir: string): Promise<Pick<ClusterPlan, "masters" | "agents">> {
+  try {
+    return JSON.parse(await readFile(join(dir, "machines.json"), "utf8"));
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  }
+  const exists = await access(dir).then(
+    () => true,
+    () => false,
+  );
+  if (exists)
+    throw new Error(`${dir} already exists and was not created by tepui setup: choose another directory`);
+  return { masters: [], agents: [] };
+}
+
+/** `host`, `host:port` or `name=host:port`. */
+function parseMachine(text: string, defaultName: string, port: number): Machine {
+  const [, name = defaultName, hostPort = ""] = /^(?:([^=]*)=)?(.*)$/s.exec(text.trim()) ?? [];
+  if (!NAME.test(name))
+    throw new Error(`invalid machine name "${name}": use letters, digits, dots and dashes`);
+  if (RESERVED_NAMES.includes(name.toLowerCase()))
+    throw new Error(`invalid machine name "${name}": the name is reserved`);
+  const address = parseAddress(hostPort, port);
+  if (!address.ok) throw new Error(address.error);
+  return { name, address: address.value };
+}
+
+function rejectDuplicates(machines: readonly Machine[]): void {
+  for (const [kind, of] of [
+    ["name", ({ name }: Machine) => name],
+    ["address", ({ address }: Machine) => formatAddress(address)],
+  ] as const) {
+    const all = machines.map(of);
+    const duplicate = all.find((each, i) => all.indexOf(each) < i);
+    if (duplicate !== undefined) throw new Error(`two machines have the ${kind} ${duplicate}`);
+  }
+}
+
+async function loadOrCreateAuthorities(dir: string, cluster: string): Promise<ClusterSecrets> {
+  return {
+    cluster: await loadOrCreateCa(dir, "ca", cluster),
+    masters: await loadOrCreateCa(dir, "raft-ca", `${cluster} masters`),
+    storeKey: await loadOrCreateStoreKey(dir),
+    credentials: await readIfPresent(join(dir, "credentials")),
+  };
+}
+
+function readIfPresent(file: string): Promise<string | null> {
+  return readFile(file, "utf8").catch((error: NodeJS.ErrnoException) => {
+    if (error.code === "ENOENT") return null;
+    throw error;
+  });
+}
+
+async function loadOrCreateStoreKey(dir: string): Promise<string> {
+  const file = "store.key";
+  const existing = await readIfPresent(join(dir, file));
+  if (existing !== null) return existing;
+  const created = newStoreKey();
+  await write(dir, { [file]: created });
+  return created;
+}
+
+async function loadOrCreateCa(dir: string, file: string, name: string): Promise<KeyPair> {
+  const [cert, key] = [join(dir, `${file}.pem`), join(dir, `${file}.key`)];
+  try {
+    return { cert: await readFile(cert, "utf8"), key: await readFile(key, "utf8") };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+  }
+  const created = await createCa(name, Date.now());
+  await write(dir, { [`${file}.pem`]: created.cert, [`${file}.key`]: created.key });
+  return created;
+}
+
+async function write(dir: string, files: Files): Promise<void> {
+  await mkdir(dir, { recursive: true, mode: DIR_MODE });
+  for (const [name, text] of Object.entries(files))
+    await writeFile(join(dir, name), text, { mode: FILE_MODE });
+}
+
+function nextSteps(
+  dir: string,
+  plan: ClusterPlan,
+  { masters, agents }: Pick<ClusterPlan, "masters" | "agents">,
+): readonly string[] {
+  const start = (daemon: "master" | "agent") => (machine: Machine) => {
+    const { name, address } = machine;
+    const remoteDir = configDir(plan, machine, daemon);
+    const units = daemon === "master" ? ["master", "services"] : [daemon];
+    return (
+      `  scp -r ${dir}/${name} root@${scpHost(address)}:${remoteDir} && ` +
+      `ssh root@${address.host} systemctl enable --now ` +
+      units.map((unit) => `${remoteDir}/tepui-${unit}.service`).join(" ")
+    );
+  };
+  if (isLocalCluster(plan)) return localSteps(dir, masters, agents);
+  const join = masters.map(
+    (machine) =>
+      `  tepui members add ${machine.name} ${raftAddressOf(machine)} ${formatAddress(machine.address)}`,
+  );
+  return [
+    `Created ${dir}. Install Tepui on each machine, then start it:`,
+    "",
+    ...masters.map(start("master")),
+    ...agents.map(start("agent")),
+    ...(plan.initialMembers === null ? join : []),
+    "",
+    `To use the cluster from this shell:  . ${dir}/admin/env`,
+    `Keep ${dir}/authority safe: its CA keys can be used to impersonate any machine.`,
+  ];
+}
+
+function isLocalCluster({ masters, agents }: ClusterPlan): boolean {
+  return [...masters, ...agents].every(isLocalMachine);
+}
+
+/** Instructions for a cluster that runs entirely on this machine. */
+function localSteps(dir: string, masters: readonly Machine[], agents: readonly Machine[]): readonly string[] {
+  const start = (daemon: "master" | "agent") => (machine: Machine) =>
+    `  (cd ${dir}/${machine.name}; tepui ${daemon} --config ${daemon}.json 2> log & echo $! > pid)`;
+  const services = `${SERVICES_VARIABLES} tepui services --config services.json 2> services.log`;
+  return [
+    `Created ${dir} for a cluster on this machine. To start it and use it from this shell:`,
+    "",
+    ...masters.map(start("master")),
+    ...agents.map(start("agent")),
+    ...masters.slice(0, 1).map(({ name }) => `  (cd ${dir}/${name}; ${services} & echo $! >> pid)`),
+    `  . ${dir}/admin/env`,
+    "",
+    `To stop it:  kill $(cat ${dir}/*/pid)`,
+  ];
+}
+
+function scpHost({ host }: Address): string {
+  return host.includes(":") ? `[${host}]` : host;
+}

@@ -1,0 +1,152 @@
+// `tepui job apply`: creates or updates jobs from Tepui, Metronome or Chronos files. All jobs are validated before any
+// is sent.
+import type { Command } from "commander";
+import { renderDefinition, renderSchedule } from "../../../frameworks/jobs/api/render.ts";
+import { parseChronosJob } from "../../../frameworks/jobs/definitions/chronos.ts";
+import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
+import type { JobDefinition, Schedule } from "../../../frameworks/jobs/definitions/types.ts";
+import { fetchJobs, type JobView, sortByDependencies } from "../../client/jobs.ts";
+import { createServicesClient, formatValidationError, type ServicesClient } from "../../client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { type Fields, readDefinitions } from "../service/definition-files.ts";
+import { diffFields, type Preview, previewLines, type SpecChange } from "../service/preview.ts";
+import { nextRunLines } from "./next-runs.ts";
+
+interface ApplyFlags extends ServiceFlags {
+  readonly dryRun?: boolean;
+}
+
+interface DesiredJob {
+  readonly definition: JobDefinition;
+  /** The request body. Chronos jobs are sent to the Chronos endpoints. */
+  readonly body: Fields;
+  readonly chronos: "iso8601" | "dependency" | undefined;
+}
+
+export function addApply(parent: Command): void {
+  const command = parent
+    .command("apply")
+    .description("create or update jobs from JSON or YAML files, including Metronome and Chronos files")
+    .argument("<file...>", "job file, or - for standard input");
+  withSettings(command, [
+    { flags: "--dry-run", description: "print the changes without applying them" },
+    ...serviceSettings,
+    jsonSetting,
+  ]).action(async (files: readonly string[], flags: ApplyFlags) => {
+    const items = (await Promise.all(files.map(readDefinitions))).flat();
+    await applyJobs(
+      items.map(({ body, place: location }) => toDesiredJob(body, location)),
+      flags,
+    );
+  });
+}
+
+/** @throws Error that lists all validation errors */
+function toDesiredJob(body: Fields, location: string): DesiredJob {
+  if (body.id === undefined && body.name !== undefined) {
+    const isDependent = Array.isArray(body.parents) && body.parents.length > 0;
+    const read = parseChronosJob(body);
+    if (!read.ok) throw new Error(`${location}: ${read.error}`);
+    return { definition: read.value, body, chronos: isDependent ? "dependency" : "iso8601" };
+  }
+  const read = parseJob(body);
+  if (!read.ok) throw new Error(`${location}: ${formatValidationError(read.error.body)}`);
+  return { definition: read.value, body, chronos: undefined };
+}
+
+async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const before = new Map((await fetchJobs(client)).map((job) => [job.id, definitionFields(job)]));
+  const jobs = desired.map((job) => preserveIntervalStart(job, before.get(job.definition.id)));
+  const changes = jobs.flatMap(({ definition }) => diffJob(definition, before.get(definition.id)) ?? []);
+  const preview: Preview = { changes, ignored: [] };
+  const changed = new Set(changes.map(({ id }) => id));
+  if (flags.dryRun !== true) {
+    for (const id of sortByDependencies(jobs.map(({ definition }) => definition))) {
+      const job = jobs.findLast(({ definition }) => definition.id === id);
+      if (job !== undefined && changed.has(id)) await send(client, job, before.has(id));
+    }
+  }
+  if (flags.json === true) return printJson(preview);
+  const lines = flags.dryRun === true ? previewLines(preview) : resultLines(changes);
+  const nextRuns = jobs
+    .filter(({ definition }) => changed.has(definition.id))
+    .flatMap(({ definition: { id, schedules } }) =>
+      nextRunLines(schedules, Date.now()).map((line) => `${id}: ${line}`),
+    );
+  print([...lines, ...nextRuns]);
+}
+
+/**
+ * An interval without a start time starts when its job is first defined. Applying the job again preserves that start.
+ */
+export function preserveIntervalStart(job: DesiredJob, before: Fields | undefined): DesiredJob {
+  const existingSchedules = (before?.schedules ?? []) as readonly Schedule[];
+  const schedules = job.definition.schedules.map((schedule) => {
+    const existingInterval = existingSchedules.find(({ id }) => id === schedule.id)?.interval;
+    const isSame = existingInterval?.replace(/\/.*\//, "//") === schedule.interval;
+    return existingInterval !== undefined && isSame ? { ...schedule, interval: existingInterval } : schedule;
+  });
+  const body =
+    job.chronos === undefined
+      ? { ...job.body, schedules: schedules.map((each) => renderSchedule(each)) }
+      : job.body;
+  return { ...job, definition: { ...job.definition, schedules }, body };
+}
+
+export async function defineJob(client: ServicesClient, body: Fields, exists: boolean): Promise<JobView> {
+  const id = String(body.id);
+  if (exists) return await client.send("PUT", `/v0/scheduled-jobs/${encodeURIComponent(id)}`, body);
+  return await client.send("POST", "/v0/scheduled-jobs", body);
+}
+
+async function send(client: ServicesClient, { body, chronos }: DesiredJob, exists: boolean): Promise<void> {
+  if (chronos === undefined) await defineJob(client, body, exists);
+  else await client.send("POST", `/v1/scheduler/${chronos}`, body);
+}
+
+/** Undefined if nothing changes. For a new job, the change lists the fields of its `run`. */
+export function diffJob(definition: JobDefinition, before: Fields | undefined): SpecChange | undefined {
+  const after = definitionFields(renderDefinition(definition));
+  const { id } = definition;
+  if (before === undefined) {
+    const run = { instances: 1, ...(after.run as Fields) };
+    return { id, kind: "new", fields: [...diffFields("", {}, run)], summary: summarizeJob(definition) };
+  }
+  const fields = [...diffFields("", before, after)];
+  return fields.length === 0 ? undefined : { id, kind: "changed", fields };
+}
+
+/** For example `3 tasks of ./report.sh, on schedule 0 3 * * * (UTC)`. */
+export function summarizeJob({ dependencies, run, schedules }: JobDefinition): string {
+  const { args = [], cmd, docker, instances, ucr } = run;
+  const argsText = args.length === 0 ? undefined : args.join(" ");
+  const command =
+    cmd ?? [docker?.image ?? ucr?.image.id, argsText].filter((each) => each !== undefined).join(" ");
+  const times = schedules.map(
+    ({ cron, cronText = cron, interval, timezone }) => interval ?? `${cronText} (${timezone})`,
+  );
+  const parents = dependencies.map(({ id }) => id);
+  const triggers = [
+    ...(times.length === 0 ? [] : [`on schedule ${times.join(", ")}`]),
+    ...(parents.length === 0 ? [] : [`after ${parents.join(", ")}`]),
+  ];
+  const tasks = instances === 1 ? "1 task" : `${instances} tasks`;
+  return `${tasks} of ${command}, ${triggers.length === 0 ? "on demand" : triggers.join(", ")}`;
+}
+
+/** Strips the status fields from a job, leaving its definition. */
+function definitionFields(job: object): Fields {
+  const { activeRuns: _, history: __, ...definition } = JSON.parse(JSON.stringify(job)) as Fields;
+  const schedules = (definition.schedules as readonly Fields[]).map(
+    ({ nextRunAt: _, ...schedule }) => schedule,
+  );
+  return { ...definition, schedules };
+}
+
+function resultLines(changes: readonly SpecChange[]): readonly string[] {
+  if (changes.length === 0) return ["no changes"];
+  return changes.map(({ id, kind }) => `${id} ${kind === "new" ? "created" : "updated"}`);
+}

@@ -1,0 +1,17 @@
+// `tepui job`: manages batch jobs through the services API.
+import { Command } from "commander";
+import { addApply } from "./apply.ts";
+import { addListAndShow } from "./list-show.ts";
+import { addLogs } from "./logs.ts";
+import { addRun } from "./run.ts";
+import { addStopAndRemove } from "./stop-remove.ts";
+
+export function jobCommand(): Command {
+  const command = new Command("job").description("run batch jobs once, on a schedule or after other jobs");
+  addRun(command);
+  addApply(command);
+  addListAndShow(command);
+  addLogs(command);
+  addStopAndRemove(command);
+  return command;
+}

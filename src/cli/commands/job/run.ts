@@ -1,0 +1,258 @@
+// `tepui job run`: defines a job from flags or selects an existing one, starts a run and follows it until it finishes.
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Command, InvalidArgumentError } from "commander";
+import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
+import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
+import { EXIT } from "../../../host/exit-codes.ts";
+import { type JobView, jobPath, type RunView, waitForRun } from "../../client/jobs.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
+import { parseSeconds } from "../../flags/health-flags.ts";
+import { toOption } from "../../flags/setting-values.ts";
+import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import {
+  toDockerSpec,
+  toMounts,
+  toNetwork,
+  toWorkloadFields,
+  type WorkloadFlags,
+} from "../../flags/workload-flags.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { fetchCausesLine } from "../explain/diagnosis.ts";
+import type { Fields } from "../service/definition-files.ts";
+import { copyLogs } from "../service/logs.ts";
+import { undefinedIfNotFound } from "../service/progress.ts";
+import { defineJob } from "./apply.ts";
+import { formatRunState } from "./list-show.ts";
+import { tasksOfRun } from "./logs.ts";
+import { nextRunLinesOfResponse } from "./next-runs.ts";
+
+const COUNT_MAX = 1_000_000;
+/** Interval between queries for why a run is waiting. Each costs the leader as much as one allocation cycle. */
+const REASON_POLL_MS = 2_000;
+
+const definitionSettings: readonly Setting[] = [
+  {
+    flags: "-n, --instances <n>",
+    description: "number of tasks; each gets its own TEPUI_INDEX, starting at 0",
+    default: 1,
+    parse: wholeNumber(1, COUNT_MAX),
+  },
+  {
+    flags: "--parallel <n>",
+    description: "maximum number of tasks that run at once",
+    defaultText: "all",
+    parse: wholeNumber(1, COUNT_MAX),
+  },
+  { flags: "--image <image>", description: "container image" },
+  { flags: "--cpus <n>", description: "CPUs per task", default: 0.1, parse: positiveNumber },
+  { flags: "--mem <mb>", description: "memory per task, in MB", default: 128, parse: positiveNumber },
+  {
+    flags: "--retries <n>",
+    description: "how many times to retry a task that fails or is lost with its agent",
+    defaultText: "no retries",
+    parse: wholeNumber(0, COUNT_MAX),
+  },
+  {
+    flags: "--time-limit <time>",
+    description: "kill a task and count it as failed after this long, such as 10m",
+    parse: parseSeconds,
+  },
+  {
+    flags: "--priority <n>",
+    description: "waiting jobs with a higher priority start first",
+    default: 0,
+    parse: wholeNumber(-COUNT_MAX, COUNT_MAX),
+  },
+  { flags: "--role <role>", description: "role to use resources from", defaultText: "*" },
+  {
+    flags: "--cron <expression>",
+    description: "run on a cron schedule instead of now, such as '0 3 * * *'",
+    parse: (text) => cronFields(text).cron,
+  },
+  { flags: "--timezone <zone>", description: "time zone for --cron, such as Europe/Berlin", default: "UTC" },
+  {
+    flags: "--after <job>",
+    description: "run each time this job succeeds instead of now; separate several with commas",
+    separator: ",",
+    parse: (text) => text.trim(),
+  },
+  {
+    flags: "--network <name>",
+    description: "network mode: host, bridge, or the name of a CNI network on the agents",
+    defaultText: "host",
+  },
+  // Job definitions have no fields for these two.
+  ...containerSettings.filter(({ flags }) => !/^--(hostname|memory-limit) /.test(flags)),
+  {
+    flags: "-u, --user <user>",
+    description: "user to run as, in the image or, without an image, on the agent",
+  },
+];
+
+const settings: readonly Setting[] = [
+  { flags: "--name <name>", description: "job name; without a command or image, runs the existing job" },
+  ...definitionSettings,
+  { flags: "-d, --detach", description: "do not wait for the run to finish" },
+  ...serviceSettings,
+  jsonSetting,
+];
+
+interface RunFlags extends ServiceFlags, WorkloadFlags {
+  readonly name?: string;
+  readonly instances: number;
+  readonly parallel?: number;
+  readonly retries?: number;
+  readonly timeLimit?: number;
+  readonly priority: number;
+  readonly role?: string;
+  readonly network?: string;
+  readonly cron?: string;
+  readonly timezone: string;
+  readonly after?: readonly string[];
+  readonly detach?: boolean;
+}
+
+export function addRun(parent: Command): void {
+  const command = parent
+    .command("run")
+    .description("run a job and wait for it, or schedule it; exits with 1 if the run fails")
+    .usage("--name NAME [options] [-- COMMAND [ARGUMENT …]]")
+    .argument("[command...]", "a shell command line as a single argument, or a program and its arguments");
+  withSettings(command, settings).action(run);
+}
+
+async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
+  const { name, image, cron, after } = flags;
+  if (name === undefined) return command.error("error: --name is required");
+  if (cron !== undefined && after !== undefined)
+    return command.error("error: --cron and --after cannot be used together");
+  if (cron === undefined && command.getOptionValueSource("timezone") === "cli")
+    return command.error("error: --timezone requires --cron");
+  const flagError = validateContainerFlags(flags);
+  if (flagError !== null) return command.error(`error: ${flagError}`);
+  const client = await createServicesClient(flags);
+  const existing = await undefinedIfNotFound(client.get<JobView>(jobPath(name)));
+  const exists = existing !== undefined;
+  const isDefined = args.length > 0 || image !== undefined;
+  if (!isDefined && !exists)
+    return command.error(`error: job ${name} does not exist; pass a command or --image to create it`);
+  const unused = isDefined ? undefined : findDefinitionFlag(command);
+  if (unused !== undefined)
+    return command.error(`error: ${unused} redefines the job, so its command or --image is also required`);
+  const job = isDefined
+    ? await defineJob(client, toJobDefinition(name, args, flags, existing), exists)
+    : undefined;
+  if (job === undefined || (cron ?? after) === undefined) return await startAndFollow(client, name, flags);
+  if (flags.json === true) return printJson(job);
+  print([`${name} ${exists ? "updated" : "created"}`, ...nextRunLinesOfResponse(job.schedules, Date.now())]);
+}
+
+/** The first flag on the command line that describes a job. Such flags need a command or an image. */
+function findDefinitionFlag(command: Command): string | undefined {
+  return definitionSettings
+    .map(toOption)
+    .find((option) => command.getOptionValueSource(option.attributeName()) === "cli")?.long;
+}
+
+function cronFields(text: string): { readonly cron: string } {
+  const fields = fromCrontab(text);
+  if (!fields.ok) throw new InvalidArgumentError(fields.error);
+  return fields.value;
+}
+
+async function startAndFollow(client: ServicesClient, name: string, flags: RunFlags): Promise<void> {
+  const started = await client.send<RunView>("POST", jobPath(name, "/runs"));
+  if (flags.detach === true) {
+    if (flags.json === true) printJson(started);
+    else print(started.id);
+    return;
+  }
+  const onInterrupt = (): void => {
+    printNotice(`run ${started.id} continues in the background; stop it with tepui job stop ${name}`);
+    process.exit(EXIT.interrupted);
+  };
+  process.once("SIGINT", onInterrupt);
+  let [lastPrinted, isFinished] = ["", false];
+  const output = copyLogs((tasks) => tasksOfRun(name, started.id, tasks), "", {
+    master: flags.master,
+    follow: () => !isFinished,
+  }).catch((error: Error) => error);
+  let status = started.status;
+  void reportWaitingReason(name, flags.master, () => status === "INITIAL" && !isFinished);
+  const finished = await waitForRun(client, name, started.id, (run) => {
+    const state = formatRunState(run);
+    if (state !== lastPrinted) printNotice(`${name}: ${state}`);
+    lastPrinted = state;
+    status = run.status;
+  });
+  isFinished = true;
+  const outputError = await output;
+  process.removeListener("SIGINT", onInterrupt);
+  if (outputError instanceof Error && finished.tasks.length > 0)
+    printNotice(`cannot read the run's output: ${outputError.message}`);
+  if (flags.json === true) printJson(finished);
+  if (finished.status === "SUCCESS") return;
+  throw new Error(finished.message ?? "the run failed");
+}
+
+/** Prints why the run is waiting after a short delay, and again whenever the reason changes. */
+async function reportWaitingReason(
+  name: string,
+  masters: readonly string[],
+  isWaiting: () => boolean,
+): Promise<void> {
+  for (let lastPrinted = ""; ; ) {
+    await sleep(REASON_POLL_MS, undefined, { ref: false });
+    if (!isWaiting()) return;
+    const reason = await fetchCausesLine(masters, "job", name);
+    if (reason === undefined || reason === lastPrinted || !isWaiting()) continue;
+    printNotice(`waiting: ${reason}`);
+    lastPrinted = reason;
+  }
+}
+
+/** @param existing the current job with this name, if any */
+export function toJobDefinition(
+  name: string,
+  args: readonly string[],
+  flags: RunFlags,
+  existing?: Pick<JobView, "schedules" | "dependencies">,
+): Fields {
+  const { cron, timezone, after = [] } = flags;
+  const schedules = cron === undefined ? [] : [{ id: "default", ...cronFields(cron), timezone }];
+  return {
+    id: name,
+    ...inheritedTriggers(existing, flags),
+    run: toRunSpec(args, flags),
+    ...(schedules.length === 0 ? {} : { schedules }),
+    ...(after.length === 0 ? {} : { dependencies: after.map((id) => ({ id })) }),
+  };
+}
+
+/** Preserves the existing schedules and dependencies unless `--cron` or `--after` is set. */
+function inheritedTriggers(
+  existing: Pick<JobView, "schedules" | "dependencies"> | undefined,
+  { cron, after }: RunFlags,
+): object {
+  if (existing === undefined || (cron ?? after) !== undefined) return {};
+  const { schedules, dependencies = [] } = existing;
+  return { schedules, dependencies };
+}
+
+function toRunSpec(args: readonly string[], flags: RunFlags): Partial<RunSpec> {
+  const { image, instances, network, parallel, priority, retries, role, timeLimit } = flags;
+  const volumes = toMounts(flags);
+  return {
+    ...toWorkloadFields(args, flags),
+    ...{ instances, priority },
+    ...(parallel === undefined ? {} : { parallel }),
+    ...(role === undefined ? {} : { role }),
+    ...(network === undefined ? {} : { networks: [toNetwork(network)] }),
+    ...(timeLimit === undefined ? {} : { timeLimitSeconds: Math.ceil(timeLimit) }),
+    ...(retries === undefined ? {} : { restart: { policy: "ON_FAILURE", retries } as RunSpec["restart"] }),
+    ...(volumes.length === 0 ? {} : { volumes }),
+    ...(image === undefined ? {} : { docker: toDockerSpec(image, flags) }),
+  };
+}

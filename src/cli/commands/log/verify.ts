@@ -1,0 +1,29 @@
+// `tepui log verify`: checks a master's log for corruption.
+import { Command } from "commander";
+import { EXIT } from "../../../host/exit-codes.ts";
+import { verifyLog } from "../../../host/log-tools/verify.ts";
+import { createProgressBar } from "../../output/progress-bar.ts";
+import { print, printJson } from "../../output/terminal.ts";
+
+export function verifyCommand(): Command {
+  return new Command("verify")
+    .description("verify the log's checksums, continuity, snapshots and state digests")
+    .argument("<data-dir>", "data directory of a master")
+    .option("--json", "print the result as JSON")
+    .action(verify);
+}
+
+async function verify(dataDirectory: string, { json }: { readonly json?: boolean }): Promise<void> {
+  const bar = createProgressBar(process.stderr);
+  const result = await verifyLog(dataDirectory, (index, last) => bar.update(index, last, "entries replayed"));
+  bar.end();
+  if (result.problems.length > 0) process.exitCode = EXIT.logDamaged;
+  if (json === true) return printJson(result);
+  for (const { place, why } of result.problems) print(`${place}: ${why}`);
+  const { segments, entries, firstIndex, lastIndex, lastTerm, snapshots } = result;
+  print(
+    `${segments} segments, ${entries} entries (${firstIndex} to ${lastIndex}, term ${lastTerm}), ` +
+      `${snapshots} snapshots; compared ${result.statesCompared} states and ${result.digestsCompared} digests: ` +
+      `${result.problems.length === 0 ? "no problems found" : `${result.problems.length} problems`}`,
+  );
+}

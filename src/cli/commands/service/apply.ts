@@ -1,0 +1,124 @@
+// `tepui service apply`, and the code through which other commands change the desired state. Definitions are validated
+// before anything is sent.
+import type { Command } from "commander";
+import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import type { DesiredState } from "../../../frameworks/services/model.ts";
+import type { DeploymentResult, DeploymentView } from "../../client/service-types.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
+import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { type DefinitionItem, readDefinitions } from "./definition-files.ts";
+import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
+import {
+  fetchCurrentDefinitions,
+  formatIgnored,
+  type Preview,
+  previewChanges,
+  previewLines,
+} from "./preview.ts";
+import { reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
+
+interface ApplyFlags extends FollowFlags {
+  readonly dryRun?: boolean;
+}
+
+export function addApply(parent: Command): void {
+  const command = parent
+    .command("apply")
+    .description("create or update the apps, pods and groups defined in JSON or YAML files")
+    .argument("<file...>", "a file, or - for standard input");
+  withSettings(command, [
+    { flags: "--dry-run", description: "show the changes and the ignored fields without applying anything" },
+    ...followSettings,
+    ...serviceSettings,
+    jsonSetting,
+  ]).action(async (files: readonly string[], flags: ApplyFlags) => {
+    const items = await Promise.all(files.map(readDefinitions));
+    await applyItems(items.flat(), flags);
+  });
+}
+
+export async function applyItems(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const situation = await fetchCurrentDefinitions(client);
+  const completed = items.map((item) => withInstances(item, situation.wanted));
+  const preview = previewChanges(completed, situation);
+  if (flags.dryRun === true) {
+    if (flags.json === true) printJson(preview);
+    else print(previewLines(preview));
+    return;
+  }
+  for (const each of preview.ignored) printNotice(formatIgnored(each).slice(2));
+  const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
+  await requireVolumeRetention(client, deleted);
+  const done = preview.changes.length === 0 ? [] : await send(client, completed, flags);
+  if (items.some(({ place }) => place === "--name")) reportDropped(preview);
+  for (const deployed of done) await followDeployment(client, deployed, flags);
+  await reportRetainedVolumes(client, deleted);
+  if (flags.json === true) printJson({ ...preview, deployments: done });
+  else if (flags.detach === true) print(done.map(({ deploymentId }) => deploymentId));
+  else print(resultLines(preview));
+}
+
+/** `run` replaces the whole definition. Values are not printed: a variable may hold a password. */
+function reportDropped({ changes }: Preview): void {
+  const isEmpty = (value: unknown) => value === undefined || (Array.isArray(value) && value.length === 0);
+  for (const { id, fields } of changes) {
+    const dropped = fields.filter(({ before, after }) => !isEmpty(before) && isEmpty(after));
+    const names = dropped.map(({ field }) => field).filter((field) => field !== "cmd" && field !== "args");
+    if (names.length === 0) continue;
+    printNotice(`${id} loses ${names.join(", ")}; use tepui service update to change only specific fields`);
+  }
+}
+
+function resultLines({ changes }: Preview): readonly string[] {
+  if (changes.length === 0) return ["no changes"];
+  const labels = { new: "is running", changed: "is updated", deleted: "is deleted" };
+  return changes.map(({ id, kind }) => `${id} ${labels[kind]}`);
+}
+
+/** Keeps the current instance count, as set by `tepui service scale`, if the file does not specify one. */
+function withInstances(item: DefinitionItem, { specs }: DesiredState): DefinitionItem {
+  const { body, kind } = item;
+  const spec = typeof body.id === "string" ? specs.get(absolutePath(body.id)) : undefined;
+  if (spec?.kind === "app" && kind === "app" && body.instances === undefined) {
+    return { ...item, body: { ...body, instances: spec.definition.instances } };
+  }
+  if (spec?.kind === "pod" && kind === "pod" && body.scaling === undefined) {
+    return { ...item, body: { ...body, scaling: spec.definition.scaling } };
+  }
+  return item;
+}
+
+/** Sends all apps in a single deployment. */
+async function send(
+  client: ServicesClient,
+  items: readonly DefinitionItem[],
+  { force = false }: ApplyFlags,
+): Promise<readonly DeploymentResult[]> {
+  const apps = items.filter(({ kind }) => kind === "app").map(({ body }) => body);
+  const query = `force=${force}`;
+  const done: DeploymentResult[] = [];
+  if (apps.length > 0) {
+    done.push(await client.send<DeploymentResult>("PUT", `/v2/apps?partialUpdate=false&${query}`, apps));
+  }
+  for (const { body, kind } of items) {
+    if (kind === "group") done.push(await client.send<DeploymentResult>("PUT", `/v2/groups?${query}`, body));
+    if (kind === "pod") done.push(await sendPod(client, body, query));
+  }
+  return done;
+}
+
+/** The response contains only the pod, so the deployment is looked up by the pods that it affects. */
+export async function sendPod(
+  client: ServicesClient,
+  pod: Readonly<Record<string, unknown>>,
+  query: string,
+): Promise<DeploymentResult> {
+  const id = absolutePath(String(pod.id));
+  const { version } = await client.send<{ readonly version: string }>("PUT", `/v2/pods${id}?${query}`, pod);
+  const deployments = await client.get<readonly DeploymentView[]>("/v2/deployments");
+  const deployment = deployments.find(({ affectedPods }) => affectedPods.includes(id));
+  return { deploymentId: deployment?.id ?? "", version };
+}

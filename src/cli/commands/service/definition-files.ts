@@ -1,0 +1,117 @@
+// Reads app, pod and group definitions from files in lenient JSON or YAML.
+import { text as textOf } from "node:stream/consumers";
+import { isMap, isPair, isScalar, parseAllDocuments, visit } from "yaml";
+import { parseLenientJson } from "../../../host/config/lenient-json.ts";
+import { readText, toFilePath } from "../../../host/config/text-files.ts";
+import { messageOf } from "../../flags/setting-values.ts";
+
+export type Fields = Readonly<Record<string, unknown>>;
+
+export interface DefinitionItem {
+  readonly kind: "app" | "pod" | "group";
+  readonly body: Fields;
+  /** The file name, and the item's position if the file has several. */
+  readonly place: string;
+}
+
+/** @param path `-` for standard input. @throws Error with the file and the line */
+export async function readDefinitions(path: string): Promise<readonly DefinitionItem[]> {
+  const name = path === "-" ? "standard input" : toFilePath(path);
+  const text = path === "-" ? await textOf(process.stdin) : await readFileText(name);
+  const documents = await parseDocuments(text, name);
+  const bodies = documents.flatMap(unwrapDefinitions);
+  if (bodies.length === 0) throw new Error(`${name} is empty`);
+  return bodies.map((body, index) => {
+    const place = bodies.length === 1 ? name : `${name}, item ${index + 1}`;
+    if (!isFields(body)) throw new Error(`${place}: expected an app, pod or group definition`);
+    const format = detectForeignFormat(body);
+    if (format !== undefined)
+      throw new Error(`${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos`);
+    return { kind: kindOf(body), body: stringifyMaps(body), place };
+  });
+}
+
+async function readFileText(file: string): Promise<string> {
+  return await readText(file).catch((error: unknown) => {
+    throw new Error(`cannot read the file: ${messageOf(error)}`);
+  });
+}
+
+async function parseDocuments(text: string, name: string): Promise<readonly unknown[]> {
+  const isJson = /\.json5?$/i.test(name) || (!/\.ya?ml$/i.test(name) && /^\s*([{[]|\/[/*])/.test(text));
+  return isJson ? [await parseLenientJson(text, name)] : parseYaml(text, name);
+}
+
+function parseYaml(text: string, name: string): readonly unknown[] {
+  const documents = [...parseAllDocuments(text, { merge: true })];
+  return documents.flatMap((document) => {
+    const [error] = document.errors;
+    if (error !== undefined) {
+      const [{ line } = { line: 1 }] = error.linePos ?? [];
+      throw new Error(
+        `${name}:${line}: invalid YAML: ${error.message.split("\n")[0]?.replace(/ at line .*/, "")}`,
+      );
+    }
+    visit(document, {
+      // `VERSION: 1.10` means the string "1.10", not the number 1.1.
+      Pair(_, { key, value }) {
+        if (!isScalar(key) || !STRING_MAPS.has(String(key.value)) || !isMap(value)) return;
+        for (const item of value.items) {
+          if (isPair(item) && isScalar(item.value) && item.value.value !== null) {
+            item.value.value = item.value.source ?? item.value.value;
+          }
+        }
+      },
+    });
+    const value: unknown = document.toJS();
+    return value === null ? [] : [value];
+  });
+}
+
+/** Fields that are string maps. Numbers and booleans in them are converted to strings. */
+const STRING_MAPS: ReadonlySet<string> = new Set(["env", "environment", "labels"]);
+
+function stringifyMaps(value: Fields): Fields {
+  return Object.fromEntries(
+    Object.entries(value).map(([name, each]) => [
+      name,
+      STRING_MAPS.has(name) && isFields(each) ? stringifyValues(each) : stringifyNestedMaps(each),
+    ]),
+  );
+}
+
+function stringifyNestedMaps(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(stringifyNestedMaps);
+  return isFields(value) ? stringifyMaps(value) : value;
+}
+
+function stringifyValues(map: Fields): Fields {
+  return Object.fromEntries(
+    Object.entries(map).map(([name, value]) => [
+      name,
+      typeof value === "number" || typeof value === "boolean" ? String(value) : value,
+    ]),
+  );
+}
+
+/** Unwraps arrays and the responses of GET /v2/apps and GET /v2/apps/{id}. */
+function unwrapDefinitions(value: unknown): readonly unknown[] {
+  if (Array.isArray(value)) return value.flatMap(unwrapDefinitions);
+  if (!isFields(value) || value.id !== undefined) return [value];
+  if (isFields(value.app)) return [value.app];
+  return Array.isArray(value.apps) && value.groups === undefined ? value.apps : [value];
+}
+
+function isFields(value: unknown): value is Fields {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+function detectForeignFormat({ apiVersion, id, kind, services }: Fields): string | undefined {
+  if (typeof apiVersion === "string" && typeof kind === "string") return `a Kubernetes manifest (${kind})`;
+  return id === undefined && isFields(services) ? "a Docker Compose file" : undefined;
+}
+
+function kindOf(body: Fields): DefinitionItem["kind"] {
+  if (Array.isArray(body.containers)) return "pod";
+  return Array.isArray(body.apps) || Array.isArray(body.groups) ? "group" : "app";
+}

@@ -1,0 +1,192 @@
+// `tepui service scale`, `restart`, `rollback` and `rm`.
+import type { Command } from "commander";
+import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import { RejectedError } from "../../client/http.ts";
+import type { AppView, DeploymentResult, PodView } from "../../client/service-types.ts";
+import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
+import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
+import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { sendPod } from "./apply.ts";
+import { type FollowFlags, followDeployment, followSettings, waitUntilStopped } from "./follow-deployment.ts";
+import { undefinedIfNotFound } from "./progress.ts";
+import { reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
+
+const INSTANCES_MAX = 1_000_000;
+const NAME_HELP = "service name, such as shop/web";
+const settings: readonly Setting[] = [...followSettings, ...serviceSettings, jsonSetting];
+
+interface RollbackFlags extends FollowFlags {
+  readonly to?: string;
+}
+
+export function addLifecycleCommands(parent: Command): void {
+  withSettings(
+    parent
+      .command("scale")
+      .description("change the number of instances")
+      .argument("<name>", NAME_HELP)
+      .argument("<instances>", "new instance count", parseInstances)
+      .action(scale),
+    settings,
+  );
+  withSettings(
+    parent
+      .command("restart")
+      .description("replace all instances in a rolling restart")
+      .argument("<name>", NAME_HELP)
+      .action(restart),
+    settings,
+  );
+  withSettings(
+    parent
+      .command("rollback")
+      .description("roll back to the last version that was fully healthy")
+      .argument("<name>", NAME_HELP)
+      .action(rollback),
+    [
+      { flags: "--to <version>", description: "roll back to this version, as listed by tepui service show" },
+      ...settings,
+    ],
+  );
+  withSettings(
+    parent
+      .command("rm")
+      .description("delete services, or a group with all its services; persistent volumes are kept")
+      .option("--volumes", "also delete their persistent volumes and the data on them")
+      .argument("<name...>", NAME_HELP)
+      .action(removeAll),
+    settings.filter(({ flags }) => !flags.startsWith("--rollback")),
+  );
+}
+
+function parseInstances(text: string): number {
+  return wholeNumber(0, INSTANCES_MAX)(text);
+}
+
+async function finish(
+  client: ServicesClient,
+  deployed: DeploymentResult,
+  flags: FollowFlags,
+  message: string,
+): Promise<void> {
+  await followDeployment(client, deployed, flags);
+  report(deployed, flags, message);
+}
+
+function report(deployed: DeploymentResult, flags: FollowFlags, message: string): void {
+  if (flags.json === true) printJson(deployed);
+  else print(flags.detach === true ? deployed.deploymentId : message);
+}
+
+function notFoundError(id: string): NotFoundError {
+  return new NotFoundError(`service ${id} not found; see tepui service ls`);
+}
+
+async function scale(name: string, instances: number, flags: FollowFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name);
+  const query = `force=${flags.force === true}`;
+  const isApp = (await undefinedIfNotFound(client.get(`/v2/apps${id}`))) !== undefined;
+  const deployed = isApp
+    ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
+    : await scalePod(client, id, instances, query);
+  await finish(client, deployed, flags, `${id} is scaled to ${instances} instances`);
+}
+
+async function scalePod(
+  client: ServicesClient,
+  id: string,
+  instances: number,
+  query: string,
+): Promise<DeploymentResult> {
+  const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
+  if (pod === undefined) throw notFoundError(id);
+  return await sendPod(client, { ...pod, scaling: { kind: "fixed", instances } }, query);
+}
+
+async function restart(name: string, flags: FollowFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name);
+  const path = `/v2/apps${id}/restart?force=${flags.force === true}`;
+  const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
+  if (deployed !== undefined) return await finish(client, deployed, flags, `${id} is restarted`);
+  if ((await undefinedIfNotFound(client.get(`/v2/pods${id}`))) === undefined) throw notFoundError(id);
+  throw new RejectedError(
+    "pods cannot be restarted; stop individual instances with tepui stop and they will be replaced",
+  );
+}
+
+async function rollback(name: string, flags: RollbackFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name);
+  const response = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
+  if (response === undefined) return await rollbackPod(client, id, flags);
+  const [running] = response.app.deployments ?? [];
+  if (running !== undefined && flags.to === undefined) {
+    const canceled = await client.send<DeploymentResult>("DELETE", `/v2/deployments/${running.id}`);
+    return await finish(client, canceled, flags, `${id} is rolled back`);
+  }
+  const list = async (query: string) =>
+    (await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions${query}`)).versions;
+  const version = flags.to ?? (await rollbackVersion(id, response.app.version, list));
+  const path = `/v2/apps${id}?force=${flags.force === true}`;
+  const deployed = await client.send<DeploymentResult>("PUT", path, { version });
+  await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
+}
+
+async function rollbackVersion(
+  id: string,
+  current: string,
+  list: (query: string) => Promise<readonly string[]>,
+): Promise<string> {
+  const newestOlder = (versions: readonly string[]) =>
+    versions
+      .filter((each) => each < current)
+      .sort()
+      .at(-1);
+  const healthy = newestOlder(await list("?healthy=true"));
+  if (healthy !== undefined) return healthy;
+  const last = newestOlder(await list(""));
+  if (last === undefined) throw new RejectedError(`${id} has no older version`);
+  printNotice(`no older version of ${id} is recorded as healthy; using the previous one`);
+  return last;
+}
+
+async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFlags): Promise<void> {
+  const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
+  if (pod === undefined) throw notFoundError(id);
+  const list = (query: string) => client.get<readonly string[]>(`/v2/pods${id}::versions${query}`);
+  const version = flags.to ?? (await rollbackVersion(id, pod.version, list));
+  const older = await client.get<PodView>(`/v2/pods${id}::versions/${version}`);
+  const deployed = await sendPod(client, { ...older }, `force=${flags.force === true}`);
+  await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
+}
+
+async function removeAll(
+  names: readonly string[],
+  flags: FollowFlags & { readonly volumes?: boolean },
+): Promise<void> {
+  const client = await createServicesClient(flags);
+  const keepVolumes = flags.volumes !== true;
+  const ids = names.map((name) => absolutePath(name));
+  if (keepVolumes) await requireVolumeRetention(client, ids);
+  for (const id of ids) {
+    const query = `force=${flags.force === true}&keepVolumes=${keepVolumes}`;
+    const deployed =
+      (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/apps${id}?${query}`))) ??
+      (await undefinedIfNotFound(removePod(client, id, query))) ??
+      (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/groups${id}?${query}`)));
+    if (deployed === undefined) throw notFoundError(id);
+    if (flags.detach !== true) await waitUntilStopped(client, deployed, flags);
+    report(deployed, flags, `${id} is deleted`);
+    if (keepVolumes) await reportRetainedVolumes(client, [id]);
+  }
+}
+
+/** The response is empty, so there is no deployment id to wait for. */
+async function removePod(client: ServicesClient, id: string, query: string): Promise<DeploymentResult> {
+  const { version } = await client.get<PodView>(`/v2/pods${id}`);
+  await client.send("DELETE", `/v2/pods${id}?${query}`);
+  return { deploymentId: "", version };
+}

@@ -1,0 +1,190 @@
+// `tepui service ls` and `tepui service show`.
+import type { Command } from "commander";
+import type { DiagnosisReport } from "../../../frameworks/diagnosis/format.ts";
+import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
+import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import { formatAddress } from "../../../kernel/address.ts";
+import type { AppView, PodStatusView, PodView, TaskView } from "../../client/service-types.ts";
+import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table, truncateCell } from "../../output/table.ts";
+import { type Line, print, printJson } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+import { fetchDiagnoses, linesWithStderr } from "../explain/diagnosis.ts";
+import { isHealthy, undefinedIfNotFound } from "./progress.ts";
+
+export function addListAndShow(parent: Command): void {
+  withSettings(
+    parent
+      .command("ls")
+      .description("list services and their instance counts")
+      .argument("[filter]", "show only services whose name contains this text")
+      .action(withWatch(list)),
+    [watchSetting, ...serviceSettings, jsonSetting],
+  );
+  withSettings(
+    parent
+      .command("show")
+      .description("show a service's instances, its versions, and why any instances are not running")
+      .argument("<name>", "service name, such as shop/web")
+      .action(withWatch(show)),
+    [watchSetting, ...serviceSettings, jsonSetting],
+  );
+}
+
+async function list(filter: string | undefined, flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const [{ apps }, pods, all] = await Promise.all([
+    client.get<{ readonly apps: readonly AppView[] }>("/v2/apps"),
+    client.get<readonly PodStatusView[]>("/v2/pods/::status"),
+    fetchDiagnoses(flags.master),
+  ]);
+  const matches = ({ id }: { readonly id: string }) =>
+    filter === undefined || id.includes(filter.toLowerCase());
+  const matching = { apps: apps.filter(matches), pods: pods.filter(matches) };
+  const diagnoses = all.filter(({ name }) => matches({ id: name }));
+  if (flags.json === true) printJson({ ...matching, diagnoses });
+  else if (matching.apps.length + matching.pods.length > 0)
+    print(servicesTable(matching.apps, matching.pods, diagnoses));
+  else
+    print(filter === undefined ? "No services. Start one with tepui service run." : "No matching services.");
+}
+
+export function servicesTable(
+  apps: readonly AppView[],
+  pods: readonly PodStatusView[],
+  diagnoses: readonly DiagnosisReport[] = [],
+): readonly Line[] {
+  const byName = new Map(diagnoses.map((each) => [each.name, each]));
+  const rows = [
+    ...apps.map((app) => appRow(app, byName.get(app.id))),
+    ...pods.map((pod) => podRow(pod, byName.get(pod.id))),
+  ];
+  return table(
+    ["NAME", "RUNNING", "HEALTHY", "IMAGE/COMMAND", "UPDATED", "STATUS"],
+    rows.sort(([a = ""], [b = ""]) => a.localeCompare(b)),
+  );
+}
+
+function appRow(app: AppView, diagnosis: DiagnosisReport | undefined): readonly string[] {
+  const { deployments = [], healthChecks = [], tasksHealthy = 0, tasksRunning = 0 } = app;
+  const target = formatTarget(app.instances, app.labels);
+  const lost = lostTasks(diagnosis).size;
+  return [
+    app.id,
+    `${lost === 0 ? tasksRunning : diagnosis?.running}${target}`,
+    healthChecks.length === 0
+      ? ""
+      : `${lost === 0 ? tasksHealthy : Math.min(tasksHealthy, diagnosis?.running ?? 0)}${target}`,
+    formatAppCommand(app),
+    app.version,
+    formatStatus(diagnosis) || (deployments.length === 0 ? "" : "deploying"),
+  ];
+}
+
+function formatStatus(diagnosis: DiagnosisReport | undefined): string {
+  return diagnosis?.causes.map(({ label }) => label).join(", ") ?? "";
+}
+
+/** Tasks on absent agents, which the scheduler may still report as running and healthy. */
+function lostTasks(diagnosis: DiagnosisReport | undefined): ReadonlySet<string> {
+  return new Set(diagnosis?.causes.flatMap((cause) => ("taskIds" in cause ? cause.taskIds : [])));
+}
+
+/** A service that runs on every agent has no fixed instance count. */
+function formatTarget(instances: number, labels: Readonly<Record<string, string>> = {}): string {
+  return hasEveryAgentLabel(labels) ? "" : `/${instances}`;
+}
+
+function formatAppCommand({ args = [], cmd, container }: AppView): string {
+  return truncateCell(container?.docker?.image ?? cmd ?? args.join(" "));
+}
+
+function podRow(
+  { id, instances = [], spec }: PodStatusView,
+  diagnosis: DiagnosisReport | undefined,
+): readonly string[] {
+  const stable = instances.filter(({ status }) => status === "STABLE").length;
+  return [
+    id,
+    `${Math.min(stable, diagnosis?.running ?? stable)}${formatTarget(spec.scaling.instances, spec.labels)}`,
+    "",
+    formatPodImages(spec),
+    spec.version,
+    formatStatus(diagnosis),
+  ];
+}
+
+function formatPodImages({ containers }: PodView): string {
+  const images = containers.flatMap(({ image }) => image?.id ?? []);
+  return images.length === 0 ? `pod of ${containers.length}` : images.join(", ");
+}
+
+async function show(name: string, flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name);
+  const app = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
+  if (app !== undefined) return await showApp(client, app.app, flags);
+  const pod = await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`));
+  if (pod === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
+  const [diagnosis] = await fetchDiagnoses(flags.master, { search: id });
+  if (flags.json === true) return printJson({ ...pod, diagnosis });
+  const lost = [...lostTasks(diagnosis)];
+  const rows = (pod.instances ?? []).map((each) => [
+    each.id,
+    each.agentHostname ?? "",
+    lost.some((taskId) => taskId.startsWith(`${each.id}.`)) ? "unreachable" : each.status.toLowerCase(),
+    each.statusSince,
+  ]);
+  print([
+    ...servicesTable([], [pod], diagnosis && [diagnosis]),
+    ...(await causeLines(diagnosis, flags)),
+    "",
+    ...table(["INSTANCE", "HOST", "STATE", "SINCE"], rows),
+  ]);
+}
+
+async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags): Promise<void> {
+  const [diagnosis] = await fetchDiagnoses(flags.master, { search: app.id });
+  if (flags.json === true) return printJson({ ...app, diagnosis });
+  const { versions } = await client.get<{ readonly versions: readonly string[] }>(
+    `/v2/apps${app.id}/versions`,
+  );
+  const older = versions
+    .filter((version) => version < app.version)
+    .sort()
+    .reverse();
+  const lost = lostTasks(diagnosis);
+  const rows = (app.tasks ?? []).map((task) =>
+    taskRow(lost.has(task.id) ? { ...task, state: "TASK_UNREACHABLE", healthCheckResults: [] } : task),
+  );
+  print([
+    ...servicesTable([app], [], diagnosis && [diagnosis]),
+    ...(await causeLines(diagnosis, flags)),
+    ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
+    ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_LISTED_MAX).join(", ")}`]),
+  ]);
+}
+
+async function causeLines(
+  diagnosis: DiagnosisReport | undefined,
+  { master }: ServiceFlags,
+): Promise<readonly string[]> {
+  if (diagnosis === undefined)
+    return [
+      "",
+      "no diagnosis available: it requires up-to-date masters and permission to read the cluster's history",
+    ];
+  return diagnosis.causes.length === 0 ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
+}
+
+const VERSIONS_LISTED_MAX = 5;
+
+function taskRow(task: TaskView): readonly string[] {
+  const { host, id, ports, startedAt = "", state } = task;
+  const health = isHealthy(task);
+  const addresses = ports.length === 0 ? host : ports.map((port) => formatAddress({ host, port })).join(", ");
+  const healthSuffix = health === undefined ? "" : health ? ", healthy" : ", unhealthy";
+  return [id, addresses, `${state.replace(/^TASK_/, "").toLowerCase()}${healthSuffix}`, startedAt];
+}

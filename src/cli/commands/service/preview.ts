@@ -1,0 +1,200 @@
+// Previews a change: which apps and pods would be created, changed or deleted, and which fields would be ignored.
+
+import { checkVolumesUnchanged } from "../../../frameworks/services/api/guards/volumes.ts";
+import { isDeepEqual } from "../../../frameworks/services/core/deep-equal.ts";
+import { ServicePorts } from "../../../frameworks/services/core/state/service-ports.ts";
+import {
+  changeApp,
+  changeGroup,
+  changePod,
+  type DefinitionSettings,
+  defaultSettings,
+  type Edit,
+  type Feature,
+  type FieldWarning,
+  parseGroupTree,
+  type Rejection,
+  toFieldWarnings,
+} from "../../../frameworks/services/definitions/index.ts";
+import { NULL_NUMBER } from "../../../frameworks/services/definitions/schema/combinators.ts";
+import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
+import { pushAll } from "../../../kernel/lists.ts";
+import type { Result } from "../../../kernel/result.ts";
+import { formatValidationError, type ServicesClient } from "../../client/services.ts";
+import { MultiError } from "../../output/multi-error.ts";
+import type { DefinitionItem } from "./definition-files.ts";
+
+export interface Preview {
+  readonly changes: readonly SpecChange[];
+  /** Each with the location of its definition. */
+  readonly ignored: readonly (FieldWarning & { readonly place: string })[];
+}
+
+export interface SpecChange {
+  readonly id: string;
+  readonly kind: "new" | "changed" | "deleted";
+  readonly fields: readonly FieldChange[];
+  /** Describes a new item that is not a service, such as a job. */
+  readonly summary?: string;
+}
+
+export interface FieldChange {
+  /** `container.docker.image` */
+  readonly field: string;
+  readonly before?: unknown;
+  readonly after?: unknown;
+}
+
+interface InfoResponse {
+  readonly marathon_config: {
+    readonly features?: readonly string[] | null;
+    readonly mesos_role?: string | null;
+    readonly default_network_name?: string | null;
+  };
+}
+
+export interface CurrentDefinitions {
+  readonly wanted: DesiredState;
+  readonly settings: DefinitionSettings;
+}
+
+export async function fetchCurrentDefinitions(client: ServicesClient): Promise<CurrentDefinitions> {
+  const [info, groups] = await Promise.all([
+    client.get<InfoResponse>("/v2/info"),
+    client.get<unknown>("/v2/groups"),
+  ]);
+  const wanted = parseGroupTree(groups);
+  if (!wanted.ok)
+    throw new Error(`invalid response from the services API: ${formatValidationError(wanted.error.body)}`);
+  const { default_network_name: network, features, mesos_role: role } = info.marathon_config;
+  const settings = {
+    ...defaultSettings,
+    mesosRole: role ?? defaultSettings.mesosRole,
+    features: new Set((features ?? []) as readonly Feature[]),
+    ...(network ? { defaultNetworkName: network } : {}),
+  };
+  return { settings, wanted: wanted.value };
+}
+
+/** @throws MultiError with all validation errors */
+export function previewChanges(
+  items: readonly DefinitionItem[],
+  { settings, wanted }: CurrentDefinitions,
+): Preview {
+  const problems: string[] = [];
+  const ignored: Preview["ignored"][number][] = [];
+  let after = wanted;
+  for (const item of items) {
+    const edit = toEdit(item, settings);
+    const changed = edit.ok
+      ? checkVolumesUnchanged(after, edit.value.change(after, new Date(0).toISOString()))
+      : edit;
+    if (edit.ok)
+      pushAll(
+        ignored,
+        toFieldWarnings(edit.value.ignoredFields).map((each) => ({ ...each, place: item.place })),
+      );
+    if (changed.ok) after = changed.value;
+    else problems.push(formatValidationErrors(item, changed.error));
+  }
+  for (const { path, place, reason } of ignored)
+    if (reason === NULL_NUMBER) problems.push(`${place}: ${path} ${reason}`);
+  // A misspelled field is often the cause of a validation error.
+  const typos = ignored
+    .filter(({ nearest }) => nearest !== undefined)
+    .map((each) => formatIgnored(each).slice(2));
+  if (problems.length > 0) throw new MultiError([...typos, ...problems]);
+  return { changes: diffSpecs(wanted, after), ignored };
+}
+
+function formatValidationErrors({ place }: DefinitionItem, { body }: Rejection): string {
+  return place === "--name" ? formatValidationError(body) : `${place}: ${formatValidationError(body)}`;
+}
+
+const noHistory = { spec: () => undefined, desiredState: () => undefined };
+
+function toEdit({ body, kind }: DefinitionItem, settings: DefinitionSettings): Result<Edit, Rejection> {
+  const id = typeof body.id === "string" ? body.id : "";
+  if (kind === "group") return changeGroup("/", body, noHistory, settings);
+  if (kind === "pod") return changePod(id, body, { force: true }, settings);
+  return changeApp(id, body, { partial: false, create: true, force: true }, noHistory, settings);
+}
+
+export function diffSpecs(before: DesiredState, after: DesiredState): readonly SpecChange[] {
+  const ids = [...new Set([...before.specs.keys(), ...after.specs.keys()])].sort();
+  return ids.flatMap((id): readonly SpecChange[] => {
+    const [old, next] = [before.specs.get(id), after.specs.get(id)];
+    if (next === undefined) return [{ id, kind: "deleted", fields: [] }];
+    const fields = [...diffFields("", comparableFields(old, old), comparableFields(next, old))];
+    if (fields.length === 0) return [];
+    return [{ id, kind: old === undefined ? "new" : "changed", fields }];
+  });
+}
+
+/** Omits the fields that change with every version. Assigned service ports carry over between versions. */
+function comparableFields(spec: RunSpec | undefined, old: RunSpec | undefined): unknown {
+  if (spec === undefined) return {};
+  const { definition } = old === undefined ? spec : new ServicePorts().assign(spec, old);
+  const { id: _id, version: _version, ...rest } = definition;
+  if (!("versionInfo" in rest)) return rest;
+  const { versionInfo: _info, ...app } = rest;
+  return app;
+}
+
+export function* diffFields(field: string, before: unknown, after: unknown): Generator<FieldChange> {
+  if (isDeepEqual(before, after)) return;
+  if (Array.isArray(before) && Array.isArray(after) && before.length === after.length) {
+    for (const [at, each] of before.entries()) yield* diffFields(`${field}(${at})`, each, after[at]);
+    return;
+  }
+  if (!isMap(before) || !isMap(after)) {
+    yield { field, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) };
+    return;
+  }
+  for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
+    yield* diffFields(field === "" ? name : `${field}.${name}`, before[name], after[name]);
+  }
+}
+
+function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** Lists each changed field. New items get a one-line summary. */
+export function previewLines({ changes, ignored }: Preview): readonly string[] {
+  const lines = changes.flatMap(({ fields, id, kind, summary }) => {
+    if (kind === "deleted") return [`- ${id} will be deleted`];
+    if (kind === "new") return [`+ ${id} will be created: ${summary ?? summarize(fields)}`];
+    return [`~ ${id} will be updated`, ...fields.map((each) => `    ${formatFieldChange(each)}`)];
+  });
+  return [...(lines.length === 0 ? ["no changes"] : lines), ...ignored.map(formatIgnored)];
+}
+
+export function formatIgnored({ nearest, path, place, reason }: Preview["ignored"][number]): string {
+  if (reason !== undefined) return `! ${place}: ${path} ${reason}`;
+  const hint = nearest === undefined ? "" : `; did you mean "${nearest}"?`;
+  return `! ${place}: unknown field ${path} is ignored${hint}`;
+}
+
+function summarize(fields: readonly FieldChange[]): string {
+  const newValue = (name: string) => fields.find(({ field }) => field === name)?.after;
+  const scaling = newValue("scaling");
+  const instances = newValue("instances") ?? (isMap(scaling) ? scaling.instances : undefined);
+  const container = newValue("container");
+  const docker = isMap(container) ? container.docker : undefined;
+  const image = isMap(docker) ? docker.image : undefined;
+  const workload = image ?? newValue("cmd") ?? newValue("args");
+  const count = instances === 1 ? "1 instance" : `${instances} instances`;
+  return workload === undefined ? count : `${count} of ${formatValue(workload)}`;
+}
+
+function formatFieldChange({ after, before, field }: FieldChange): string {
+  if (before === undefined) return `${field}: ${formatValue(after)} (new)`;
+  return after === undefined
+    ? `${field}: ${formatValue(before)} (removed)`
+    : `${field}: ${formatValue(before)} → ${formatValue(after)}`;
+}
+
+function formatValue(value: unknown): string {
+  return typeof value === "string" ? value : JSON.stringify(value);
+}

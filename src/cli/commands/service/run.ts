@@ -1,0 +1,201 @@
+// `tepui service run`: builds an app definition from the same flags as `tepui run`.
+import type { Command } from "commander";
+import type { PublishedPort } from "../../../frameworks/sdk/index.ts";
+import { INGRESS_LABEL } from "../../../frameworks/services/core/run-spec.ts";
+import type { App, Container } from "../../../frameworks/services/definitions/types.ts";
+import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
+import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
+import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
+import {
+  type HealthFlags,
+  healthSettings,
+  parseSeconds,
+  toHealthCheck,
+  validateHealthFlags,
+} from "../../flags/health-flags.ts";
+import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
+import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
+import {
+  toDockerSpec,
+  toMounts,
+  toNetwork,
+  toWorkloadFields,
+  type WorkloadFlags,
+} from "../../flags/workload-flags.ts";
+import { applyItems } from "./apply.ts";
+import { type FollowFlags, followSettings } from "./follow-deployment.ts";
+
+const INSTANCES_MAX = 1_000_000;
+
+/** The defaults differ from Docker's because every deployment waits for its instances to become healthy. */
+const SERVICE_HEALTH: readonly Setting[] = [
+  {
+    flags: "--health-interval <time>",
+    description: "time between health checks, such as 30s or 1m30s",
+    default: 5,
+    defaultText: "5s",
+    parse: parseSeconds,
+  },
+  {
+    flags: "--health-start-period <time>",
+    description: "grace period after the start in which failures are ignored, until a check succeeds",
+    default: 30,
+    defaultText: "30s",
+    parse: parseSeconds,
+  },
+];
+
+const settings: readonly Setting[] = [
+  { flags: "--name <name>", description: "service name or path, such as shop/web" },
+  {
+    flags: "-n, --instances <n>",
+    description: "number of instances",
+    defaultText: "1, or the current count of an existing service",
+    parse: wholeNumber(0, INSTANCES_MAX),
+  },
+  { flags: "--image <image>", description: "Docker image name" },
+  { flags: "--cpus <n>", description: "CPUs per instance", default: 0.1, parse: positiveNumber },
+  { flags: "--mem <mb>", description: "memory per instance in MB", default: 128, parse: positiveNumber },
+  ...portSettings,
+  {
+    flags: "--ingress",
+    description:
+      "publish the host port of -p through the ingress (deploy it once with tepui ingress --everywhere)",
+  },
+  {
+    flags: "--health-path <path>",
+    description: "HTTP health check: GET this path on the first port; status 200 to 399 means healthy",
+  },
+  ...healthSettings.map((setting) => SERVICE_HEALTH.find(({ flags }) => flags === setting.flags) ?? setting),
+  // App definitions cannot set a hostname.
+  ...containerSettings.filter(({ flags }) => !flags.startsWith("--hostname")),
+  {
+    flags: "-u, --user <user>",
+    description: "user to run as; looked up in the image, or on the agent if there is no image",
+  },
+  {
+    flags: "--role <role>",
+    description: "role to receive offers for",
+    defaultText: "the --mesos-role of tepui services",
+  },
+  { flags: "--dry-run", description: "show the changes without applying them" },
+  ...followSettings,
+  ...serviceSettings,
+  jsonSetting,
+];
+
+/** Short, because a deployment waits for the first successful check. */
+const FIRST_CHECK_SECONDS = 1;
+
+interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags {
+  readonly name?: string;
+  readonly instances?: number;
+  readonly healthPath?: string;
+  readonly ingress?: boolean;
+  readonly role?: string;
+  readonly dryRun?: boolean;
+}
+
+export function addRun(parent: Command): void {
+  const command = parent
+    .command("run")
+    .description("start a service, or replace the definition of an existing one in a rolling update")
+    .usage("--name NAME [options] -- COMMAND [ARGUMENT …]")
+    .argument(
+      "[command...]",
+      "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
+    );
+  withSettings(command, settings)
+    .hook("preAction", (_, action) => {
+      if (action.opts<RunFlags>().healthPath === undefined) validateHealthFlags(parent, action);
+    })
+    .action(run);
+}
+
+async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
+  const { name, image } = flags;
+  if (name === undefined) return command.error("error: --name is required");
+  if (args.length === 0 && image === undefined) {
+    return command.error("error: missing required argument 'command'; it is optional only with --image");
+  }
+  const flagError = validateContainerFlags(flags);
+  if (flagError !== null) return command.error(`error: ${flagError}`);
+  if (flags.network === "none")
+    return command.error("error: services do not support --network none; use host, bridge or a CNI network");
+  await applyItems(
+    [{ kind: "app", body: { ...toAppDefinition(name, args, flags) }, place: "--name" }],
+    flags,
+  );
+}
+
+export function toAppDefinition(name: string, args: readonly string[], flags: RunFlags): Partial<App> {
+  const { instances, memoryLimit, role } = flags;
+  return {
+    id: name,
+    ...toWorkloadFields(args, flags),
+    ...(instances === undefined ? {} : { instances }),
+    ...(memoryLimit === undefined ? {} : { resourceLimits: { mem: memoryLimit } }),
+    ...(role === undefined ? {} : { role }),
+    ...toHealthChecks(flags),
+    ...(flags.ingress === true ? { labels: { [INGRESS_LABEL]: "true" } } : {}),
+    ...(flags.image === undefined && (flags.network ?? "host") === "host"
+      ? hostFields(flags)
+      : containerFields(flags)),
+  };
+}
+
+/** Uses host ports, which the task reads from `$PORT0`, `$PORT1` and so on. */
+function hostFields(flags: RunFlags): Partial<App> {
+  const { publish = [] } = flags;
+  const mounts = toMounts(flags);
+  return {
+    ...(mounts.length === 0 ? {} : { container: { type: "MESOS", volumes: mounts } }),
+    portDefinitions: publish.map(({ host, protocol }) => ({
+      port: host ?? 0,
+      ...protocolOf(protocol),
+    })),
+    requirePorts: flags.ingress !== true && publish.some(({ host }) => host !== undefined),
+  };
+}
+
+function containerFields(flags: RunFlags): Partial<App> {
+  const { image, network = flags.publish === undefined ? "host" : "bridge", publish = [] } = flags;
+  const mappings = publish.map(({ container, host, protocol }) => ({
+    containerPort: container,
+    ...(flags.ingress === true
+      ? { hostPort: 0, ...omitUndefined({ servicePort: host }) }
+      : { hostPort: host ?? 0 }),
+    ...protocolOf(protocol),
+  }));
+  const container: Container =
+    image === undefined
+      ? { type: "MESOS", volumes: toMounts(flags) }
+      : { type: "DOCKER", docker: toDockerSpec(image, flags) };
+  const isOnHost = network === "host";
+  return {
+    container: isOnHost ? container : { ...container, portMappings: mappings },
+    networks: [toNetwork(network)],
+    ...(isOnHost ? { portDefinitions: publish.map(({ container: port }) => ({ port })) } : {}),
+  };
+}
+
+function protocolOf(protocol: PublishedPort["protocol"]): { readonly protocol?: "tcp" | "udp" } {
+  return protocol === "udp" ? { protocol: "udp" } : {};
+}
+
+function toHealthChecks(flags: RunFlags): Partial<App> {
+  const { healthCheck } = toHealthCheck(flags);
+  const times = {
+    gracePeriodSeconds: Math.ceil(flags.healthStartPeriod),
+    delaySeconds: Math.min(FIRST_CHECK_SECONDS, Math.ceil(flags.healthInterval)),
+    intervalSeconds: Math.ceil(flags.healthInterval),
+    timeoutSeconds: Math.ceil(flags.healthTimeout),
+    maxConsecutiveFailures: flags.healthRetries,
+  };
+  if (healthCheck !== undefined && "command" in healthCheck) {
+    const command = { value: String(healthCheck.command) };
+    return { healthChecks: [{ protocol: "COMMAND", command, ...times }] };
+  }
+  if (flags.healthPath === undefined) return {};
+  return { healthChecks: [{ protocol: "MESOS_HTTP", path: flags.healthPath, portIndex: 0, ...times }] };
+}

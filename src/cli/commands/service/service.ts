@@ -1,0 +1,23 @@
+// `tepui service`: manages long-running apps and pods through the services API.
+import { Command } from "commander";
+import { addApply } from "./apply.ts";
+import { addLifecycleCommands } from "./lifecycle.ts";
+import { addListAndShow } from "./list-show.ts";
+import { addLogs } from "./logs.ts";
+import { addRun } from "./run.ts";
+import { addUpdate } from "./update.ts";
+import { addVolumes } from "./volumes.ts";
+
+export function serviceCommand(): Command {
+  const command = new Command("service").description(
+    "manage long-running services: deploy, scale, update and roll back",
+  );
+  addRun(command);
+  addUpdate(command);
+  addApply(command);
+  addListAndShow(command);
+  addLifecycleCommands(command);
+  addVolumes(command);
+  addLogs(command);
+  return command;
+}

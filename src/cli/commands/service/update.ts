@@ -1,0 +1,108 @@
+// `tepui service update`: changes the named fields of an app and leaves all others as they are.
+import { type Command, InvalidArgumentError } from "commander";
+import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import type { App, AppDefinition } from "../../../frameworks/services/definitions/types.ts";
+import { omitUndefined } from "../../../frameworks/services/placement/task-info/omit-undefined.ts";
+import { RejectedError } from "../../client/http.ts";
+import type { DeploymentResult } from "../../client/service-types.ts";
+import { createServicesClient, NotFoundError } from "../../client/services.ts";
+import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
+import { positiveNumber, withSettings } from "../../flags/settings.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
+import { fetchCurrentDefinitions } from "./preview.ts";
+
+type Pair = readonly [string, string];
+
+interface UpdateFlags extends FollowFlags {
+  readonly image?: string;
+  readonly cpus?: number;
+  readonly mem?: number;
+  readonly env?: readonly Pair[];
+  readonly envRm?: readonly string[];
+  readonly label?: readonly Pair[];
+  readonly labelRm?: readonly string[];
+}
+
+export function addUpdate(parent: Command): void {
+  // Plain options, not settings: a TEPUI_* variable must not change a field that the command line does not name.
+  const command = parent
+    .command("update")
+    .description("change the given fields of an app and keep all others")
+    .argument("<name>", "service name, such as shop/web")
+    .argument("[command...]", "after --: a new shell command line, or a program and its arguments")
+    .option("--image <image>", "new image")
+    .option("--cpus <n>", "CPUs per instance", positiveNumber)
+    .option("--mem <mb>", "memory per instance in MB", positiveNumber)
+    .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)
+    .option("--env-rm <name>", "remove an environment variable; can be repeated", addName)
+    .option("--label <name=value>", "set a label; can be repeated", addPair)
+    .option("--label-rm <name>", "remove a label; can be repeated", addName);
+  withSettings(command, [...followSettings, ...serviceSettings, jsonSetting]).action(update);
+}
+
+function addPair(text: string, pairs: readonly Pair[] = []): readonly Pair[] {
+  const at = text.indexOf("=");
+  if (at < 1) throw new InvalidArgumentError("Expected NAME=VALUE.");
+  return [...pairs, [text.slice(0, at), text.slice(at + 1)]];
+}
+
+function addName(name: string, names: readonly string[] = []): readonly string[] {
+  return [...names, name];
+}
+
+async function update(
+  name: string,
+  argv: readonly string[],
+  flags: UpdateFlags,
+  command: Command,
+): Promise<void> {
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name);
+  const spec = (await fetchCurrentDefinitions(client)).wanted.specs.get(id);
+  if (spec === undefined) throw new NotFoundError(`service ${id} not found; see tepui service ls`);
+  if (spec.kind === "pod") throw new RejectedError(`${id} is a pod; change it with tepui service apply`);
+  const changes = changedFields(spec.definition, argv, flags);
+  if (Object.keys(changes).length === 0)
+    return command.error("error: specify a field to change, such as --image");
+  const { version: _version, versionInfo: _info, cmd, args, ...others } = spec.definition;
+  // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
+  const body = { ...others, ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}), ...changes };
+  const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}`;
+  const deployed = await client.send<DeploymentResult>("PUT", path, body);
+  await followDeployment(client, deployed, flags);
+  if (flags.json === true) printJson(deployed);
+  else print(flags.detach === true ? deployed.deploymentId : `${id} is updated`);
+}
+
+function changedFields(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {
+  const { cpus, mem, image } = flags;
+  return omitUndefined({
+    cpus,
+    mem,
+    cmd: argv.length === 1 ? argv[0] : undefined,
+    args: argv.length > 1 ? argv : undefined,
+    container: image === undefined ? undefined : withImage(app, image),
+    env: editMap(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
+    labels: editMap(app.labels, flags.label, flags.labelRm, `${app.id} has no label`),
+  });
+}
+
+function withImage({ id, container }: AppDefinition, image: string): NonNullable<App["container"]> {
+  if (container?.docker === undefined) throw new RejectedError(`${id} has no image to replace`);
+  return { ...container, docker: { ...container.docker, image } };
+}
+
+/** Undefined if nothing is set or removed. */
+function editMap<Value>(
+  current: Readonly<Record<string, Value>> | undefined,
+  set: readonly Pair[] = [],
+  removed: readonly string[] = [],
+  missingText = "",
+): Record<string, Value | string> | undefined {
+  if (set.length + removed.length === 0) return undefined;
+  const entries = new Map<string, Value | string>(Object.entries(current ?? {}));
+  for (const name of removed) if (!entries.delete(name)) throw new RejectedError(`${missingText} ${name}`);
+  for (const [name, value] of set) entries.set(name, value);
+  return Object.fromEntries(entries);
+}

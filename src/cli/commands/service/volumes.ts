@@ -1,0 +1,86 @@
+// `tepui service volumes`, and the reports on retained volumes that other commands print when they delete a service.
+import type { Command } from "commander";
+import type { VolumeView } from "../../../frameworks/services/api/handlers/volumes.ts";
+import { isResident } from "../../../frameworks/services/core/run-spec.ts";
+import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
+import { isWithin } from "../../../frameworks/services/definitions/paths.ts";
+import { RejectedError } from "../../client/http.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
+import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { fetchCurrentDefinitions } from "./preview.ts";
+import { undefinedIfNotFound } from "./progress.ts";
+
+interface VolumeList {
+  readonly volumes: readonly VolumeView[];
+}
+
+export function addVolumes(parent: Command): void {
+  const command = parent
+    .command("volumes")
+    .description("list persistent volumes, or delete the retained volumes of a service")
+    .argument("[name]", "a service or a group")
+    .option("--rm", "delete the retained volumes and their data");
+  withSettings(command, [...serviceSettings, jsonSetting]).action(run);
+}
+
+async function run(
+  name: string | undefined,
+  flags: ServiceFlags & { readonly rm?: boolean },
+  command: Command,
+): Promise<void> {
+  if (flags.rm === true && name === undefined) return command.error("error: --rm requires a service name");
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name ?? "/");
+  const volumes =
+    flags.rm === true
+      ? (await client.send<VolumeList>("DELETE", `/v2/volumes${id}`)).volumes
+      : (await client.get<VolumeList>("/v2/volumes")).volumes.filter(({ service }) => covers(id, service));
+  if (flags.json === true) printJson({ volumes });
+  else if (flags.rm === true) print(volumes.map((each) => `deleted ${describe(each)}`));
+  else print(table(["SERVICE", "VOLUME", "MB", "AGENT", "STATE"], volumes.map(row)));
+}
+
+function row({ service, containerPath, size, host, state }: VolumeView): readonly string[] {
+  return [service, containerPath, String(size ?? ""), host, state];
+}
+
+function describe({ service, containerPath, host }: VolumeView): string {
+  return `volume ${containerPath} of ${service} on ${host}`;
+}
+
+function covers(id: string, service: string): boolean {
+  return service === id || isWithin(service, id);
+}
+
+/**
+ * Older releases delete a service's volumes with the service. @throws RejectedError if that would happen to one of
+ * `ids`
+ */
+export async function requireVolumeRetention(client: ServicesClient, ids: readonly string[]): Promise<void> {
+  if (ids.length === 0 || (await undefinedIfNotFound(client.get("/v2/volumes"))) !== undefined) return;
+  const { wanted } = await fetchCurrentDefinitions(client);
+  for (const [id, spec] of wanted.specs) {
+    if (!isResident(spec) || !ids.some((each) => covers(each, id))) continue;
+    throw new RejectedError(
+      `the active services process runs an older release that would delete the volumes of ${id}; ` +
+        `upgrade it, or delete the data with: tepui service rm --volumes ${id}`,
+    );
+  }
+}
+
+/** @param ids deleted services or groups */
+export async function reportRetainedVolumes(client: ServicesClient, ids: readonly string[]): Promise<void> {
+  const list =
+    ids.length === 0 ? undefined : await undefinedIfNotFound(client.get<VolumeList>("/v2/volumes"));
+  for (const id of ids) {
+    const retained = list?.volumes.filter(({ service }) => covers(id, service)) ?? [];
+    for (const volume of retained) printNotice(`retained ${describe(volume)}`);
+    if (retained.length === 0) continue;
+    printNotice(
+      `a new service with the same name will reuse this data; to delete it, run: tepui service volumes --rm ${id}`,
+    );
+  }
+}

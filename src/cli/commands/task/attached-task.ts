@@ -1,0 +1,179 @@
+// Connects the local terminal to a running task's input and output. After an agent restart, the output resumes where it
+// stopped.
+import type { IncomingMessage } from "node:http";
+import { Writable } from "node:stream";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
+import { AgentError, openAgentCall } from "../../client/agent-calls.ts";
+import { copyFile, FileNotFoundError, readRange } from "../../client/sandbox-file.ts";
+import { printNoticeOnNewLine } from "../../output/terminal.ts";
+import { ContainerInput, containerId, copyOutput, waitForExitStatus } from "./container-session.ts";
+import type { DetachKeyDetector } from "./detach-keys.ts";
+import { windowSize, withLocalTerminal } from "./local-terminal.ts";
+
+const RETRY_MS = 200;
+/** How far to search back for the start of an unfinished line, such as a prompt. */
+const LINE_BYTES_MAX = 4096;
+const NEWLINE = 0x0a;
+const CTRL_C = 0x03;
+const NOT_FOUND = 404;
+const RECOVERING = 503;
+
+export interface AttachOptions {
+  readonly sandbox: SandboxAddress;
+  /** The container's ID, preceded by its ancestors, outermost first. */
+  readonly containers: readonly string[];
+  /** Whether to replay all earlier output. Otherwise only the last, unfinished line is replayed. */
+  readonly fromStart: boolean;
+  readonly hasInput: boolean;
+  /** Detects the detach keys. Null if the user cannot detach. */
+  readonly detachKeys: DetachKeyDetector | null;
+}
+
+export type AttachResult =
+  /** @property status as returned by wait(2); null if unknown */
+  { readonly kind: "ended"; readonly status: number | null } | { readonly kind: "left" };
+
+export class AttachedTask {
+  readonly #options: AttachOptions;
+  /** How much of the task's `stdout` file has been printed. Null before the first output. */
+  #offset: number | null;
+  /** Null while the agent is unreachable. */
+  #input: ContainerInput | null = null;
+  readonly #detached = new AbortController();
+
+  constructor(options: AttachOptions) {
+    this.#options = options;
+    this.#offset = options.fromStart ? 0 : null;
+  }
+
+  /** @throws AgentError if the agent rejects the attach call */
+  async attach(): Promise<AttachResult> {
+    const { stdin } = process;
+    const { hasInput } = this.#options;
+    const type = (keys: Uint8Array): void => this.#forwardInput(keys);
+    // Input is buffered until the connection is open.
+    if (hasInput) stdin.on("data", type).pause();
+    const terminal = {
+      isRaw: hasInput && stdin.isTTY,
+      resize: (window: Parameters<ContainerInput["resize"]>[0]) => this.#input?.resize(window),
+    };
+    try {
+      return await withLocalTerminal(terminal, () => this.#follow());
+    } finally {
+      if (hasInput) stdin.off("data", type).pause();
+      this.#input?.close();
+    }
+  }
+
+  async #follow(): Promise<AttachResult> {
+    const { sandbox, containers } = this.#options;
+    const id = containerId(containers);
+    for (let isDisconnected = false; !this.#detached.signal.aborted; await sleep(RETRY_MS)) {
+      const response = await this.#open(id);
+      if (response === "ended") return await this.#finish(null);
+      if (response !== "away") {
+        if (isDisconnected) printNoticeOnNewLine("reconnected to the agent");
+        isDisconnected = false;
+        const status = waitForExitStatus(sandbox.agent, id, this.#detached.signal);
+        if (await this.#streamOutput(response, id)) return await this.#finish(await status);
+      }
+      if (!isDisconnected && !this.#detached.signal.aborted)
+        printNoticeOnNewLine("lost the connection to the agent, reconnecting; press Ctrl-C to detach");
+      isDisconnected = true;
+      // Keep reading input, so that the user can detach.
+      if (this.#options.hasInput) process.stdin.resume();
+    }
+    return { kind: "left" };
+  }
+
+  async #open(id: ReturnType<typeof containerId>): Promise<IncomingMessage | "ended" | "away"> {
+    try {
+      const call = {
+        type: "ATTACH_CONTAINER_OUTPUT",
+        attach_container_output: { container_id: id },
+      } as const;
+      return await openAgentCall(this.#options.sandbox.agent, call);
+    } catch (error) {
+      if (!(error instanceof AgentError)) return "away";
+      if (error.status === NOT_FOUND) return "ended";
+      if (error.status === RECOVERING) return "away";
+      throw error;
+    }
+  }
+
+  /** @returns whether the task has exited */
+  async #streamOutput(response: IncomingMessage, id: ReturnType<typeof containerId>): Promise<boolean> {
+    const streamOffset = Number(response.headers["tepui-output-begins"] ?? 0);
+    const detach = (): void => void response.destroy();
+    this.#detached.signal.addEventListener("abort", detach);
+    try {
+      process.stdout.write(await this.#readMissedOutput(streamOffset));
+      this.#offset = streamOffset;
+      if (this.#options.hasInput) {
+        this.#input = await this.#openInput(id);
+        process.stdin.resume();
+      }
+      const stdout = new Writable({
+        write: (bytes: Uint8Array, _, done) => {
+          this.#offset = (this.#offset ?? 0) + bytes.length;
+          process.stdout.write(bytes, done);
+        },
+      });
+      return (
+        (await copyOutput(response, { stdout, stderr: process.stderr })) && !this.#detached.signal.aborted
+      );
+    } finally {
+      this.#detached.signal.removeEventListener("abort", detach);
+      this.#input?.close();
+      this.#input = null;
+    }
+  }
+
+  /** The output written while disconnected or, on the first connection, the unfinished last line. */
+  async #readMissedOutput(streamOffset: number): Promise<Uint8Array> {
+    const from = this.#offset ?? Math.max(0, streamOffset - LINE_BYTES_MAX);
+    const bytes = await emptyIfMissing(readRange(this.#options.sandbox, "stdout", from, streamOffset - from));
+    return this.#offset === null ? bytes.subarray(bytes.lastIndexOf(NEWLINE) + 1) : bytes;
+  }
+
+  /** Resizes the terminal twice, which makes full-screen programs redraw. */
+  async #openInput(id: ReturnType<typeof containerId>): Promise<ContainerInput> {
+    const input = await ContainerInput.open(this.#options.sandbox.agent, id);
+    const window = windowSize(process.stdout);
+    if (!this.#options.fromStart) input.resize({ ...window, rows: window.rows + 1 });
+    input.resize(window);
+    return input;
+  }
+
+  #forwardInput(keys: Uint8Array): void {
+    const input = this.#input;
+    const { rest, shouldDetach: isLeaving } = this.#options.detachKeys?.take(keys) ?? {
+      rest: keys,
+      shouldDetach: false,
+    };
+    if (isLeaving || (input === null && keys.includes(CTRL_C))) this.#detached.abort();
+    else if (input !== null && rest.length > 0 && !input.type(rest)) {
+      process.stdin.pause();
+      void input.drained().then(() => process.stdin.resume());
+    }
+  }
+
+  /** Prints any output that is in the file but was not streamed. */
+  async #finish(status: number | null): Promise<AttachResult> {
+    const show = async (bytes: Uint8Array): Promise<void> => void process.stdout.write(bytes);
+    if (this.#offset !== null) {
+      await emptyIfMissing(copyFile(this.#options.sandbox, "stdout", this.#offset, show).then(() => EMPTY));
+    }
+    return { kind: "ended", status };
+  }
+}
+
+const EMPTY = new Uint8Array(0);
+
+async function emptyIfMissing(bytes: Promise<Uint8Array>): Promise<Uint8Array> {
+  return await bytes.catch((error: unknown) => {
+    if (error instanceof FileNotFoundError) return EMPTY;
+    throw error;
+  });
+}

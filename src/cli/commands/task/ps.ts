@@ -1,0 +1,51 @@
+// `tepui ps`: lists the tasks in the cluster.
+import { Command } from "commander";
+import { clusterTarget } from "../../client/masters.ts";
+import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "../../client/tasks.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { type Line, print, printJson } from "../../output/terminal.ts";
+import { watchSetting, withWatch } from "../../output/watch.ts";
+
+interface PsFlags extends OperatorFlags {
+  readonly all?: boolean;
+  readonly quiet?: boolean;
+}
+
+export function psCommand(): Command {
+  const command = new Command("ps")
+    .description("list the tasks in the cluster")
+    .argument(
+      "[filter...]",
+      "show only tasks that match all of these terms in their id, name, framework, agent, state or ports",
+    );
+  return withSettings(command, [
+    { flags: "-a, --all", description: "include the completed tasks that the masters still retain" },
+    { flags: "-q, --quiet", description: "print only task ids, as in tepui stop $(tepui ps -q web)" },
+    watchSetting,
+    ...operatorSettings,
+  ]).action(withWatch(ps));
+}
+
+async function ps(terms: readonly string[], flags: PsFlags): Promise<void> {
+  const tasks = (await fetchTasks(clusterTarget(flags))).filter(
+    (task) => (flags.all === true || !task.isOver) && matchesAll(terms, task),
+  );
+  if (flags.json === true) printJson(tasks);
+  else if (flags.quiet === true) print(tasks.map(({ id }) => id));
+  else print(tasksTable(tasks));
+}
+
+export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
+  const rows = tasks.map((task) => [
+    task.id,
+    task.name,
+    task.framework.name,
+    formatAgentAddress(task),
+    task.state.replace(/^TASK_/, "").toLowerCase(),
+    task.since ?? "",
+    task.ports.join(", "),
+  ]);
+  return table(["ID", "NAME", "FRAMEWORK", "AGENT", "STATE", "SINCE", "PORTS"], rows);
+}

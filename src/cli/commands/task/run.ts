@@ -1,0 +1,284 @@
+// `tepui run`: runs one task, streams its output, and exits with its exit code.
+import { randomUUID } from "node:crypto";
+import { Command } from "commander";
+import {
+  Framework,
+  FrameworkError,
+  hasEnded,
+  runTasks,
+  type TaskRequest,
+  type TaskStatus,
+} from "../../../frameworks/sdk/index.ts";
+import { EXIT, parseShellExitCode } from "../../../host/exit-codes.ts";
+import { mastersSetting } from "../../flags/common-settings.ts";
+import {
+  type ContainerFlags,
+  containerSettings,
+  toContainerFields,
+  validateContainerFlags,
+} from "../../flags/container-flags.ts";
+import {
+  formatHealth,
+  type HealthFlags,
+  healthSettings,
+  toHealthCheck,
+  validateHealthFlags,
+} from "../../flags/health-flags.ts";
+import {
+  formatHostPorts,
+  type PortFlags,
+  PortNotices,
+  portSettings,
+  toPortFields,
+} from "../../flags/port-flags.ts";
+import { positiveNumber, type Setting, withSettings } from "../../flags/settings.ts";
+import { printNotice } from "../../output/terminal.ts";
+import { PendingNotices } from "../explain/pending-notices.ts";
+import type { TerminalWindow } from "./container-session.ts";
+import { type SessionFlags, sessionSettings } from "./exec.ts";
+import { assertTerminal, windowSize } from "./local-terminal.ts";
+import { RunSession } from "./run-session.ts";
+import { TaskOutput } from "./task-output.ts";
+
+/** How long to wait for a master before printing a notice. */
+const NO_MASTER_NOTICE_MS = 3_000;
+
+const NO_COMMAND = "missing required argument 'command'; it is optional only with --image";
+
+const NO_DETACHING =
+  "--detach is not supported because the task stops when this command exits. Use tepui service run for a long-running program or tepui job run for a batch job";
+
+/**
+ * These states are printed after the task's remaining output. Other terminal states are printed at once, because the
+ * agent may be gone.
+ */
+const EXIT_STATES: ReadonlySet<TaskStatus["state"]> = new Set([
+  "TASK_FINISHED",
+  "TASK_FAILED",
+  "TASK_KILLED",
+]);
+
+const settings: readonly Setting[] = [
+  mastersSetting,
+  { flags: "--name <name>", description: "name of the task", default: "run" },
+  {
+    flags: "--cpus <n>",
+    description: "number of CPUs, with up to three decimal places",
+    default: 0.1,
+    parse: positiveNumber,
+  },
+  { flags: "--mem <mb>", description: "memory in MB", default: 32, parse: positiveNumber },
+  {
+    flags: "--image <image>",
+    description: "Docker image name, or the path of an OCI archive on the agent",
+  },
+  ...sessionSettings,
+  {
+    flags: "--rm",
+    description: "accepted for Docker compatibility; the container is always removed when the task exits",
+  },
+  {
+    flags: "-d, --detach",
+    description: "not supported; use tepui service run or tepui job run",
+  },
+  ...portSettings,
+  { flags: "--role <role>", description: "role to receive offers for", default: "*" },
+  {
+    flags: "-u, --user <user>",
+    description: "user to run as; looked up in the image, or on the agent if there is no image",
+  },
+  {
+    flags: "--uri <uri>",
+    description:
+      "file to fetch into the sandbox before the task starts (an http or https URL, or an absolute path on the agent); " +
+      "archives are extracted; can be repeated",
+    parse: (text, before) => [...(Array.isArray(before) ? before : []), text.trim()],
+  },
+  ...containerSettings,
+  ...healthSettings,
+];
+
+interface RunFlags extends PortFlags, ContainerFlags, SessionFlags, HealthFlags {
+  readonly detach?: boolean;
+  readonly master: readonly string[];
+  readonly name: string;
+  readonly cpus: number;
+  readonly mem: number;
+  readonly role: string;
+  readonly user?: string;
+  readonly uri?: readonly string[];
+}
+
+export function runCommand(): Command {
+  const command = new Command("run")
+    .description(
+      "run a single task, stream its status and output, and exit with its exit code; Ctrl-C kills the task",
+    )
+    .usage("[options] -- COMMAND [ARGUMENT …]")
+    .argument(
+      "[command...]",
+      "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
+    );
+  return withSettings(command, settings).hook("preAction", validateHealthFlags).action(run);
+}
+
+async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
+  if (flags.detach === true) command.error(`error: ${NO_DETACHING}`);
+  const flagError =
+    args.length === 0 && flags.image === undefined && flags.tty !== true
+      ? NO_COMMAND
+      : validateContainerFlags(flags);
+  if (flagError !== null) command.error(`error: ${flagError}`);
+  if (flags.tty === true && flags.interactive === true) assertTerminal();
+  const framework = new Framework({
+    masters: flags.master,
+    name: `run ${flags.name}`,
+    roles: [flags.role],
+    // Tells the master which resources the task is waiting for, so that `tepui why` can report them.
+    minimumOffers: { [flags.role]: [{ cpus: flags.cpus, mem: flags.mem }] },
+    failoverTimeoutSeconds: 0,
+  });
+  let isStopping = false;
+  framework.on("disconnected", ({ reason }) => {
+    if (!isStopping) printNotice(`disconnected from the master (${reason}); looking for the leader`);
+  });
+  await subscribe(framework, flags.master);
+  const taskId = `${flags.name}-${randomUUID()}`;
+  const output = new TaskOutput(taskId, flags.tty === true);
+  const teardown = async (): Promise<void> => {
+    isStopping = true;
+    await framework.stop({ teardown: true }).catch((error: unknown) => {
+      if (!(error instanceof FrameworkError)) throw error;
+    });
+  };
+  const interruption = handleInterrupts(framework, taskId, teardown);
+  const waiting = new PendingNotices(
+    framework,
+    `cpus:${flags.cpus};mem:${flags.mem}${formatHostPorts(flags)}`,
+  );
+  const ports = new PortNotices();
+  const isSession = flags.interactive === true || flags.tty === true;
+  const session = isSession ? new RunSession(args, flags) : null;
+  const task = toTaskRequest(taskId, session?.taskArgs ?? args, flags);
+  try {
+    const [outcome] = await runTasks(
+      framework,
+      [{ ...task, ...toContainerFields(flags, terminalWindow(flags)) }],
+      {
+        attemptsMax: 1,
+        onLaunch: (_id, offer) => {
+          interruption.launched();
+          ports.launched(offer);
+          waiting.end();
+          output.start(framework.id() ?? "", offer);
+          // The output also shows the progress of fetching and image pulls before the task starts.
+          output.follow();
+          session?.launched(taskId, offer);
+        },
+        onUpdate: (_id, update) => {
+          if (session?.hasStarted !== true && !EXIT_STATES.has(update.state)) onUpdate(update, output);
+          ports.update(update);
+          session?.update(update, () => void framework.kill(taskId).catch(() => undefined));
+        },
+        // The pending notices report this in more detail.
+        onWaiting: () => undefined,
+      },
+    );
+    await output.finish();
+    if (outcome !== undefined && session?.hasStarted !== true && EXIT_STATES.has(outcome.status.state))
+      onUpdate(outcome.status, output);
+    const code = (await session?.code()) ?? null;
+    process.exitCode = code ?? (outcome === undefined ? EXIT.failed : exitCode(outcome.status));
+  } catch (error) {
+    if (!(error instanceof FrameworkError && error.code === "stopped")) throw error;
+    process.exitCode = EXIT.interrupted;
+  } finally {
+    waiting.end();
+    await teardown();
+  }
+}
+
+/** Returns null if the task has no terminal. */
+function terminalWindow({ tty }: RunFlags): TerminalWindow | null {
+  return tty === true ? windowSize(process.stdout) : null;
+}
+
+async function subscribe(framework: Framework, masters: readonly string[]): Promise<void> {
+  const reasons = new Map(masters.map((master) => [master, "no response"]));
+  framework.on("attempt", ({ master, reason }) => void reasons.set(master, reason));
+  const notice = setTimeout(() => {
+    const tried = [...reasons].map(([master, reason]) =>
+      reason.includes(master) ? reason : `${master}: ${reason}`,
+    );
+    printNotice(`no master has responded yet (${tried.join("; ")}); retrying`);
+  }, NO_MASTER_NOTICE_MS);
+  try {
+    await framework.start();
+  } finally {
+    clearTimeout(notice);
+  }
+}
+
+/**
+ * The first Ctrl-C or SIGTERM kills the task, or tears down the framework if no task was launched. A second one exits
+ * immediately.
+ */
+function handleInterrupts(
+  framework: Framework,
+  taskId: string,
+  teardown: () => Promise<void>,
+): { launched(): void } {
+  let isLaunched = false;
+  const kill = (): void => void framework.kill(taskId).catch(() => undefined);
+  const interrupt = (): void => {
+    process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
+    if (!isLaunched) {
+      void teardown();
+      return;
+    }
+    printNotice("killing the task");
+    kill();
+    // The KILL call may be lost in a master failover.
+    framework.on("subscribed", kill);
+  };
+  process.on("SIGINT", interrupt).on("SIGTERM", interrupt);
+  return {
+    launched() {
+      isLaunched = true;
+    },
+  };
+}
+
+function onUpdate(update: TaskStatus, output: TaskOutput): void {
+  const detail = update.message === undefined ? "" : `: ${update.message}`;
+  printNotice(`${update.state}${formatHealth(update)}${detail}`);
+  if (!hasEnded(update)) output.follow();
+}
+
+/**
+ * Follows the shell convention: the exit code, or 128 + the signal number. The agent reports both in the status
+ * message.
+ */
+function exitCode(status: TaskStatus): number {
+  if (status.state === "TASK_FINISHED") return EXIT.done;
+  // A task killed by its health check counts as failed, not interrupted.
+  if (status.state === "TASK_KILLED" && status.healthy !== false) return EXIT.interrupted;
+  // A task can fail with exit code 0, for example after exceeding its time limit.
+  return parseShellExitCode(status.message ?? "") || EXIT.failed;
+}
+
+function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): TaskRequest {
+  const [only] = args;
+  return {
+    id,
+    name: flags.name,
+    cpus: flags.cpus,
+    mem: flags.mem,
+    command: args.length === 1 && only !== undefined && flags.entrypoint === undefined ? only : args,
+    ...(flags.image === undefined ? {} : { image: flags.image }),
+    ...toPortFields(flags),
+    ...(flags.user === undefined ? {} : { user: flags.user }),
+    ...(flags.uri === undefined ? {} : { uris: flags.uri }),
+    ...toHealthCheck(flags),
+  };
+}

@@ -1,0 +1,53 @@
+// `tepui stop`: kills tasks through their agents. Their frameworks receive TASK_KILLED and may launch replacements.
+import { Command } from "commander";
+import { EXIT } from "../../../host/exit-codes.ts";
+import { agentCall } from "../../client/agent-calls.ts";
+import { clusterTarget } from "../../client/masters.ts";
+import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { print, printNotice } from "../../output/terminal.ts";
+import { containerId } from "./container-session.ts";
+
+const SIGTERM = 15;
+const SIGKILL = 9;
+
+interface StopFlags extends OperatorFlags {
+  readonly now?: boolean;
+}
+
+export function stopCommand(): Command {
+  const command = new Command("stop")
+    .description("stop running tasks and wait for them to exit; their frameworks may launch replacements")
+    .argument("<task...>", "task id or name, or a unique part of either");
+  return withSettings(command, [
+    { flags: "--now", description: "kill immediately with SIGKILL, without a grace period" },
+    ...operatorSettings.filter(({ flags }) => flags !== "--json"),
+  ]).action(stop);
+}
+
+async function stop(names: readonly string[], flags: StopFlags): Promise<void> {
+  const all = await fetchTasks(clusterTarget(flags));
+  const tasks = [...new Set(names.map((name) => findTask(name, all)))];
+  const signal = flags.now === true ? SIGKILL : SIGTERM;
+  const results = await Promise.allSettled(tasks.map((task) => stopOne(task, signal)));
+  results.forEach((result, at) => {
+    const id = tasks[at]?.id ?? "";
+    if (result.status === "fulfilled") print(id);
+    else {
+      printNotice(`${id}: ${(result.reason as Error).message}`);
+      process.exitCode = EXIT.failed;
+    }
+  });
+}
+
+async function stopOne({ agent, containers, isOver, state }: ClusterTask, signal: number): Promise<void> {
+  if (isOver) throw new Error(`the task is not running (${state})`);
+  if (agent.address === null) throw new Error("the task's agent is not available");
+  if (containers.length === 0) throw new Error(`the task has no container yet (${state})`);
+  const container_id = containerId(containers);
+  await Promise.all([
+    agentCall(agent.address, { type: "WAIT_CONTAINER", wait_container: { container_id } }),
+    agentCall(agent.address, { type: "KILL_CONTAINER", kill_container: { container_id, signal } }),
+  ]);
+}

@@ -1,0 +1,80 @@
+// Streams a task's output from its agent to this process' stdout and stderr.
+import type { Offer, SandboxAddress } from "../../../frameworks/sdk/index.ts";
+import { formatAddress } from "../../../kernel/address.ts";
+import { printNotice } from "../../output/terminal.ts";
+import { FileFollower } from "./file-follower.ts";
+
+const OUTPUT_POLL_MS = 200;
+
+/** Polls the task's output while it runs, and copies the rest when it exits. */
+export class TaskOutput {
+  private readonly taskId: string;
+  private sandbox: SandboxAddress | undefined;
+  private following: Promise<void> | undefined;
+  private wake: () => void = () => undefined;
+  private isFinished = false;
+  private readonly files: readonly FileFollower[];
+  /** The last connection error, or null if the agent responded. */
+  private connectionError: string | null = null;
+
+  /** @param hasTerminal if true, stdout is skipped because the attached terminal shows it */
+  constructor(taskId: string, hasTerminal = false) {
+    this.taskId = taskId;
+    const stderr = new FileFollower("stderr", process.stderr, true);
+    this.files = hasTerminal ? [stderr] : [new FileFollower("stdout", process.stdout, true), stderr];
+  }
+
+  start(frameworkId: string, offer: Offer): void {
+    const address = offer.url?.address;
+    printNotice(`launching on ${offer.hostname}`);
+    if (address === undefined) return;
+    this.sandbox = {
+      agent: formatAddress({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
+      path: `/frameworks/${frameworkId}/executors/${this.taskId}/runs/latest`,
+    };
+  }
+
+  follow(): void {
+    this.following ??= this.poll();
+  }
+
+  async finish(): Promise<void> {
+    this.isFinished = true;
+    this.wake();
+    await this.following;
+    await this.copy();
+    if (this.connectionError === null) return;
+    printNotice(
+      `cannot fetch the task's output: its agent is not reachable from this machine (${this.connectionError})`,
+    );
+  }
+
+  /** Copies run sequentially so that no output is duplicated. */
+  private async poll(): Promise<void> {
+    while (!this.isFinished) {
+      await this.copy();
+      if (!this.isFinished) await this.pause();
+    }
+  }
+
+  private pause(): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, OUTPUT_POLL_MS);
+      this.wake = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  }
+
+  private async copy(): Promise<void> {
+    if (this.sandbox === undefined) return;
+    try {
+      for (const file of this.files) await file.copy(this.sandbox);
+      this.connectionError = null;
+    } catch (error) {
+      // The agent is unreachable. The next poll or `finish` copies the rest.
+      this.connectionError = error instanceof Error && "code" in error ? error.message : null;
+    }
+  }
+}

@@ -1,0 +1,179 @@
+// `tepui top`: shows the resource usage of tasks, as measured by their agents.
+import { setTimeout as sleep } from "node:timers/promises";
+import { Command } from "commander";
+import { queryAgent } from "../../client/agents.ts";
+import { clusterTarget } from "../../client/masters.ts";
+import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "../../client/tasks.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { withSettings } from "../../flags/settings.ts";
+import { table } from "../../output/table.ts";
+import { captureOutput, type Line, print, printJson, redraw } from "../../output/terminal.ts";
+
+const REFRESH_MS = 2_000;
+/** CPU usage is the difference between two samples. */
+const FIRST_SAMPLE_MS = 1_000;
+const BYTES_PER_MIB = 1024 * 1024;
+
+interface TopFlags extends OperatorFlags {
+  readonly once?: boolean;
+}
+
+/** The fields of a GET_CONTAINERS entry that are used here. */
+interface Container {
+  readonly container_id: { readonly value: string };
+  readonly resource_statistics?: ResourceStatistics;
+}
+
+export interface ResourceStatistics {
+  /** Seconds. */
+  readonly timestamp: number;
+  readonly cpus_user_time_secs?: number;
+  readonly cpus_system_time_secs?: number;
+  readonly cpus_soft_limit?: number;
+  readonly mem_rss_bytes?: number;
+  readonly mem_total_bytes?: number;
+  readonly mem_limit_bytes?: number;
+  readonly processes?: number;
+}
+
+export interface TaskUsage {
+  readonly id: string;
+  readonly name: string;
+  readonly framework: string;
+  readonly agent: string;
+  /** CPUs in use, such as 0.25. Null until there are two samples. */
+  readonly cpus: number | null;
+  readonly cpusWanted: number | null;
+  readonly memoryBytes: number | null;
+  readonly memoryLimitBytes: number | null;
+  readonly processes: number | null;
+}
+
+interface Sample {
+  readonly tasks: readonly ClusterTask[];
+  /** Keyed by container id. */
+  readonly measured: ReadonlyMap<string, ResourceStatistics>;
+  /** One error message for each agent that could not be queried. */
+  readonly agentErrors: readonly string[];
+}
+
+export function topCommand(): Command {
+  const command = new Command("top")
+    .description("show the resource usage of tasks, sorted by CPU, until Ctrl-C")
+    .argument(
+      "[filter...]",
+      "show only tasks that match all of these terms in their id, name, framework, agent, state or ports",
+    )
+    .addHelpText(
+      "after",
+      "\nTasks of one executor share a container, so each shows the usage of the whole container.",
+    );
+  return withSettings(command, [
+    { flags: "--once", description: "print one sample and exit; implied if the output is not a terminal" },
+    ...operatorSettings,
+  ]).action(top);
+}
+
+async function top(terms: readonly string[], flags: TopFlags): Promise<void> {
+  const isOnce = flags.once === true || flags.json === true || !process.stdout.isTTY;
+  let before = await takeSample(terms, flags);
+  await sleep(FIRST_SAMPLE_MS);
+  for (;;) {
+    const now = await takeSample(terms, flags);
+    const usage = computeUsage(before, now);
+    if (flags.json === true) printJson(usage);
+    else {
+      const lines = [...usageTable(usage), ...now.agentErrors];
+      if (isOnce) print(lines);
+      else redraw(await captureOutput(async () => print(lines)));
+    }
+    if (isOnce) return;
+    before = now;
+    await sleep(REFRESH_MS);
+  }
+}
+
+async function takeSample(terms: readonly string[], flags: TopFlags): Promise<Sample> {
+  const all = await fetchTasks(clusterTarget(flags));
+  const tasks = all.filter((task) => !task.isOver && matchesAll(terms, task));
+  const measured = new Map<string, ResourceStatistics>();
+  const agentErrors: string[] = [];
+  const agents = new Map(tasks.map((task) => [task.agent.address, task]));
+  await Promise.all(
+    [...agents].map(async ([address, task]) => {
+      try {
+        for (const each of await fetchContainers(address)) {
+          if (each.resource_statistics) measured.set(each.container_id.value, each.resource_statistics);
+        }
+      } catch (error) {
+        agentErrors.push(`${formatAgentAddress(task)}: ${error instanceof Error ? error.message : error}`);
+      }
+    }),
+  );
+  return { tasks, measured, agentErrors };
+}
+
+async function fetchContainers(address: string | null): Promise<readonly Container[]> {
+  if (address === null) throw new Error("has left the cluster");
+  const call = { type: "GET_CONTAINERS", get_containers: { show_nested: true } };
+  const response = (await queryAgent(address, "/api/v1", call, true)) as {
+    get_containers: { readonly containers?: readonly Container[] };
+  };
+  return response.get_containers.containers ?? [];
+}
+
+/** Sorted by CPU usage, highest first. */
+export function computeUsage(
+  before: Pick<Sample, "measured">,
+  now: Pick<Sample, "tasks" | "measured">,
+): readonly TaskUsage[] {
+  const usage = now.tasks.map((task) => {
+    const id = task.containers.at(-1) ?? "";
+    const measured = now.measured.get(id);
+    return {
+      id: task.id,
+      name: task.name,
+      framework: task.framework.name,
+      agent: formatAgentAddress(task),
+      cpus: cpusUsed(before.measured.get(id), measured),
+      cpusWanted: measured?.cpus_soft_limit ?? null,
+      memoryBytes: measured?.mem_rss_bytes ?? null,
+      memoryLimitBytes: measured?.mem_limit_bytes ?? null,
+      processes: measured?.processes ?? null,
+    };
+  });
+  return usage.sort((a, b) => (b.cpus ?? -1) - (a.cpus ?? -1));
+}
+
+function cpusUsed(
+  before: ResourceStatistics | undefined,
+  now: ResourceStatistics | undefined,
+): number | null {
+  if (before === undefined || now === undefined || now.timestamp <= before.timestamp) return null;
+  const used = Math.max(0, cpuSeconds(now) - cpuSeconds(before));
+  return Math.round((used / (now.timestamp - before.timestamp)) * 1_000) / 1_000;
+}
+
+function cpuSeconds({ cpus_user_time_secs = 0, cpus_system_time_secs = 0 }: ResourceStatistics): number {
+  return cpus_user_time_secs + cpus_system_time_secs;
+}
+
+export function usageTable(usage: readonly TaskUsage[]): readonly Line[] {
+  const rows = usage.map((task) => [
+    task.id,
+    task.name,
+    task.framework,
+    task.agent,
+    task.cpus === null ? "" : `${(task.cpus * 100).toFixed(1)}%`,
+    task.cpusWanted === null ? "" : String(task.cpusWanted),
+    [task.memoryBytes, task.memoryLimitBytes]
+      .flatMap((bytes) => (bytes === null ? [] : mebibytes(bytes)))
+      .join(" / "),
+    task.processes === null ? "" : String(task.processes),
+  ]);
+  return table(["ID", "NAME", "FRAMEWORK", "AGENT", "CPU", "CPUS", "MEMORY (MIB)", "PROCESSES"], rows);
+}
+
+function mebibytes(bytes: number): string {
+  return (bytes / BYTES_PER_MIB).toFixed(1);
+}

@@ -1,0 +1,47 @@
+// The flags shared by the commands that call the masters or the services API.
+import { InvalidArgumentError } from "commander";
+import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../kernel/address.ts";
+import { mastersSetting } from "./common-settings.ts";
+import { type Setting, wholeNumber } from "./settings.ts";
+
+export const jsonSetting: Setting = { flags: "--json", description: "print the result as JSON" };
+
+export const operatorSettings: readonly Setting[] = [
+  mastersSetting,
+  jsonSetting,
+  {
+    flags: "--timeout <seconds>",
+    description: "how long to wait for a leader",
+    default: 10,
+    parse: wholeNumber(1, 1_000_000),
+  },
+];
+
+export interface OperatorFlags {
+  readonly master: readonly string[];
+  readonly json?: boolean;
+  readonly timeout: number;
+}
+
+export const serviceSettings: readonly Setting[] = [
+  {
+    flags: "--services <host:port>",
+    description: "address of the services API (default port 8080); separate several with commas",
+    defaultText: "discovered through the masters",
+    separator: ",",
+    parse: parseServicesAddress,
+  },
+  mastersSetting,
+];
+
+export interface ServiceFlags {
+  readonly services?: readonly string[];
+  readonly master: readonly string[];
+  readonly json?: boolean;
+}
+
+function parseServicesAddress(text: string): string {
+  const address = parseAddress(text, DEFAULT_PORTS.services);
+  if (address.ok) return formatAddress(address.value);
+  throw new InvalidArgumentError(`${address.error}.`);
+}

@@ -1,0 +1,80 @@
+// Settings that several commands share.
+import { InvalidArgumentError } from "commander";
+import { parseDomain } from "../../host/config/domain.ts";
+import { LOG_LEVELS } from "../../host/logging/levels.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress, parseHost as readHost } from "../../kernel/address.ts";
+import type { Setting } from "./settings.ts";
+import { validated, wholeNumber } from "./settings.ts";
+
+export const DEFAULT_PORT = DEFAULT_PORTS.api;
+export const parsePort = wholeNumber(0, 65_535);
+
+/** Normalizes a master's API address to `host:port`. @throws InvalidArgumentError */
+export function parseApiAddress(text: string): string {
+  const address = parseAddress(text, DEFAULT_PORTS.api);
+  if (address.ok) return formatAddress(address.value);
+  throw new InvalidArgumentError(`${address.error}.`);
+}
+
+/** A hostname or IP address without a port. @throws InvalidArgumentError */
+export function parseHost(text: string): string {
+  const host = readHost(text);
+  if (host.ok) return host.value;
+  throw new InvalidArgumentError(`${host.error}.`);
+}
+
+export const logSettings: readonly Setting[] = [
+  {
+    flags: "--log-level <level>",
+    description: "minimum log level",
+    default: "info",
+    choices: LOG_LEVELS,
+  },
+  {
+    flags: "--log-format <format>",
+    description: "log format; json writes one object per line",
+    default: process.stderr.isTTY ? "text" : "json",
+    defaultText: "text on a terminal, otherwise json",
+    choices: ["json", "text"],
+  },
+];
+
+export const logFileSetting: Setting = {
+  flags: "--external-log-file <path>",
+  description:
+    "file to which standard error is redirected; Tepui does not write it, but serves it through the API as the process log",
+  defaultText: "none",
+};
+
+/** Shared by masters and agents. */
+export const domainSetting: Setting = {
+  flags: "--domain <json|file>",
+  description:
+    "fault domain of this host, as a file or as JSON such as " +
+    '{"fault_domain":{"region":{"name":"eu"},"zone":{"name":"eu-1"}}}; agents outside the ' +
+    "leading master's region are offered only to REGION_AWARE frameworks",
+  defaultText: "none",
+  file: "json",
+  parse: (text) => validated(text, parseDomain),
+};
+
+/** Shared by masters and agents. */
+export const allowedHostsSetting: Setting = {
+  flags: "--allowed-hosts <names>",
+  description:
+    "additional hostnames that browsers may use as Host or Origin, such as " +
+    "tepui.example.com,*.ops.example.com; other clients are not affected",
+  separator: ",",
+};
+
+export const masterAddressesSetting: Setting = {
+  flags: "--master <host:port>",
+  description: "address of any master (default port 5050); separate several with commas or repeat the flag",
+  default: [`127.0.0.1:${DEFAULT_PORT}`],
+  defaultText: `127.0.0.1:${DEFAULT_PORT}`,
+  separator: ",",
+  parse: parseApiAddress,
+};
+
+/** For client commands, which authenticate with the user's saved login. */
+export const mastersSetting: Setting = { ...masterAddressesSetting, isTargetCluster: true };

@@ -1,0 +1,146 @@
+// Container flags with Docker's names and syntax. They reach the agent as Docker parameters.
+import { InvalidArgumentError } from "commander";
+import type { ContainerInfo, Parameter } from "../../contract/types.ts";
+import type { TaskRequest } from "../../frameworks/sdk/index.ts";
+import { expectedOptionValue, parseBytes, volumesFromOptions } from "../../host/containers/docker-options.ts";
+import type { TerminalWindow } from "../commands/task/container-session.ts";
+import type { Setting } from "./settings.ts";
+
+const BYTES_PER_MB = 1024 * 1024;
+
+export const containerSettings: readonly Setting[] = [
+  repeatableSetting(
+    "volume",
+    "-v, --volume <mount>",
+    "mount an agent path as /host/path:/container/path; append :ro for read-only",
+  ),
+  {
+    flags: "-e, --env <variable>",
+    description: "set an environment variable as NAME=value, or NAME to copy its local value; repeatable",
+    parse: (text, previous) => [...previousValues(previous), variable(text)],
+  },
+  {
+    ...parameterSetting("hostname", "--hostname <name>", "hostname of the container"),
+    variable: "TEPUI_CONTAINER_HOSTNAME",
+  },
+  parameterSetting("workdir", "-w, --workdir <path>", "working directory in the container"),
+  parameterSetting(
+    "entrypoint",
+    "--entrypoint <program>",
+    "program to run; the command becomes its arguments",
+  ),
+  repeatableSetting("cap-add", "--cap-add <capability>", "add a Linux capability"),
+  repeatableSetting("cap-drop", "--cap-drop <capability>", "drop a Linux capability"),
+  repeatableSetting("device", "--device <device>", "expose a host device to the container"),
+  { flags: "--privileged", description: "give the container full privileges on the host" },
+  {
+    flags: "--memory-limit <size>",
+    description: 'hard memory limit, such as "512m" or "2g"; may be higher than --mem',
+    parse: parseMegabytes,
+  },
+];
+
+export interface ContainerFlags {
+  readonly image?: string;
+  readonly volume?: readonly string[];
+  readonly env?: readonly string[];
+  readonly hostname?: string;
+  readonly workdir?: string;
+  readonly entrypoint?: string;
+  readonly capAdd?: readonly string[];
+  readonly capDrop?: readonly string[];
+  readonly device?: readonly string[];
+  readonly privileged?: boolean;
+  readonly memoryLimit?: number;
+}
+
+/** Returns an error message if a container-only flag is used without an image, otherwise null. */
+export function validateContainerFlags(flags: ContainerFlags): string | null {
+  const [first] = toDockerParameters(flags);
+  if (flags.image !== undefined || (first === undefined && flags.privileged !== true)) return null;
+  return `--${first?.key ?? "privileged"} requires --image`;
+}
+
+/** @param window the size of the task's terminal; null for no terminal */
+export function toContainerFields(
+  flags: ContainerFlags,
+  window: TerminalWindow | null = null,
+): Pick<TaskRequest, "container" | "environment" | "limits"> {
+  const environment = Object.fromEntries((flags.env ?? []).map(splitVariable));
+  const { memoryLimit } = flags;
+  const terminal = window === null ? {} : { tty_info: { window_size: window } };
+  const container = { ...toContainerInfo(flags), ...terminal };
+  return {
+    ...(Object.keys(container).length === 0 ? {} : { container }),
+    ...(Object.keys(environment).length === 0 ? {} : { environment }),
+    ...(memoryLimit === undefined ? {} : { limits: { mem: { value: memoryLimit } } }),
+  };
+}
+
+function toContainerInfo(flags: ContainerFlags): Partial<ContainerInfo> {
+  const { image, hostname, volume = [], privileged = false } = flags;
+  const mounts = volume.map((value) => ({ key: "volume", value }));
+  const named = hostname === undefined ? {} : { hostname };
+  if (image === undefined)
+    return { ...named, ...(mounts.length === 0 ? {} : { volumes: volumesFromOptions(mounts) }) };
+  const parameters = [...mounts, ...toDockerParameters(flags)];
+  if (parameters.length === 0 && !privileged) return named;
+  return { ...named, docker: { image, ...(privileged ? { privileged } : {}), parameters } };
+}
+
+/** The parameters that require an image. */
+function toDockerParameters(flags: ContainerFlags): readonly Parameter[] {
+  const byKey: readonly (readonly [key: string, values: readonly (string | undefined)[] | undefined])[] = [
+    ["workdir", [flags.workdir]],
+    ["entrypoint", [flags.entrypoint]],
+    ["cap-add", flags.capAdd],
+    ["cap-drop", flags.capDrop],
+    ["device", flags.device],
+  ];
+  return byKey.flatMap(([key, values = []]) =>
+    values.flatMap((value) => (value === undefined ? [] : [{ key, value }])),
+  );
+}
+
+function splitVariable(variable: string): readonly [name: string, value: string] {
+  const [name = ""] = variable.split("=", 1);
+  return [name, variable.slice(name.length + 1)];
+}
+
+function parameterSetting(key: string, flags: string, description: string): Setting {
+  return { flags, description, parse: (text) => parseParameter(key, text) };
+}
+
+function repeatableSetting(key: string, flags: string, description: string): Setting {
+  const parse = (text: string, previous: unknown) => [...previousValues(previous), parseParameter(key, text)];
+  return { flags, description: `${description}; repeatable`, parse };
+}
+
+function previousValues(previous: unknown): readonly unknown[] {
+  return Array.isArray(previous) ? previous : [];
+}
+
+/** Validates the value with the agent's own rules. */
+function parseParameter(key: string, value: string): string {
+  const expected = expectedOptionValue({ key, value });
+  if (expected !== null) throw new InvalidArgumentError(`It must be ${expected}.`);
+  return value.trim();
+}
+
+function variable(text: string): string {
+  const [name = ""] = text.split("=", 1);
+  if (name.trim() === "") throw new InvalidArgumentError("It must be NAME=value.");
+  if (name !== text) return text;
+  const value = process.env[name];
+  if (value === undefined) throw new InvalidArgumentError(`The environment variable ${name} is not set.`);
+  return `${name}=${value}`;
+}
+
+/** A number without a unit is in megabytes, like `--mem`. */
+function parseMegabytes(text: string): number {
+  const bytes = parseBytes(/^\s*[\d.]+\s*$/.test(text) ? `${text.trim()}m` : text);
+  if (bytes === undefined || bytes < BYTES_PER_MB) {
+    throw new InvalidArgumentError('It must be a size of at least 1 MB, such as "512m".');
+  }
+  return Math.ceil(bytes / BYTES_PER_MB);
+}

@@ -1,0 +1,82 @@
+// Reads the `--config` file: lenient JSON with the settings' long names as keys. Errors include the line number.
+import { InvalidArgumentError } from "commander";
+import { fieldLineNumbers, parseLenientJson } from "../../host/config/lenient-json.ts";
+import { readText, toFilePath } from "../../host/config/text-files.ts";
+import { closestMatch } from "../../kernel/suggest.ts";
+import { isPlainList, resolveFileValue } from "./file-values.ts";
+import { longName, messageOf, parseBoolean, type Setting, toOption } from "./setting-values.ts";
+
+/**
+ * Returns the file's values, keyed by the options' attribute names.
+ * @throws Error with the file name and, if known, the line
+ */
+export async function readSettingsFile(
+  path: string,
+  settings: readonly Setting[],
+): Promise<ReadonlyMap<string, unknown>> {
+  const file = toFilePath(path);
+  const text = await readText(file).catch((error: unknown) => {
+    throw new Error(`cannot read the settings file: ${messageOf(error)}`);
+  });
+  const fields = await parseLenientJson(text, file);
+  if (typeof fields !== "object" || fields === null || Array.isArray(fields))
+    throw new Error(`${file} must contain a JSON object`);
+  const lines = fieldLineNumbers(text);
+  const values = new Map<string, unknown>();
+  for (const [name, value] of Object.entries(fields)) {
+    try {
+      const setting = findSetting(name, settings);
+      const key = toOption(setting).attributeName();
+      if (values.has(key)) throw new Error(`"${longName(setting)}" is set more than once`);
+      if (value !== null) values.set(key, await readValue(setting, value));
+    } catch (error) {
+      const line = lines.get(name);
+      throw new Error(`${line === undefined ? file : `${file}:${line}`}: ${messageOf(error)}`);
+    }
+  }
+  return values;
+}
+
+/** Accepts `data_dir`, `dataDir` and `--data-dir` for `data-dir`. */
+function findSetting(name: string, settings: readonly Setting[]): Setting {
+  const normalized = name
+    .trim()
+    .replace(/^-+/, "")
+    .replace(/([a-z\d])([A-Z])/g, "$1-$2")
+    .replaceAll("_", "-")
+    .toLowerCase();
+  const setting = settings.find((each) => longName(each) === normalized || each.formerName === normalized);
+  if (setting !== undefined) return setting;
+  const known = settings.map(longName);
+  const near = closestMatch(normalized, known);
+  const hint = near === null ? "" : `did you mean "${near}"? `;
+  throw new Error(`unknown setting "${name}"; ${hint}valid settings: ${known.join(", ")}`);
+}
+
+async function readValue(setting: Setting, value: unknown): Promise<unknown> {
+  const option = toOption(setting);
+  try {
+    if (option.isBoolean()) return parseBoolean(String(value));
+    const { parseArg } = option;
+    const texts = toFlagValues(setting, value, Array.isArray(option.defaultValue));
+    const read = texts.reduce<unknown>(
+      (previous, text) => (parseArg === undefined ? text : parseArg(text, previous)),
+      option.defaultValue,
+    );
+    return setting.file === undefined ? read : await resolveFileValue(setting, read);
+  } catch (error) {
+    throw new Error(`"${longName(setting)}": ${messageOf(error)}`);
+  }
+}
+
+/** Converts a JSON value to one string for each equivalent flag. */
+function toFlagValues(setting: Setting, value: unknown, isList: boolean): readonly string[] {
+  if (typeof value !== "object") return [String(value)];
+  if (!isPlainList(value)) {
+    if (setting.file !== undefined || setting.isJson === true) return [JSON.stringify(value)];
+    throw new InvalidArgumentError("It must be a string or a number.");
+  }
+  if (setting.joiner !== undefined) return [value.join(setting.joiner)];
+  if (isList || setting.separator !== undefined || value.length === 1) return value.map(String);
+  throw new InvalidArgumentError("It must be a single value.");
+}

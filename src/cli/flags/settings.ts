@@ -1,0 +1,95 @@
+// Command settings. In order of precedence, a value comes from a flag, a TEPUI_… environment variable, the settings
+// file or the default. Each setting is declared once, and `--help` is generated from the declaration.
+import { type Command, Option } from "commander";
+import { resolveFileValue } from "./file-values.ts";
+import { messageOf, parseBoolean, type Setting, toFormerOption, toOption } from "./setting-values.ts";
+import { readSettingsFile } from "./settings-file.ts";
+
+export { positiveNumber, type Setting, validated, wholeNumber } from "./setting-values.ts";
+
+/** Adds the settings and `--config`, and a hook that reads the environment and files before the command runs. */
+export function withSettings(command: Command, settings: readonly Setting[]): Command {
+  for (const setting of settings) command.addOption(toOption(setting));
+  for (const option of settings.flatMap((setting) => toFormerOption(setting) ?? []))
+    command.addOption(option);
+  command.addOption(
+    new Option(
+      "--config <file>",
+      "JSON settings file keyed by long flag names, comments allowed; flags and environment variables take precedence",
+    ).env("TEPUI_CONFIG"),
+  );
+  command.hook("preAction", async (_, action) => {
+    readFormerNames(action, settings);
+    readBooleanVariables(action, settings);
+    await readValuesInFiles(action, settings);
+    await applySettingsFile(action, settings);
+    await applySavedLogin(action, settings);
+  });
+  return command;
+}
+
+/** A flag wins over a variable under either name. From the same source, the current name wins. */
+function readFormerNames(command: Command, settings: readonly Setting[]): void {
+  const rank = (name: string) => ["env", "cli"].indexOf(command.getOptionValueSource(name) ?? "");
+  for (const setting of settings) {
+    const former = toFormerOption(setting)?.attributeName();
+    if (former === undefined) continue;
+    const name = toOption(setting).attributeName();
+    if (rank(former) > rank(name))
+      command.setOptionValueWithSource(
+        name,
+        command.getOptionValue(former),
+        command.getOptionValueSource(former),
+      );
+  }
+}
+
+/** Commander turns a boolean flag on if its variable is set at all, so the variable's value is parsed here. */
+function readBooleanVariables(command: Command, settings: readonly Setting[]): void {
+  for (const option of settings.map(toOption)) {
+    const name = option.attributeName();
+    if (!option.isBoolean() || command.getOptionValueSource(name) !== "env") continue;
+    const text = process.env[option.envVar ?? ""] ?? "";
+    const isOn = parseOrExit(command, `${option.envVar} "${text}"`, () => parseBoolean(text));
+    command.setOptionValueWithSource(name, isOn, "env");
+  }
+}
+
+async function readValuesInFiles(command: Command, settings: readonly Setting[]): Promise<void> {
+  for (const setting of settings.filter(({ file }) => file !== undefined)) {
+    const name = toOption(setting).attributeName();
+    const source = command.getOptionValueSource(name);
+    if (source === undefined || source === "default") continue;
+    const value = await resolveFileValue(setting, command.getOptionValue(name)).catch((error: unknown) =>
+      command.error(`error: option '${setting.flags}': ${messageOf(error)}`),
+    );
+    command.setOptionValueWithSource(name, value, source);
+  }
+}
+
+async function applySettingsFile(command: Command, settings: readonly Setting[]): Promise<void> {
+  const file: unknown = command.getOptionValue("config");
+  if (typeof file !== "string") return;
+  const values = await readSettingsFile(file.trim(), settings).catch((error: unknown) =>
+    command.error(`error: ${messageOf(error)}`),
+  );
+  for (const [name, value] of values) {
+    const source = command.getOptionValueSource(name);
+    if (source === undefined || source === "default") command.setOptionValueWithSource(name, value, "config");
+  }
+}
+
+async function applySavedLogin(command: Command, settings: readonly Setting[]): Promise<void> {
+  const masters = settings.find(({ isTargetCluster: isCalled }) => isCalled === true);
+  if (masters === undefined) return;
+  const { useLogin } = await import("../client/saved-logins.ts");
+  await useLogin(command.getOptionValue(toOption(masters).attributeName()) as readonly string[]);
+}
+
+function parseOrExit<Value>(command: Command, source: string, read: () => Value): Value {
+  try {
+    return read();
+  } catch (error) {
+    return command.error(`error: ${source}: ${messageOf(error)}`);
+  }
+}

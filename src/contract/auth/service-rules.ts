@@ -1,0 +1,9 @@
+// Re-exports the parts of src/access that the services framework needs to apply the masters' ACLs to its own paths.
+export {
+  findRule,
+  findViewRule,
+  pathOfJob,
+  pathOfSecret,
+  type ServiceRule,
+} from "../../access/service-rules.ts";
+export { taskUser } from "../../access/task-user.ts";

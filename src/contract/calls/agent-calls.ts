@@ -1,0 +1,133 @@
+// The agent's HTTP API as a table: each call's request format, required permissions and response format. The handlers
+// are in src/agents/http; authorization needs only this table.
+
+import type { Permission } from "../auth/permissions.ts";
+import type { AgentCallType, ExecutorCallType } from "../types.ts";
+import type { AccessSpec, CallSpec } from "./call-spec.ts";
+import * as rows from "./call-spec.ts";
+
+export type AgentCallName = Exclude<AgentCallType, "UNKNOWN">;
+export type ExecutorCallName = Exclude<ExecutorCallType, "UNKNOWN">;
+
+interface AgentSpec extends AccessSpec {
+  /**
+   * The call reads or changes agent state, which is incomplete until a restarted agent has recovered its containers.
+   * Until then the response is a 503.
+   */
+  readonly requiresRecovery?: true;
+}
+
+/** One call of a message-based endpoint. */
+export interface AgentCallSpec<Type extends string> extends CallSpec, AgentSpec {
+  readonly type: Type;
+}
+
+/** POST /api/v1 */
+export const AGENT_CALLS: readonly AgentCallSpec<AgentCallName>[] = [
+  view("GET_HEALTH", []),
+  view("GET_FLAGS", ["view_flags"]),
+  view("GET_VERSION", []),
+  { ...view("GET_METRICS", []), part: "needed" },
+  view("GET_LOGGING_LEVEL", []),
+  command("SET_LOGGING_LEVEL", ["set_log_level"]),
+  query("LIST_FILES", ["access_sandboxes", "access_mesos_logs"]),
+  query("READ_FILE", ["access_sandboxes", "access_mesos_logs"]),
+  list("GET_STATE", ["view_frameworks", "view_executors", "view_tasks"]),
+  { ...view("GET_AGENT", []), requiresRecovery: true },
+  list("GET_FRAMEWORKS", ["view_frameworks"]),
+  list("GET_EXECUTORS", ["view_frameworks", "view_executors"]),
+  list("GET_TASKS", ["view_frameworks", "view_executors", "view_tasks"]),
+  { ...list("GET_CONTAINERS", ["view_containers", "view_standalone_containers"]), part: "optional" },
+  list("GET_OPERATIONS", ["view_roles"]),
+  list("GET_RESOURCE_PROVIDERS", ["view_resource_providers"]),
+  afterRecovery(command("LAUNCH_CONTAINER", ["launch_nested_containers", "launch_standalone_containers"])),
+  afterRecovery(query("WAIT_CONTAINER", ["wait_nested_containers", "wait_standalone_containers"])),
+  afterRecovery(command("KILL_CONTAINER", ["kill_nested_containers", "kill_standalone_containers"])),
+  afterRecovery(command("REMOVE_CONTAINER", ["remove_nested_containers", "remove_standalone_containers"])),
+  afterRecovery(command("LAUNCH_NESTED_CONTAINER", ["launch_nested_containers"])),
+  afterRecovery(query("WAIT_NESTED_CONTAINER", ["wait_nested_containers"])),
+  afterRecovery(command("KILL_NESTED_CONTAINER", ["kill_nested_containers"])),
+  afterRecovery(command("REMOVE_NESTED_CONTAINER", ["remove_nested_containers"])),
+  {
+    ...afterRecovery(query("LAUNCH_NESTED_CONTAINER_SESSION", ["launch_nested_container_sessions"])),
+    response: "records",
+  },
+  { ...afterRecovery(command("ATTACH_CONTAINER_INPUT", ["attach_containers_input"])), body: "records" },
+  { ...afterRecovery(query("ATTACH_CONTAINER_OUTPUT", ["attach_containers_output"])), response: "records" },
+  command("ADD_RESOURCE_PROVIDER_CONFIG", ["modify_resource_provider_configs"]),
+  command("UPDATE_RESOURCE_PROVIDER_CONFIG", ["modify_resource_provider_configs"]),
+  command("REMOVE_RESOURCE_PROVIDER_CONFIG", ["modify_resource_provider_configs"]),
+  command("MARK_RESOURCE_PROVIDER_GONE", ["mark_resource_providers_gone"]),
+  { ...afterRecovery(command("PRUNE_IMAGES", ["prune_images"])), part: "optional" },
+];
+
+/** POST /api/v1/executor. These calls need no permission: the client must authenticate as the executor. */
+export const EXECUTOR_CALLS: readonly AgentCallSpec<ExecutorCallName>[] = [
+  { ...query("SUBSCRIBE", []), part: "optional", response: "records" },
+  command("UPDATE", []),
+  command("MESSAGE", []),
+  { ...command("HEARTBEAT", []), part: "none" },
+];
+
+/** A legacy GET endpoint, also served under `/slave(1)`. */
+export interface AgentPathSpec extends AgentSpec {
+  readonly path: string;
+  /** Requires no authentication. */
+  readonly isPublic?: true;
+}
+
+export const AGENT_PATHS = [
+  { path: "/health", needs: [], isPublic: true },
+  { path: "/version", needs: [], isPublic: true },
+  { path: "/flags", needs: ["view_flags"] },
+  {
+    path: "/state",
+    needs: ["view_frameworks", "view_executors", "view_tasks", "view_flags"],
+    filtersResponse: true,
+    requiresRecovery: true,
+  },
+  {
+    path: "/containers",
+    needs: ["get_endpoints", "view_containers"],
+    filtersResponse: true,
+    requiresRecovery: true,
+  },
+  { path: "/monitor/statistics", needs: ["get_endpoints"], requiresRecovery: true },
+  { path: "/monitor/statistics.json", needs: ["get_endpoints"], requiresRecovery: true },
+  { path: "/metrics", needs: ["get_endpoints"] },
+  { path: "/metrics/snapshot", needs: ["get_endpoints"] },
+  { path: "/system/stats.json", needs: ["get_endpoints"] },
+  { path: "/logging/toggle", needs: ["get_endpoints", "set_log_level"] },
+  { path: "/files/browse", needs: ["access_sandboxes", "access_mesos_logs"] },
+  { path: "/files/read", needs: ["access_sandboxes", "access_mesos_logs"] },
+  { path: "/files/download", needs: ["access_sandboxes", "access_mesos_logs"] },
+  { path: "/files/debug", needs: ["get_endpoints"] },
+  /** The agent state that `tepui state` prints. */
+  {
+    path: "/tepui/v1/agent/state",
+    needs: ["view_frameworks", "view_executors", "view_tasks"],
+    filtersResponse: true,
+  },
+] as const satisfies readonly AgentPathSpec[];
+
+export type AgentPath = (typeof AGENT_PATHS)[number]["path"];
+
+function view<Type extends string>(type: Type, needs: readonly Permission[]): AgentCallSpec<Type> {
+  return { type, ...rows.view(), needs };
+}
+
+function list<Type extends string>(type: Type, needs: readonly Permission[]): AgentCallSpec<Type> {
+  return { type, ...rows.list(), needs, requiresRecovery: true };
+}
+
+function query<Type extends string>(type: Type, needs: readonly Permission[]): AgentCallSpec<Type> {
+  return { type, ...rows.query(), needs };
+}
+
+function command<Type extends string>(type: Type, needs: readonly Permission[]): AgentCallSpec<Type> {
+  return { type, ...rows.command(), needs };
+}
+
+function afterRecovery<Type extends string>(row: AgentCallSpec<Type>): AgentCallSpec<Type> {
+  return { ...row, requiresRecovery: true };
+}

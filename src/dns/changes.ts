@@ -1,0 +1,58 @@
+// The changes that the master sends to its DNS server. Task messages stay encoded, so that the main thread need not
+// decode them.
+import type { EncodedMessage } from "../kernel/encoded-message.ts";
+
+export type ZoneChange =
+  /** Starts a full sync, which ends with `complete`. The previous zone is served until then. */
+  | { readonly kind: "begin" }
+  | { readonly kind: "complete" }
+  | { readonly kind: "masters"; readonly masters: readonly MasterAddress[] }
+  /** The address is null if the agent is gone. */
+  | { readonly kind: "agent"; readonly id: string; readonly place: HostPort | null }
+  | HealthChange
+  | { readonly kind: "framework"; readonly id: string; readonly info: FrameworkAddress | null }
+  | {
+      readonly kind: "task";
+      readonly frameworkId: string;
+      readonly id: string;
+      readonly task: RunningTask | null;
+    };
+
+/** The stored state of a service instance that has checks and is not known to be healthy. */
+export interface HealthChange {
+  readonly kind: "health";
+  /** The store's principal and name. A store is named after its framework. */
+  readonly owner: string;
+  readonly framework: string;
+  /** Identifies the instance across all stores. */
+  readonly place: string;
+  /** The stored JSON; null once the instance is healthy or gone. */
+  readonly instance: string | null;
+}
+
+export interface HostPort {
+  /** A host name or IP address. */
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface MasterAddress extends HostPort {
+  readonly leads: boolean;
+}
+
+export interface FrameworkAddress {
+  readonly name: string;
+  /** The framework's principal, or "". */
+  readonly owner: string;
+  /** The scheduler's address, if the framework provides it. */
+  readonly host: string | null;
+  readonly port: number | null;
+}
+
+export interface RunningTask {
+  readonly agentId: string;
+  /** The TaskInfo, encoded or decoded. */
+  readonly info: EncodedMessage | object;
+  /** The latest TaskStatus, encoded or decoded; null if there is none. */
+  readonly status: EncodedMessage | object | null;
+}

@@ -1,0 +1,136 @@
+// The UDP and TCP sockets of a DNS server. An address that cannot be bound is reported and skipped.
+import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
+import { createServer, type Server, type Socket } from "node:net";
+import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
+import type { Transport } from "../forwarding/forwarder.ts";
+import { TCP_CONNECTIONS_MAX, TCP_IDLE_MS_MAX } from "../limits.ts";
+import { frameTcpMessage, TcpMessageReader } from "./tcp-framing.ts";
+
+/**
+ * Never rejects.
+ * @param from the client's address
+ * @returns the response, or null to send none
+ */
+export type Respond = (
+  message: Buffer,
+  transport: Transport,
+  from: string,
+) => Buffer | null | Promise<Buffer | null>;
+
+export interface DnsListener {
+  /** The bound addresses, with the actual port if 0 was requested. */
+  readonly addresses: readonly Address[];
+  close(): void;
+}
+
+/** @param onBindError called with the `host:port` that cannot be bound, and the reason */
+export async function startDnsListener(
+  hosts: readonly string[],
+  port: number,
+  respond: Respond,
+  onBindError: (address: string, reason: string) => void,
+): Promise<DnsListener> {
+  const opened = await Promise.all(
+    hosts.map((host) =>
+      openBoth(host, port, respond).catch((error: unknown) => {
+        onBindError(formatAddress({ host, port }), error instanceof Error ? error.message : String(error));
+        return null;
+      }),
+    ),
+  );
+  const pairs = opened.filter((pair) => pair !== null);
+  return {
+    addresses: pairs.map(({ address }) => address),
+    close: () => {
+      for (const pair of pairs) pair.close();
+    },
+  };
+}
+
+interface SocketPair {
+  readonly address: Address;
+  close(): void;
+}
+
+async function openBoth(host: string, port: number, respond: Respond): Promise<SocketPair> {
+  const connections = new Set<Socket>();
+  const tcp = await openTcp(host, port, respond, connections);
+  const bound = tcp.address();
+  const address = { host, port: bound !== null && typeof bound === "object" ? bound.port : port };
+  const closeTcp = () => {
+    tcp.close();
+    for (const connection of connections) connection.destroy();
+  };
+  const udp = await openUdp(address, respond).catch((error: unknown) => {
+    closeTcp();
+    throw error;
+  });
+  return {
+    address,
+    close: () => {
+      udp.close();
+      closeTcp();
+    },
+  };
+}
+
+function openUdp({ host, port }: Address, respond: Respond): Promise<UdpSocket> {
+  const socket = createSocket(ipVersionOf(host) === 6 ? "udp6" : "udp4");
+  const reply = async (message: Buffer, from: RemoteInfo): Promise<void> => {
+    const response = await respond(message, "udp", from.address);
+    // The client or this socket may be gone by now.
+    if (response !== null) trySending(socket, response, from);
+  };
+  socket.on("message", (message, from) => void reply(message, from));
+  return new Promise((resolve, reject) => {
+    socket.once("error", reject);
+    socket.bind(port, host, () => {
+      socket.off("error", reject);
+      socket.on("error", () => undefined);
+      resolve(socket);
+    });
+  });
+}
+
+function trySending(socket: UdpSocket, response: Buffer, { port, address }: RemoteInfo): void {
+  try {
+    socket.send(response, port, address, () => undefined);
+  } catch {
+    // The socket is closed.
+  }
+}
+
+function openTcp(host: string, port: number, respond: Respond, connections: Set<Socket>): Promise<Server> {
+  const server = createServer((connection) => {
+    connections.add(connection);
+    connection.once("close", () => connections.delete(connection));
+    serve(connection, respond);
+  });
+  server.maxConnections = TCP_CONNECTIONS_MAX;
+  return new Promise((resolve, reject) => {
+    server.once("error", reject);
+    server.listen(port, host, () => {
+      server.off("error", reject);
+      server.on("error", () => undefined);
+      resolve(server);
+    });
+  });
+}
+
+/** Handles one query at a time. The connection is paused meanwhile. */
+function serve(connection: Socket, respond: Respond): void {
+  const from = connection.remoteAddress ?? "";
+  let queue = Promise.resolve();
+  const reply = async (message: Buffer): Promise<void> => {
+    const response = await respond(message, "tcp", from);
+    if (response === null) connection.destroy();
+    else if (connection.writable) connection.write(frameTcpMessage(response));
+  };
+  const messages = new TcpMessageReader((message) => {
+    connection.pause();
+    queue = queue.then(() => reply(message)).then(() => void connection.resume());
+  });
+  connection.setTimeout(TCP_IDLE_MS_MAX, () => connection.destroy());
+  connection.on("error", () => connection.destroy());
+  connection.on("data", (bytes) => messages.push(bytes));
+}

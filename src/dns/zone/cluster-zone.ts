@@ -1,0 +1,241 @@
+// The DNS view of the cluster, maintained by applying changes.
+import type { FrameworkAddress, HealthChange, HostPort, MasterAddress, ZoneChange } from "../changes.ts";
+import type { IpSource } from "../ip-sources.ts";
+import { HostCache, type Lookup } from "./host-cache.ts";
+import { agentRecords, frameworkRecords, masterRecords } from "./host-records.ts";
+import { toLabel, toLabels } from "./labels.ts";
+import { readTask } from "./read-task.ts";
+import type { RecordSource, ZoneRecord } from "./records.ts";
+import { ServicesHealth } from "./services-health.ts";
+import { type DnsTaskInfo, type TaskContext, TaskRecords } from "./task-records.ts";
+import { type LookupResult, Zone } from "./zone.ts";
+
+export interface ClusterZoneOptions {
+  readonly ipSources: readonly IpSource[];
+  readonly lookup: Lookup;
+}
+
+/** An entry of `/v1/enumerate`. */
+export interface ListedFramework {
+  readonly name: string;
+  readonly tasks: Iterable<TaskRecords>;
+}
+
+export class ClusterZone {
+  readonly #sources: readonly IpSource[];
+  readonly #hosts: HostCache;
+  #current: ZoneGeneration;
+  /** The zone that a full sync is building. */
+  #next: ZoneGeneration | null = null;
+  #changesBefore = 0;
+  #isComplete = false;
+
+  constructor({ ipSources, lookup }: ClusterZoneOptions) {
+    this.#sources = ipSources;
+    this.#hosts = new HostCache(lookup, () => this.#current.zone.invalidateCache());
+    this.#current = new ZoneGeneration(ipSources, this.#hosts);
+  }
+
+  /** Whether a full sync has completed. */
+  isComplete(): boolean {
+    return this.#isComplete;
+  }
+
+  apply(change: ZoneChange): void {
+    if (change.kind === "begin") {
+      this.#next?.close();
+      this.#next = new ZoneGeneration(this.#sources, this.#hosts);
+    } else if (change.kind === "complete") this.#complete();
+    else (this.#next ?? this.#current).apply(change);
+  }
+
+  find(name: string): LookupResult {
+    return this.#current.zone.find(name);
+  }
+
+  /** A counter that increases with every change. */
+  changes(): number {
+    return this.#changesBefore + this.#current.zone.changes();
+  }
+
+  frameworks(): readonly ListedFramework[] {
+    return this.#current.listed();
+  }
+
+  /** Each name with its records. */
+  all(): Iterable<readonly [string, readonly ZoneRecord[]]> {
+    return this.#current.zone.all();
+  }
+
+  close(): void {
+    this.#hosts.close();
+  }
+
+  #complete(): void {
+    if (this.#next === null) return;
+    this.#changesBefore = this.changes();
+    this.#current.close();
+    this.#current = this.#next;
+    this.#next = null;
+    this.#isComplete = true;
+  }
+}
+
+interface AgentEntry extends HostEntry {
+  readonly id: string;
+}
+
+interface HostEntry {
+  readonly source: RecordSource;
+  readonly addresses: () => readonly string[];
+  readonly release: () => void;
+}
+
+interface FrameworkEntry extends TaskContext {
+  name: string;
+  owner: string;
+  readonly tasks: Map<string, TaskRecords>;
+  place: HostEntry | null;
+}
+
+const NO_ADDRESSES: readonly string[] = [];
+
+class ZoneGeneration {
+  readonly zone = new Zone();
+  readonly #hosts: HostCache;
+  readonly #sources: readonly IpSource[];
+  readonly #agents = new Map<string, AgentEntry>();
+  readonly #frameworks = new Map<string, FrameworkEntry>();
+  readonly #health = new ServicesHealth();
+  #masters: readonly HostEntry[] = [];
+
+  /** @param hosts shared with the previous zone, so that resolved addresses are available immediately */
+  constructor(sources: readonly IpSource[], hosts: HostCache) {
+    this.#sources = sources;
+    this.#hosts = hosts;
+  }
+
+  apply(change: Exclude<ZoneChange, { kind: "begin" | "complete" }>): void {
+    if (change.kind === "task") this.#applyTask(change);
+    else if (change.kind === "health") this.#applyHealth(change);
+    else if (change.kind === "agent") this.#applyAgent(change.id, change.place);
+    else if (change.kind === "framework") this.#applyFramework(change.id, change.info);
+    else this.#applyMasters(change.masters);
+  }
+
+  listed(): readonly ListedFramework[] {
+    return [...this.#frameworks.values()].map(({ name, tasks }) => ({ name, tasks: tasks.values() }));
+  }
+
+  /** Called when a newer zone has replaced this one. */
+  close(): void {
+    const places = [...this.#frameworks.values()].map(({ place }) => place);
+    for (const entry of [...this.#masters, ...this.#agents.values(), ...places]) entry?.release();
+  }
+
+  #applyTask({ frameworkId, id, task }: Extract<ZoneChange, { kind: "task" }>): void {
+    const framework = this.#frameworks.get(frameworkId);
+    if (framework === undefined) return;
+    const previous = framework.tasks.get(id);
+    if (previous !== undefined) this.zone.remove(previous);
+    framework.tasks.delete(id);
+    const info = task === null ? null : readTask(task, this.#sources);
+    if (task === null || info === null) return;
+    const [agentId, compactInfo] = this.#shareWithAgent(task.agentId, info);
+    const source = new TaskRecords(id, agentId, compactInfo, framework);
+    framework.tasks.set(id, source);
+    this.zone.add(source);
+  }
+
+  #applyHealth({ place, instance, ...by }: HealthChange): void {
+    for (const id of this.#health.update(place, by, instance)) {
+      for (const { tasks } of this.#frameworks.values()) {
+        const task = tasks.get(id);
+        if (task !== undefined) this.zone.refresh(task);
+      }
+    }
+  }
+
+  /** Saves memory by sharing the agent's id and, for most tasks, its addresses. */
+  #shareWithAgent(agentId: string, info: DnsTaskInfo): readonly [string, DnsTaskInfo] {
+    const agent = this.#agents.get(agentId);
+    const usesAgentAddress = info.addresses?.join() === agent?.addresses().join();
+    return [agent?.id ?? agentId, usesAgentAddress ? { ...info, addresses: null } : info];
+  }
+
+  #applyAgent(id: string, place: HostPort | null): void {
+    const previous = this.#agents.get(id);
+    const addressesBefore = previous?.addresses() ?? NO_ADDRESSES;
+    if (place === null) this.#agents.delete(id);
+    else this.#agents.set(id, { id, ...this.#addHost(place.host, (at) => agentRecords(place.port, at)) });
+    this.#removeHost(previous);
+    // The records of the agent's tasks contain its addresses.
+    if (this.#agentAddresses(id).join() !== addressesBefore.join()) this.zone.invalidateCache();
+  }
+
+  #agentAddresses(id: string): readonly string[] {
+    return this.#agents.get(id)?.addresses() ?? NO_ADDRESSES;
+  }
+
+  #applyFramework(id: string, info: FrameworkAddress | null): void {
+    const previous = this.#frameworks.get(id);
+    const placeBefore = previous?.place;
+    if (info === null) {
+      this.#removeHost(placeBefore);
+      for (const task of previous?.tasks.values() ?? []) this.zone.remove(task);
+      this.#frameworks.delete(id);
+      return;
+    }
+    const { name, owner, host, port } = info;
+    const labels = toLabels(name) || toLabel(id);
+    const framework = previous?.framework === labels ? previous : this.#newFramework(id, labels, previous);
+    framework.name = name;
+    framework.owner = owner;
+    framework.place = host === null ? null : this.#addHost(host, (at) => frameworkRecords(labels, port, at));
+    this.#removeHost(placeBefore);
+  }
+
+  #newFramework(id: string, labels: string, previous: FrameworkEntry | undefined): FrameworkEntry {
+    const framework: FrameworkEntry = {
+      name: labels,
+      owner: "",
+      framework: labels,
+      tasks: new Map(),
+      place: null,
+      agentAddresses: (agentId) => this.#agentAddresses(agentId),
+      healthOf: (taskId) => this.#health.of(taskId, framework.name, framework.owner),
+    };
+    this.#frameworks.set(id, framework);
+    for (const task of previous?.tasks.values() ?? []) this.#move(task, framework);
+    return framework;
+  }
+
+  #move(task: TaskRecords, framework: FrameworkEntry): void {
+    this.zone.remove(task);
+    const moved = new TaskRecords(task.id, task.agentId, task.info, framework);
+    framework.tasks.set(task.id, moved);
+    this.zone.add(moved);
+  }
+
+  #applyMasters(masters: readonly MasterAddress[]): void {
+    const previous = this.#masters;
+    this.#masters = masters.map(({ host, port, leads: isLeader }, number) =>
+      this.#addHost(host, (at) => masterRecords({ number, port, isLeader }, at)),
+    );
+    for (const master of previous) this.#removeHost(master);
+  }
+
+  #addHost(host: string, name: (addresses: () => readonly string[]) => RecordSource): HostEntry {
+    const used = this.#hosts.acquire(host);
+    const source = name(used.addresses);
+    this.zone.add(source);
+    return { source, ...used };
+  }
+
+  /** Call this after acquiring the replacement, so that an unchanged host keeps its resolved addresses. */
+  #removeHost(entry: HostEntry | null | undefined): void {
+    if (entry == null) return;
+    this.zone.remove(entry.source);
+    entry.release();
+  }
+}

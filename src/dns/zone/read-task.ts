@@ -1,0 +1,103 @@
+// Extracts the DNS-relevant data from a task's TaskInfo and latest status.
+import { decodeStored } from "../../contract/codec/encoded.ts";
+import { messageTypes } from "../../contract/message-types.ts";
+import type { NetworkInfo, Port, Resource, TaskInfo, TaskStatus } from "../../contract/types.ts";
+import type { RunningTask } from "../changes.ts";
+import type { IpSource } from "../ip-sources.ts";
+import { PORTS_NAMED_MAX } from "../limits.ts";
+import { toLabel } from "./labels.ts";
+import type { DnsTaskInfo, TaskPort } from "./task-records.ts";
+
+/** The status labels in which older executors reported the container's address. */
+const ADDRESS_LABELS = {
+  mesos: "MesosContainerizer.NetworkSettings.IPAddress",
+  docker: "Docker.NetworkSettings.IPAddress",
+} as const;
+
+/** The machine-local bridge network. */
+const BRIDGE = "bridge";
+/** Marathon's label for whether a port is on the host's or the container's address. */
+const SCOPE_LABEL = "network-scope";
+
+/**
+ * Returns null if the task cannot be decoded or has no valid DNS label.
+ * @param sources the first one that has an address is used
+ */
+export function readTask({ info, status }: RunningTask, sources: readonly IpSource[]): DnsTaskInfo | null {
+  const task = decodeStored(messageTypes.TaskInfo, info);
+  if (task === null) return null;
+  const label = toLabel(task.discovery?.name || task.name) || toLabel(task.task_id.value);
+  if (label === "") return null;
+  const latestStatus = status === null ? null : decodeStored(messageTypes.TaskStatus, status);
+  const ports = task.discovery?.ports?.ports ?? [];
+  return {
+    label,
+    addresses: addressesOf(latestStatus, sources),
+    ports: ports.length === 0 ? null : ports.slice(0, PORTS_NAMED_MAX).map(portOf),
+    agentPorts: resourcePorts(task.resources ?? []),
+    health:
+      latestStatus?.healthy === false ? "unhealthy" : isUnproven(task, latestStatus) ? "unproven" : "well",
+  };
+}
+
+function isUnproven({ health_check }: TaskInfo, status: TaskStatus | null): boolean {
+  return health_check !== undefined && status?.healthy === undefined;
+}
+
+/** Returns null if the task uses the agent's addresses. */
+function addressesOf(status: TaskStatus | null, sources: readonly IpSource[]): readonly string[] | null {
+  for (const source of sources) {
+    if (source === "host") return null;
+    const found =
+      source === "netinfo" ? networkAddresses(status) : labeledAddress(status, ADDRESS_LABELS[source]);
+    if (found.length > 0) return found;
+  }
+  return null;
+}
+
+function networkAddresses(status: TaskStatus | null): readonly string[] {
+  const networks = status?.container_status?.network_infos ?? [];
+  return networks
+    .filter((network) => !isBehindAgent(network))
+    .flatMap(({ ip_addresses = [] }) => ip_addresses.flatMap(({ ip_address = "" }) => ip_address || []));
+}
+
+/** Such a network is unreachable from other machines. Its ports are published on the agent's address. */
+function isBehindAgent({ name, port_mappings = [] }: NetworkInfo): boolean {
+  return name === BRIDGE || port_mappings.length > 0;
+}
+
+function labeledAddress(status: TaskStatus | null, name: string): readonly string[] {
+  const labels = status?.labels?.labels ?? [];
+  return labels.flatMap(({ key, value = "" }) => (key === name && value !== "" ? [value] : []));
+}
+
+const TCP = ["tcp"];
+const UDP = ["udp"];
+const BOTH = ["tcp", "udp"];
+
+/** A port without a protocol gets both. */
+function protocolsOf(text: string): readonly string[] {
+  const [isTcp, isUdp] = [/\btcp\b/i.test(text), /\budp\b/i.test(text)];
+  return isTcp === isUdp ? BOTH : isTcp ? TCP : UDP;
+}
+
+function portOf({ number, name = "", protocol = "", labels }: Port): TaskPort {
+  return {
+    number,
+    protocols: protocolsOf(protocol),
+    name: toLabel(name),
+    isHostPort: labels?.labels?.some(({ key, value }) => key === SCOPE_LABEL && value === "host") === true,
+  };
+}
+
+function resourcePorts(resources: readonly Resource[]): readonly number[] {
+  const ports: number[] = [];
+  for (const { name, ranges } of resources) {
+    if (name !== "ports") continue;
+    for (const { begin, end } of ranges?.range ?? []) {
+      for (let port = begin; port <= end && ports.length < PORTS_NAMED_MAX; port++) ports.push(port);
+    }
+  }
+  return ports;
+}

@@ -1,0 +1,131 @@
+// Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
+import { formatTimestamp } from "../services/core/timestamps.ts";
+import type { AbsentAgent, Cause, Diagnosis, FailureCause } from "./model.ts";
+
+export type DescribedCause = Cause & { readonly label: string; readonly text: string };
+
+export interface DiagnosisReport extends Diagnosis {
+  readonly summary: string;
+  readonly causes: readonly DescribedCause[];
+}
+
+const LABELS: Readonly<Record<Cause["kind"], string>> = {
+  "crash-loop": "crash loop",
+  "image-pull": "image pull failed",
+  "launch-failure": "launch failed",
+  "health-check": "health check",
+  "readiness-check": "not ready",
+  "agent-unreachable": "agent unreachable",
+  "volume-agent-absent": "volume unavailable",
+  "run-failed": "last run failed",
+  starting: "starting",
+  quota: "quota",
+  constraint: "constraint",
+  port: "port unavailable",
+  "insufficient-resources": "insufficient resources",
+  "agent-excluded": "agent excluded",
+  "offers-declined": "offers declined",
+  "no-agents": "no agents",
+  "scheduler-disconnected": "scheduler disconnected",
+  "waiting-for-offer": "waiting for an offer",
+};
+
+export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
+  const { kind, name, wanted, running } = diagnosis;
+  const causes = diagnosis.causes.map((cause) => ({
+    ...cause,
+    label: LABELS[cause.kind],
+    text: formatCause(cause),
+  }));
+  const counts = `${running}${wanted === null ? "" : ` of ${wanted}`} running`;
+  const verdict = causes.length === 0 ? ", no problem found" : "";
+  return {
+    ...diagnosis,
+    causes,
+    summary: `${kind === "job" ? "Job" : "Service"} ${name}: ${counts}${verdict}.`,
+  };
+}
+
+export function causeLine({ label, text }: DescribedCause): string {
+  return `${label}: ${text}`;
+}
+
+export function reportLines({ summary, causes }: DiagnosisReport): readonly string[] {
+  return [summary, ...causes.map((cause) => `  ${causeLine(cause)}`)];
+}
+
+function formatCause(cause: Cause): string {
+  switch (cause.kind) {
+    case "crash-loop":
+    case "image-pull":
+    case "launch-failure":
+      return formatFailure(cause);
+    case "health-check":
+      if (cause.message === null) return `${cause.check} has not passed yet`;
+      return `${cause.check} fails: ${cause.message}${cause.restarts === 0 ? "" : `; ${formatRestarts(cause.restarts)}`}`;
+    case "readiness-check":
+      return `the readiness check ${cause.check} has not passed`;
+    case "agent-unreachable":
+      return `${formatAgent(cause.agent)}; ${cause.taskIds.length === 0 ? "the task would fit there" : "the state of its tasks is unknown"}`;
+    case "volume-agent-absent":
+      return `${formatAgent(cause.agent)}, and it holds the persistent volume`;
+    case "run-failed":
+      return `${cause.runId}: ${cause.message}`;
+    case "starting":
+      return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
+    case "quota":
+      return formatQuota(cause);
+    case "constraint":
+      return `no agent satisfies ${cause.constraint}`;
+    case "port":
+      if (cause.port === null) return "no eligible agent has enough free host ports";
+      return cause.isInUse
+        ? `port ${cause.port} is in use on every eligible agent`
+        : `no agent offers port ${cause.port} (see the agents' --resources)`;
+    case "insufficient-resources":
+      return cause.isTooLarge
+        ? `no agent has ${formatAmount(cause.resource, cause.needed)}; the largest has ${cause.available}`
+        : `no agent has ${formatAmount(cause.resource, cause.needed)} free; the most is ${cause.available}`;
+    case "agent-excluded":
+      return `the task would fit on ${cause.host}, which is ${cause.reason}`;
+    case "offers-declined":
+      return cause.reasons.join(", ");
+    case "no-agents":
+      return "no agent is registered";
+    case "scheduler-disconnected":
+      return "the scheduler is not connected to the masters; check that tepui services is running";
+    case "waiting-for-offer":
+      return "the resources have not been offered to the scheduler yet";
+  }
+}
+
+function formatFailure({ message, restarts, nextAttemptAt, task }: FailureCause): string {
+  const next = nextAttemptAt === null ? "" : `; next attempt at ${formatTime(nextAttemptAt)}`;
+  return `${message} (on ${task.host}); ${formatRestarts(restarts)}${next}`;
+}
+
+function formatRestarts(restarts: number): string {
+  return restarts === 1 ? "1 restart" : `${restarts} restarts`;
+}
+
+function formatQuota({ resource, needed, quota }: Extract<Cause, { kind: "quota" }>): string {
+  const need = `the next task needs ${formatAmount(resource, needed)}`;
+  return quota.kind === "limit"
+    ? `role ${quota.role} uses ${quota.consumed} of its limit of ${formatAmount(resource, quota.limit)}; ${need}`
+    : `${need}, and the free resources are held for the guarantee of ${quota.roles.join(", ")}`;
+}
+
+function formatAgent({ id, host, state, since }: AbsentAgent): string {
+  const status = since === null ? `is ${state}` : `has been ${state} since ${formatTime(since)}`;
+  return `agent ${host} (${id.split("-").at(-1)}) ${status}`;
+}
+
+function formatAmount(resource: string, value: number): string {
+  if (resource === "cpus" || resource === "gpus")
+    return `${value} ${resource.slice(0, 3).toUpperCase()}${value === 1 ? "" : "s"}`;
+  return `${value} MB of ${resource === "mem" ? "memory" : resource}`;
+}
+
+function formatTime(ms: number): string {
+  return `${formatTimestamp(ms).slice(0, 19)}Z`;
+}

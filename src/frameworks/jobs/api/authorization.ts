@@ -1,0 +1,88 @@
+// Wraps the jobs with one principal's permissions. A job is authorized like the service with the same path.
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { err, type Result } from "../../../kernel/result.ts";
+import { requirementsOfJob } from "../../services/api/auth/launch-requirements.ts";
+import type { Rights } from "../../services/api/auth/rights.ts";
+import type { Rejection } from "../../services/definitions/rejection.ts";
+import type { JobsState } from "../core/model.ts";
+import type { JobRejection, RunningJobs } from "../core/ports.ts";
+import type { RunSpec } from "../definitions/types.ts";
+
+/** Thrown past the handlers, whose error responses are Metronome's and Chronos' own. */
+export class JobForbidden extends Error {
+  readonly rejection: Rejection;
+
+  constructor(rejection: Rejection) {
+    super(rejection.body.message);
+    this.rejection = rejection;
+  }
+}
+
+/** Write methods reject with JobForbidden if the principal lacks permission. */
+export function restrictedJobs(jobs: RunningJobs, rights: Rights): RunningJobs {
+  const maySee = (id: string): boolean => rights.mayView(pathOfJob(id));
+  const runSpecOf = (id: string): RunSpec | undefined => jobs.state().jobs.get(id)?.definition.run;
+  const authorize = (id: string, runSpec?: RunSpec): void => {
+    const rejection =
+      rights.checkChange(pathOfJob(id)) ??
+      (runSpec === undefined ? undefined : rights.checkLaunch(requirementsOfJob(runSpec)));
+    if (rejection !== undefined) throw new JobForbidden(rejection);
+  };
+  let visibleState: JobsState | undefined;
+  const change = async <Value>(
+    action: string,
+    id: string,
+    act: () => Promise<Result<Value, JobRejection>>,
+  ): Promise<Result<Value, JobRejection>> => {
+    const { principal } = rights;
+    const result = await (principal === null
+      ? act()
+      : jobs.onBehalfOf({ principal, action, about: [pathOfJob(id)] }, act));
+    visibleState = undefined;
+    if (result.ok || result.error.kind !== "has-dependents") return result;
+    const dependents = result.error.dependents.map((id) => (maySee(id) ? id : "(hidden)"));
+    return err({ kind: "has-dependents", dependents });
+  };
+  return {
+    ...jobs,
+    state() {
+      visibleState ??= rights.mayViewAll ? jobs.state() : visibleJobs(jobs.state(), maySee);
+      return visibleState;
+    },
+    async define(definition, ...rest) {
+      await rights.loadUserVerdicts(requirementsOfJob(definition.run));
+      authorize(definition.id, definition.run);
+      const hidden = definition.dependencies.map(({ id }) => id).filter((id) => !maySee(id));
+      if (hidden.length > 0) return err({ kind: "unknown-dependencies", ids: hidden });
+      return await change("defined job", definition.id, () => jobs.define(definition, ...rest));
+    },
+    async start(id, ...rest) {
+      const runSpec = runSpecOf(id);
+      if (runSpec !== undefined) await rights.loadUserVerdicts(requirementsOfJob(runSpec));
+      authorize(id, runSpecOf(id));
+      return await change("started job", id, () => jobs.start(id, ...rest));
+    },
+    async remove(id, ...rest) {
+      authorize(id);
+      return await change("deleted job", id, () => jobs.remove(id, ...rest));
+    },
+    async markSucceeded(id) {
+      authorize(id);
+      return await change("marked a success of job", id, () => jobs.markSucceeded(id));
+    },
+    async stopRun(id, runId) {
+      authorize(id);
+      return await change("stopped a run of job", id, () => jobs.stopRun(id, runId));
+    },
+  };
+}
+
+function visibleJobs(state: JobsState, maySee: (id: string) => boolean): JobsState {
+  const dependents = [...state.dependents].filter(([id]) => maySee(id));
+  return {
+    ...state,
+    jobs: new Map([...state.jobs].filter(([id]) => maySee(id))),
+    runs: new Map([...state.runs].filter(([, { run }]) => maySee(run.jobId))),
+    dependents: new Map(dependents.map(([id, others]) => [id, new Set([...others].filter(maySee))])),
+  };
+}

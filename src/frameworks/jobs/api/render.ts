@@ -1,0 +1,151 @@
+// Renders jobs, schedules and runs in Metronome's JSON format. Tepui's extensions are included only if they differ from
+// their defaults.
+import type { Job, JobProgress, JobsState, Run, RunState, Task } from "../core/model.ts";
+import { activeRuns } from "../core/runs.ts";
+import { taskIdOf } from "../core/step.ts";
+import { DEFAULT_RESTART } from "../definitions/schema.ts";
+import type { JobDefinition, JobUcr, RestartSpec, RunSpec, Schedule } from "../definitions/types.ts";
+import { renderCron } from "../schedule/cron.ts";
+
+/** @param nextOf returns a schedule's next run time, if it has one */
+export function renderJob(
+  state: JobsState,
+  { definition, progress }: Job,
+  embed: ReadonlySet<string>,
+  nextOf: (schedule: Schedule) => number | undefined,
+): object {
+  const { id } = definition;
+  return {
+    ...renderDefinition(definition, nextOf),
+    ...(embed.has("activeRuns") ? { activeRuns: activeRuns(state, id).map(renderRun) } : {}),
+    ...(embed.has("historySummary") ? { historySummary: summaryOf(progress) } : {}),
+    ...(embed.has("history") ? { history: { ...summaryOf(progress), ...finishedRuns(state, id) } } : {}),
+  };
+}
+
+export function renderDefinition(
+  { id, description, labels, dependencies, schedules, run }: JobDefinition,
+  nextOf: (schedule: Schedule) => number | undefined = () => undefined,
+): object {
+  return {
+    id,
+    ...(description === undefined ? {} : { description }),
+    ...(dependencies.length === 0 ? {} : { dependencies }),
+    labels,
+    run: renderRunSpec(run),
+    schedules: schedules.map((schedule) => renderSchedule(schedule, nextOf(schedule))),
+  };
+}
+
+function renderRunSpec({ instances, priority, restart, secrets, ucr, ...runSpec }: RunSpec): object {
+  return {
+    ...runSpec,
+    ...(ucr === undefined ? {} : { ucr: renderUcr(ucr) }),
+    ...(Object.keys(secrets).length === 0 ? {} : { secrets }),
+    ...(instances === 1 ? {} : { instances }),
+    ...(priority === 0 ? {} : { priority }),
+    restart: renderRestart(restart),
+  };
+}
+
+/** Earlier releases stored `appc` and `privileged` without applying them. */
+function renderUcr({ image, privileged }: JobUcr): JobUcr {
+  return {
+    image: image.kind === "appc" ? { ...image, kind: "docker" } : image,
+    ...(privileged === undefined ? {} : { privileged: false }),
+  };
+}
+
+function renderRestart(restart: RestartSpec): object {
+  const nonDefault = Object.entries(restart).filter(
+    ([name, value]) =>
+      name === "policy" || value !== (DEFAULT_RESTART as Readonly<Record<string, unknown>>)[name],
+  );
+  return Object.fromEntries(nonDefault);
+}
+
+export function renderSchedule(stored: Schedule, next?: number): object {
+  const { id, cron: _, cronText: __, missedRuns, ...schedule } = stored;
+  return {
+    id,
+    ...renderCron(stored),
+    ...schedule,
+    ...(missedRuns === "LATEST" ? {} : { missedRuns }),
+    ...(next === undefined ? {} : { nextRunAt: formatTime(next) }),
+  };
+}
+
+function summaryOf({ successCount, failureCount, lastSuccessAt, lastFailureAt }: JobProgress): object {
+  return {
+    successCount,
+    failureCount,
+    lastSuccessAt: timeOrNull(lastSuccessAt),
+    lastFailureAt: timeOrNull(lastFailureAt),
+  };
+}
+
+/** Newest first. */
+function finishedRuns({ runs, runsByJob: runsOf }: JobsState, jobId: string): object {
+  const all = [...(runsOf.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
+  const finished = all.filter(({ run }) => run.end !== undefined);
+  const isSuccess = ({ run }: RunState): boolean => run.end?.outcome === "succeeded";
+  return {
+    successfulFinishedRuns: finished.filter(isSuccess).map(renderFinishedRun),
+    failedFinishedRuns: finished.filter((runState) => !isSuccess(runState)).map(renderFinishedRun),
+  };
+}
+
+function renderFinishedRun(runState: RunState): object {
+  const { id, createdAt, end } = runState.run;
+  return {
+    id,
+    createdAt: formatTime(createdAt),
+    finishedAt: timeOrNull(end?.at),
+    tasks: tasksOf(runState).map((task) => taskIdOf(runState.run, task.index, task.attempt)),
+    ...(end?.message === undefined ? {} : { message: end.message }),
+  };
+}
+
+export function renderRun(runState: RunState): object {
+  const { id, jobId, createdAt, end, stopping } = runState.run;
+  const result = end ?? stopping;
+  return {
+    id,
+    jobId,
+    status: statusOf(runState),
+    createdAt: formatTime(createdAt),
+    completedAt: timeOrNull(end?.at),
+    tasks: tasksOf(runState).map((task) => renderTask(runState.run, task)),
+    ...(result?.message === undefined ? {} : { message: result.message }),
+  };
+}
+
+function tasksOf({ tasks }: RunState): readonly Task[] {
+  return [...tasks.values()].sort((a, b) => a.index - b.index);
+}
+
+function renderTask(run: Run, { index, attempt, state, startedAt, endedAt, message, host }: Task): object {
+  return {
+    id: taskIdOf(run, index, attempt),
+    status: state,
+    startedAt: timeOrNull(startedAt),
+    completedAt: timeOrNull(endedAt),
+    host,
+    ...(message === undefined ? {} : { message }),
+  };
+}
+
+function statusOf({ run, tasks }: RunState): string {
+  if (run.end !== undefined) return run.end.outcome === "succeeded" ? "SUCCESS" : "FAILED";
+  if (tasks.size === 0) return "INITIAL";
+  return [...tasks.values()].some(({ startedAt }) => startedAt !== undefined) ? "ACTIVE" : "STARTING";
+}
+
+function timeOrNull(ms: number | undefined): string | null {
+  return ms === undefined ? null : formatTime(ms);
+}
+
+/** Formats a time as `2016-07-15T13:02:59.735+0000`. */
+function formatTime(ms: number): string {
+  return new Date(ms).toISOString().replace("Z", "+0000");
+}

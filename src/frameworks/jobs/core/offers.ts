@@ -1,0 +1,114 @@
+// Matches offers to waiting runs, by priority and then by age, and spreads each run's tasks across the offers. A task
+// is persisted before it is launched, so that the next leader can reconcile it.
+import type { Offer, OfferOperation } from "../../../contract/types.ts";
+import { pushAll } from "../../../kernel/lists.ts";
+import type { RemainingOffer } from "../../services/interfaces.ts";
+import { DECLINE_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
+import type { Run, RunState, Task } from "./model.ts";
+import type { TaskToPlace } from "./ports.ts";
+import { expectStatusUpdate } from "./reconciliation.ts";
+import { canLaunch, refreshWaiting } from "./runs.ts";
+import { roleOf, type Step, saveTask, taskIdOf } from "./step.ts";
+
+interface OfferInUse {
+  readonly offer: Offer;
+  rest: RemainingOffer;
+  readonly operations: OfferOperation[];
+}
+
+export function handleOffers(step: Step, offers: readonly Offer[]): void {
+  const available = offers.map((offer): OfferInUse => {
+    return { offer, rest: { offer, resources: offer.resources }, operations: [] };
+  });
+  const hitLaunchLimit = launchAll(step, available);
+  const refuseSeconds = hitLaunchLimit ? 0 : DECLINE_SECONDS;
+  for (const { offer, operations } of available) {
+    if (operations.length > 0)
+      step.actions.push({ kind: "accept", offerIds: [offer.id.value], operations, refuseSeconds });
+  }
+  const unused = available.filter(({ operations }) => operations.length === 0);
+  const offerIds = unused.map(({ offer }) => offer.id.value);
+  if (offerIds.length > 0) step.actions.push({ kind: "decline", offerIds, refuseSeconds });
+  if (step.state.waiting.size === 0) step.actions.push({ kind: "suppress", roles: [] });
+}
+
+/** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
+function launchAll(step: Step, available: readonly OfferInUse[]): boolean {
+  let launches = 0;
+  for (const runState of sortedWaitingRuns(step)) {
+    let next = 0;
+    while (canLaunch(step.state, runState)) {
+      if (launches === LAUNCHES_PER_STEP_MAX) return true;
+      const used = launchNext(step, runState, available, next);
+      if (used === undefined) break;
+      next = used + 1;
+      launches++;
+    }
+    refreshWaiting(step, runState);
+  }
+  return false;
+}
+
+function sortedWaitingRuns({ state }: Step): readonly RunState[] {
+  const runStates = [...state.waiting].flatMap((id) => state.runs.get(id) ?? []);
+  return runStates.sort(({ run: a }, { run: b }) => {
+    return b.work.priority - a.work.priority || a.createdAt - b.createdAt || (a.id < b.id ? -1 : 1);
+  });
+}
+
+/**
+ * @param first the index of the offer to try first
+ * @returns the index of the offer used, or undefined if the task fits none
+ */
+function launchNext(
+  step: Step,
+  runState: RunState,
+  available: readonly OfferInUse[],
+  first: number,
+): number | undefined {
+  const [index = runState.tasks.size] = runState.ready;
+  const previous = runState.tasks.get(index);
+  const request = requestOf(step, runState.run, index, (previous?.attempt ?? 0) + 1);
+  const role = roleOf(runState.run.work);
+  for (let tried = 0; tried < available.length; tried++) {
+    const offerIndex = (first + tried) % available.length;
+    const candidate = available[offerIndex];
+    if (candidate === undefined) return undefined;
+    if ((candidate.offer.allocation_info?.role ?? role) !== role) continue;
+    const placement = step.ports.place(candidate.rest, request);
+    if (placement.kind === "refused") continue;
+    candidate.rest = placement.rest;
+    pushAll(candidate.operations, placement.operations);
+    saveTask(step, runState, newLaunchedTask(step, candidate.offer, request, previous));
+    expectStatusUpdate(step, request.taskId);
+    return offerIndex;
+  }
+  return undefined;
+}
+
+function requestOf({ state }: Step, run: Run, index: number, attempt: number): TaskToPlace {
+  const { id: runId, jobId, work, cause, createdAt } = run;
+  const owner = state.jobs.get(jobId)?.definition.labels.owner;
+  const taskId = taskIdOf(run, index, attempt);
+  const scheduled = cause.kind === "schedule" ? { scheduledAt: cause.at } : {};
+  return { taskId, jobId, runId, index, attempt, work, createdAt, owner, ...scheduled };
+}
+
+function newLaunchedTask(
+  { nowMs }: Step,
+  { agent_id, hostname }: Offer,
+  { index, attempt }: TaskToPlace,
+  previous: Task | undefined,
+): Task {
+  return {
+    index,
+    attempt,
+    failures: previous?.failures ?? 0,
+    lost: previous?.lost ?? 0,
+    phase: "live",
+    state: "TASK_STAGING",
+    agentId: agent_id.value,
+    host: hostname,
+    launchedAt: nowMs,
+  };
+}

@@ -1,0 +1,150 @@
+// User operations on jobs: create, update, delete, start and stop.
+import { err, ok, type Result } from "../../../kernel/result.ts";
+import type { JobDefinition, RunSpec, Schedule } from "../definitions/types.ts";
+import type { Job, JobsState, Run } from "./model.ts";
+import type { JobRejection } from "./ports.ts";
+import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
+import { setScheduleAlarm } from "./schedules.ts";
+import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
+
+export function defineJob(
+  step: Step,
+  requested: JobDefinition,
+  mode: "create" | "replace" | "either",
+): Result<Job, JobRejection> {
+  const { state, writes: kept, ports, nowMs } = step;
+  const schedules = requested.schedules.map((schedule) => ports.calendar.resolveStart(schedule, nowMs));
+  const definition = { ...requested, schedules };
+  const { id } = definition;
+  const existing = state.jobs.get(id);
+  if (existing !== undefined && mode === "create") return err({ kind: "exists" });
+  if (existing === undefined && mode === "replace") return err({ kind: "no-job" });
+  const rejection = validateDependencies(state, definition);
+  if (rejection !== null) return err(rejection);
+  kept.push({ kind: "job", id, value: definition });
+  const job = { definition, progress: existing?.progress ?? NO_PROGRESS };
+  linkJob(state, job);
+  const next = saveProgress(step, job, {
+    schedules: initialCheckpoints(step, definition, existing),
+    met: job.progress.met.filter((met) =>
+      definition.dependencies.some((dependency) => dependency.id === met),
+    ),
+  });
+  for (const schedule of definition.schedules) setScheduleAlarm(step, next, schedule);
+  return ok(next);
+}
+
+/** Returns each schedule's checkpoint. An unchanged schedule keeps its checkpoint; a new or changed one starts now. */
+function initialCheckpoints({ nowMs }: Step, { schedules }: JobDefinition, existing: Job | undefined) {
+  return Object.fromEntries(
+    schedules.map((schedule) => {
+      const old = existing?.definition.schedules.find(({ id }) => id === schedule.id);
+      const checkpoint = old === undefined ? undefined : existing?.progress.schedules[schedule.id];
+      const isSame = old !== undefined && hasSameTimes(old, schedule);
+      return [
+        schedule.id,
+        isSame && checkpoint !== undefined ? checkpoint : initialCheckpoint(schedule, nowMs),
+      ];
+    }),
+  );
+}
+
+function hasSameTimes(a: Schedule, b: Schedule): boolean {
+  const isSame =
+    (a.cron ?? a.cronText) === (b.cron ?? b.cronText) &&
+    a.interval === b.interval &&
+    a.timezone === b.timezone;
+  return isSame && a.enabled === b.enabled;
+}
+
+/** An interval's first occurrence can be exactly now. */
+function initialCheckpoint({ interval }: Schedule, nowMs: number): number {
+  return interval === undefined ? nowMs : nowMs - 1;
+}
+
+/** Adds or replaces the job in the state and updates the dependency index. */
+export function linkJob(state: JobsState, job: Job): void {
+  const { id, dependencies } = job.definition;
+  unlinkJob(state, id);
+  state.jobs.set(id, job);
+  for (const { id: parent } of dependencies) {
+    state.dependents.set(parent, (state.dependents.get(parent) ?? new Set()).add(id));
+  }
+}
+
+function unlinkJob({ jobs, dependents }: JobsState, id: string): void {
+  for (const { id: parent } of jobs.get(id)?.definition.dependencies ?? []) {
+    const others = dependents.get(parent);
+    others?.delete(id);
+    if (others?.size === 0) dependents.delete(parent);
+  }
+  jobs.delete(id);
+}
+
+function validateDependencies({ jobs }: JobsState, { id, dependencies }: JobDefinition): JobRejection | null {
+  const parents = dependencies.map((dependency) => dependency.id);
+  const unknown = parents.filter((parent) => parent !== id && !jobs.has(parent));
+  if (unknown.length > 0) return { kind: "unknown-dependencies", ids: unknown };
+  const seen = new Set<string>();
+  const stack = [...parents];
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
+    if (next === id) return { kind: "cycle", ids: parents };
+    if (seen.has(next)) continue;
+    seen.add(next);
+    for (const dependency of jobs.get(next)?.definition.dependencies ?? []) stack.push(dependency.id);
+  }
+  return null;
+}
+
+export function removeJob(step: Step, id: string, stopRuns: boolean): Result<Job, JobRejection> {
+  const { state, writes: kept } = step;
+  const job = state.jobs.get(id);
+  if (job === undefined) return err({ kind: "no-job" });
+  const dependents = [...(state.dependents.get(id) ?? [])];
+  if (dependents.length > 0) return err({ kind: "has-dependents", dependents });
+  const active = activeRuns(state, id);
+  if (active.length > 0 && !stopRuns) return err({ kind: "runs" });
+  unlinkJob(state, id);
+  kept.push({ kind: "job", id, value: undefined }, { kind: "progress", id, value: undefined });
+  for (const runState of active)
+    stopRun(step, runState, { outcome: "stopped", message: "the job was deleted" });
+  for (const runId of [...(state.runsByJob.get(id) ?? [])]) {
+    if (state.runs.get(runId)?.run.end !== undefined) deleteRun(step, runId);
+  }
+  return ok(job);
+}
+
+export function startJob(
+  step: Step,
+  id: string,
+  extraArgs: readonly string[] = [],
+): Result<Run, JobRejection> {
+  const job = step.state.jobs.get(id);
+  if (job === undefined) return err({ kind: "no-job" });
+  const definition = { ...job.definition, run: withArguments(job.definition.run, extraArgs) };
+  return ok(createRun(step, { ...job, definition }, { cause: { kind: "request" } }));
+}
+
+/** Quotes the arguments for the shell, so that permission to start a job does not allow command injection. */
+function withArguments(runSpec: RunSpec, args: readonly string[]): RunSpec {
+  if (args.length === 0) return runSpec;
+  if (runSpec.cmd === undefined) return { ...runSpec, args: [...(runSpec.args ?? []), ...args] };
+  const quoted = args.map((arg) => `'${arg.replaceAll("'", "'\\''")}'`);
+  return { ...runSpec, cmd: [runSpec.cmd.trimEnd(), ...quoted].join(" ") };
+}
+
+export function markSucceeded(step: Step, id: string): Result<Job, JobRejection> {
+  const job = step.state.jobs.get(id);
+  if (job === undefined) return err({ kind: "no-job" });
+  recordResult(step, job, { outcome: "succeeded" });
+  startDependents(step, id);
+  return ok(job);
+}
+
+export function stopJobRun(step: Step, jobId: string, runId: string): Result<Run, JobRejection> {
+  if (!step.state.jobs.has(jobId)) return err({ kind: "no-job" });
+  const runState = step.state.runs.get(runId);
+  if (runState?.run.jobId !== jobId) return err({ kind: "no-run" });
+  stopRun(step, runState, { outcome: "stopped", message: "stopped by a user" });
+  return ok(runState.run);
+}

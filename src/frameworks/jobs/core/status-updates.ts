@@ -1,0 +1,140 @@
+// Handles task status updates: kills tasks that should not be running, and retries failed tasks according to the
+// restart policy.
+import type { TaskStatus } from "../../../contract/types.ts";
+import { isTerminal } from "../../../kernel/task-states.ts";
+import type { RestartSpec, RunSpec } from "../definitions/types.ts";
+import { LOST_LAUNCHES_MAX, UNREACHABLE_MS_MAX } from "./limits.ts";
+import type { JobsState, RunState, Task } from "./model.ts";
+import { finishAttempt } from "./runs.ts";
+import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
+
+const SECOND_MS = 1_000;
+
+/** Terminal states caused by the agent or the cluster rather than by the task. */
+const LOST_STATES: ReadonlySet<string> = new Set([
+  "TASK_LOST",
+  "TASK_DROPPED",
+  "TASK_GONE",
+  "TASK_GONE_BY_OPERATOR",
+  "TASK_UNKNOWN",
+]);
+
+export function handleStatusUpdate(step: Step, status: TaskStatus): void {
+  const taskId = status.task_id.value;
+  const found = findTask(step, taskId);
+  const isFinished = isTerminal(status.state) || status.state === "TASK_UNKNOWN";
+  if (found === undefined) {
+    if (!isFinished && status.state !== "TASK_UNREACHABLE") step.actions.push(killAction(status));
+    return;
+  }
+  step.state.unconfirmedTasks.delete(taskId);
+  const { hand: runState, task } = found;
+  if (isFinished) handleTerminalStatus(step, runState, task, status);
+  else if (status.state === "TASK_UNREACHABLE") markUnreachable(step, runState, task);
+  else {
+    updateTaskState(step, runState, task, status);
+    if (runState.run.stopping !== undefined && status.state !== "TASK_KILLING")
+      step.actions.push(killAction(status));
+  }
+}
+
+/** Matches only the latest attempt, and only while it is live. */
+function findTask({ state }: Step, taskId: string): { hand: RunState; task: Task } | undefined {
+  const parsed = parseTaskId(taskId);
+  const runState = parsed && state.runs.get(parsed.runId);
+  const task = parsed && runState?.tasks.get(parsed.index);
+  if (runState === undefined || task?.phase !== "live" || task.attempt !== parsed?.attempt) return undefined;
+  return { hand: runState, task };
+}
+
+function killAction({ task_id, agent_id }: TaskStatus) {
+  const agent = agent_id === undefined ? {} : { agentId: agent_id.value };
+  return { kind: "kill", taskId: task_id.value, ...agent } as const;
+}
+
+function updateTaskState(step: Step, runState: RunState, task: Task, { state }: TaskStatus): void {
+  if (task.state === state && task.unreachableSince === undefined) return;
+  const { unreachableSince: _, ...rest } = task;
+  const started = state === "TASK_RUNNING" ? { startedAt: task.startedAt ?? step.nowMs } : {};
+  saveTask(step, runState, { ...rest, state, ...started });
+}
+
+function markUnreachable(step: Step, runState: RunState, task: Task): void {
+  if (task.unreachableSince !== undefined) return;
+  const lost = { ...task, state: "TASK_UNREACHABLE", unreachableSince: step.nowMs };
+  saveTask(step, runState, lost);
+  setUnreachableAlarm(step.state, runState, lost);
+}
+
+/** Sets the unreachable timeout if the task is unreachable. */
+export function setUnreachableAlarm(
+  state: JobsState,
+  { run }: RunState,
+  { index, unreachableSince }: Task,
+): void {
+  if (unreachableSince === undefined) return;
+  const at = unreachableSince + UNREACHABLE_MS_MAX;
+  setAlarm(state, { at, kind: "unreachable", runId: run.id, index });
+}
+
+/** Marks the task as lost after the unreachable timeout. It is killed if it reappears. */
+export function handleUnreachableTimeout(step: Step, runState: RunState, task: Task): void {
+  const { phase, unreachableSince } = task;
+  if (phase !== "live" || unreachableSince === undefined) return;
+  if (step.nowMs < unreachableSince + UNREACHABLE_MS_MAX) return;
+  const minutes = Math.round(UNREACHABLE_MS_MAX / 60 / SECOND_MS);
+  const message = `the agent was unreachable for ${minutes} min`;
+  handleTerminalStatus(step, runState, task, {
+    task_id: { value: taskIdOf(runState.run, task.index, task.attempt) },
+    state: "TASK_LOST",
+    message,
+  });
+}
+
+function handleTerminalStatus(step: Step, runState: RunState, task: Task, status: TaskStatus): void {
+  const { unreachableSince: _, ...before } = task;
+  const { state } = status;
+  const message = messageOf(status, runState.run.work);
+  const messageField = message === undefined || message === "" ? {} : { message };
+  const ended = { ...before, state, ...messageField, endedAt: step.nowMs };
+  if (state === "TASK_FINISHED") finishAttempt(step, runState, { ...ended, phase: "succeeded" });
+  else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
+  else finishAttempt(step, runState, afterFailure(step, runState, ended, status));
+}
+
+function messageOf({ message, reason }: TaskStatus, { timeLimitSeconds }: RunSpec): string | undefined {
+  if (reason !== "REASON_MAX_COMPLETION_TIME_REACHED") return message;
+  return `the task exceeded its time limit of ${timeLimitSeconds} s`;
+}
+
+function afterFailure({ nowMs }: Step, { run }: RunState, task: Task, status: TaskStatus): Task {
+  const { restart } = run.work;
+  if (neverStarted(task, status)) {
+    const lost = task.lost + 1;
+    return { ...task, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };
+  }
+  const isLost = LOST_STATES.has(status.state) || status.reason === "REASON_AGENT_DRAINING";
+  const failures = task.failures + (isLost ? 0 : 1);
+  if (!canRetry(restart, failures, run.createdAt, nowMs)) return { ...task, failures, phase: "failed" };
+  const retryAt = isLost ? nowMs : nowMs + backoffMs(restart, failures);
+  return { ...task, failures, lost: 0, phase: "waiting", retryAt };
+}
+
+/** Whether the launch was lost or rejected by the agent, so that the task never ran. */
+function neverStarted({ startedAt }: Task, { state, reason }: TaskStatus): boolean {
+  if (startedAt !== undefined) return false;
+  return state === "TASK_UNKNOWN" || state === "TASK_DROPPED" || reason === "REASON_INVALID_OFFERS";
+}
+
+function canRetry(restart: RestartSpec, failures: number, createdAt: number, nowMs: number): boolean {
+  const { policy, retries, activeDeadlineSeconds } = restart;
+  if (policy === "NEVER" || failures > (retries ?? Number.POSITIVE_INFINITY)) return false;
+  return activeDeadlineSeconds === undefined || nowMs < createdAt + activeDeadlineSeconds * SECOND_MS;
+}
+
+function backoffMs(
+  { backoffSeconds, backoffFactor, maxBackoffSeconds }: RestartSpec,
+  failures: number,
+): number {
+  return Math.min(backoffSeconds * backoffFactor ** (failures - 1), maxBackoffSeconds) * SECOND_MS;
+}

@@ -1,0 +1,101 @@
+// One step of the jobs core: the state that it modifies, the entries to persist, and the scheduler calls to send
+// afterwards.
+import { heapPush } from "../../../kernel/heap.ts";
+import type { SchedulerAction } from "../../runtime/core.ts";
+import type { RunSpec } from "../definitions/types.ts";
+import type { Alarm, Job, JobProgress, JobsState, Run, RunState, Task } from "./model.ts";
+import type { JobsPorts } from "./ports.ts";
+import type { JobsStoreEntry } from "./store-entries.ts";
+
+export interface Step {
+  readonly state: JobsState;
+  readonly ports: Pick<JobsPorts, "calendar" | "place" | "random">;
+  /** Wall clock time. */
+  readonly nowMs: number;
+  readonly writes: JobsStoreEntry[];
+  readonly actions: SchedulerAction[];
+}
+
+const DEFAULT_ROLE = "*";
+
+export const NO_PROGRESS: JobProgress = { schedules: {}, met: [], successCount: 0, failureCount: 0 };
+
+export function newState(): JobsState {
+  return {
+    jobs: new Map(),
+    runs: new Map(),
+    runsByJob: new Map(),
+    dependents: new Map(),
+    waiting: new Set(),
+    roles: new Set([DEFAULT_ROLE]),
+    isReviving: false,
+    alarms: [],
+    unconfirmedTasks: new Set(),
+    isReconciling: false,
+    orphanedTasks: [],
+  };
+}
+
+/** Returns the role whose offers the run's tasks use. */
+export function roleOf({ role = DEFAULT_ROLE }: RunSpec): string {
+  return role;
+}
+
+export function setAlarm({ alarms }: JobsState, alarm: Alarm): void {
+  heapPush(alarms, alarm, isEarlier);
+}
+
+export function isEarlier(a: Alarm, b: Alarm): boolean {
+  return a.at < b.at;
+}
+
+export function saveProgress({ state, writes: kept }: Step, job: Job, changed: Partial<JobProgress>): Job {
+  const { id } = job.definition;
+  const next = { ...job, progress: { ...job.progress, ...changed } };
+  state.jobs.set(id, next);
+  kept.push({ kind: "progress", id, value: next.progress });
+  return next;
+}
+
+export function saveRun({ writes: kept }: Step, runState: RunState, run: Run): void {
+  runState.run = run;
+  kept.push({ kind: "run", id: run.id, value: run });
+}
+
+/** Persists the task and updates the run's counters. */
+export function saveTask(step: Step, runState: RunState, task: Task): void {
+  setTask(runState, task, step.nowMs);
+  step.writes.push({ kind: "task", runId: runState.run.id, index: task.index, value: task });
+}
+
+export function setTask(runState: RunState, task: Task, nowMs: number): void {
+  updateCounters(runState, runState.tasks.get(task.index), -1);
+  updateCounters(runState, task, 1);
+  runState.tasks.set(task.index, task);
+  if (task.phase === "waiting" && (task.retryAt ?? 0) <= nowMs) runState.ready.add(task.index);
+  else runState.ready.delete(task.index);
+}
+
+function updateCounters(runState: RunState, task: Task | undefined, delta: 1 | -1): void {
+  if (task === undefined || task.phase === "waiting") return;
+  if (task.phase === "live") runState.live += delta;
+  else runState.finished += delta;
+  if (task.phase === "failed") runState.failed += delta;
+}
+
+/** `<job>_<run>.<index>.<attempt>` */
+export function taskIdOf({ jobId, id }: Pick<Run, "id" | "jobId">, index: number, attempt: number): string {
+  return `${jobId}_${id}.${index}.${attempt}`;
+}
+
+export interface ParsedTaskId {
+  readonly runId: string;
+  readonly index: number;
+  readonly attempt: number;
+}
+
+export function parseTaskId(taskId: string): ParsedTaskId | undefined {
+  const match = /_(\d{14}[A-Za-z0-9]{5})\.(\d+)\.(\d+)$/.exec(taskId);
+  if (match === null) return undefined;
+  return { runId: match[1] ?? "", index: Number(match[2]), attempt: Number(match[3]) };
+}

@@ -1,0 +1,81 @@
+// Parses and validates job and schedule JSON. A rejection lists all validation errors.
+
+import { pushAll } from "../../../kernel/lists.ts";
+import { err, ok, type Result } from "../../../kernel/result.ts";
+import { createRejection, type Detail, type Rejection } from "../../services/definitions/rejection.ts";
+import {
+  detailsOf,
+  type Issues,
+  newIssues,
+  type Schema,
+} from "../../services/definitions/schema/combinators.ts";
+import { toFieldWarnings } from "../../services/definitions/validation/field-warnings.ts";
+import { jobSchema, scheduleSchema } from "./schema.ts";
+import type { JobDefinition, Schedule } from "./types.ts";
+import { validateJob, validateSchedule } from "./validate.ts";
+
+/** Readable messages for the JSON reader's error keys. */
+const ERROR_MESSAGES: Readonly<Record<string, string>> = {
+  "error.expected.jsarray": "must be an array",
+  "error.expected.jsboolean": "must be a boolean",
+  "error.expected.jsnumber": "must be a number",
+  "error.expected.int": "must be an integer",
+  "error.expected.jsobject": "must be an object",
+  "error.expected.jsstring": "must be a string",
+  "error.max": "is too large",
+  "error.maxLength": "is too long",
+  "error.min": "is too small",
+  "error.minLength": "is too short",
+  "error.pattern": "contains invalid characters",
+  "error.unknown.enum.literal": "is not one of the allowed values",
+};
+
+/** Response-only fields. They are ignored on input, because clients send GET responses back. */
+const RESPONSE_ONLY_FIELDS: ReadonlySet<string> = new Set([
+  "activeRuns",
+  "cronText",
+  "history",
+  "historySummary",
+  "nextRunAt",
+]);
+
+export function parseJob(json: unknown): Result<JobDefinition, Rejection> {
+  return parseAndValidate(jobSchema, json, validateJob);
+}
+
+export function parseSchedule(json: unknown): Result<Schedule, Rejection> {
+  return parseAndValidate(scheduleSchema, json, validateSchedule);
+}
+
+function parseAndValidate<Value>(
+  reader: Schema<Value>,
+  json: unknown,
+  validate: (value: Value) => readonly Detail[],
+): Result<Value, Rejection> {
+  const notes = newIssues();
+  const value = reader.read(json, "", notes);
+  const details = [...schemaErrors(notes), ...unknownFieldErrors(notes)];
+  if (value !== undefined) pushAll(details, validate(value));
+  return value === undefined || details.length > 0 ? err(validationRejection(details)) : ok(value);
+}
+
+export function validationRejection(details: readonly Detail[]): Rejection {
+  return createRejection(422, "Object is not valid", details);
+}
+
+function schemaErrors({ violations: faults }: Issues): readonly Detail[] {
+  return detailsOf(faults).map(({ path, errors }) => ({ path, errors: errors.map(toErrorMessage) }));
+}
+
+export function toErrorMessage(error: string): string {
+  return ERROR_MESSAGES[error] ?? (error.includes(" is undefined on object") ? "is missing" : error);
+}
+
+export function unknownFieldErrors({ ignoredFields: unknown }: Issues): readonly Detail[] {
+  const unknownFields = unknown.filter(({ name }) => !RESPONSE_ONLY_FIELDS.has(name));
+  return toFieldWarnings(unknownFields).map(({ path, nearest, reason }) => {
+    if (reason !== undefined) return { path, errors: [reason] };
+    const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;
+    return { path, errors: [`is not a known field${hint}`] };
+  });
+}

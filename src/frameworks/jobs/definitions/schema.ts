@@ -1,0 +1,180 @@
+// The schema of a job: Metronome's fields with their limits and defaults, and Tepui's extensions.
+import {
+  bool,
+  dictionary,
+  double,
+  fail,
+  integer,
+  list,
+  object,
+  oneOf,
+  optional,
+  required,
+  type Schema,
+  text,
+  withDefault,
+} from "../../services/definitions/schema/combinators.ts";
+import {
+  environmentValue,
+  labels,
+  nonEmptyText,
+  readMode,
+  secrets,
+} from "../../services/definitions/schema/common.ts";
+import { RUN_TASKS_MAX } from "../core/limits.ts";
+import { parseCron } from "../schedule/cron.ts";
+import type {
+  DayMatch,
+  JobArtifact,
+  JobConstraint,
+  JobDefinition,
+  JobDependency,
+  JobDocker,
+  JobNetwork,
+  JobUcr,
+  JobVolume,
+  RestartSpec,
+  RunSpec,
+  Schedule,
+} from "./types.ts";
+
+/** Task ids start with the job id and are limited to 255 characters. */
+const ID_CHARACTERS_MAX = 200;
+/** Chronos' name syntax, a superset of Metronome's, because both APIs serve the same jobs. */
+const ID = /^(?!\.+$)[\w.-]+$/;
+
+export const id = text({ minLength: 1, maxLength: ID_CHARACTERS_MAX, matches: (value) => ID.test(value) });
+const seconds = double({ min: 0 });
+const positive = integer({ min: 1 });
+
+const scheduleFields = object<Omit<Schedule, "cronText"> & { readonly dayMatch?: DayMatch }>({
+  id: required(id),
+  cron: optional(nonEmptyText),
+  dayMatch: optional(oneOf("BOTH", "EITHER")),
+  interval: optional(nonEmptyText),
+  timezone: withDefault(text(), "UTC"),
+  startingDeadlineSeconds: withDefault(positive, 900),
+  concurrencyPolicy: withDefault(oneOf("ALLOW", "FORBID", "REPLACE"), "ALLOW"),
+  enabled: withDefault(bool, true),
+  missedRuns: withDefault(oneOf("LATEST", "ALL"), "LATEST"),
+});
+
+const schedule: Schema<Schedule> = {
+  read(json, path, notes) {
+    const read = scheduleFields.read(json, path, notes);
+    if (read === undefined) return undefined;
+    const { id, cron, dayMatch, ...rest } = read;
+    if (cron === undefined)
+      return dayMatch === undefined
+        ? { id, ...rest }
+        : fail(notes, `${path}/dayMatch`, "needs a cron expression");
+    const stored = parseCron(cron, dayMatch);
+    return stored.ok ? { id, ...stored.value, ...rest } : fail(notes, `${path}/cron`, stored.error);
+  },
+};
+
+/** The default restart settings. */
+export const DEFAULT_RESTART = {
+  policy: "NEVER",
+  backoffSeconds: 1,
+  backoffFactor: 2,
+  maxBackoffSeconds: 300,
+} as const;
+
+const restart = object<RestartSpec>({
+  policy: required(oneOf("NEVER", "ON_FAILURE")),
+  activeDeadlineSeconds: optional(integer({ min: 0 })),
+  retries: optional(integer({ min: 0 })),
+  backoffSeconds: withDefault(seconds, DEFAULT_RESTART.backoffSeconds),
+  backoffFactor: withDefault(double({ min: 1 }), DEFAULT_RESTART.backoffFactor),
+  maxBackoffSeconds: withDefault(seconds, DEFAULT_RESTART.maxBackoffSeconds),
+});
+
+const artifact = object<JobArtifact>({
+  uri: required(nonEmptyText),
+  executable: optional(bool),
+  extract: optional(bool),
+  cache: optional(bool),
+  destPath: optional(nonEmptyText),
+});
+
+const docker = object<JobDocker>({
+  image: required(nonEmptyText),
+  forcePullImage: optional(bool),
+  privileged: optional(bool),
+  parameters: optional(list(object({ key: required(text()), value: required(text()) }))),
+});
+
+const ucr = object<JobUcr>({
+  image: required(
+    object<JobUcr["image"]>({
+      id: required(nonEmptyText),
+      kind: optional(oneOf("docker", "appc")),
+      forcePull: optional(bool),
+    }),
+  ),
+  privileged: optional(bool),
+});
+
+const network = object<JobNetwork>({
+  name: optional(nonEmptyText),
+  mode: required(oneOf("host", "container/bridge", "container")),
+  labels: optional(labels),
+});
+
+const volume = object<JobVolume>({
+  containerPath: required(nonEmptyText),
+  hostPath: optional(nonEmptyText),
+  mode: optional(readMode),
+  secret: optional(nonEmptyText),
+});
+
+const operator: Schema<JobConstraint["operator"]> = {
+  read(json, path, notes) {
+    // `EQ` is Metronome's older name for `IS`.
+    return json === "EQ" ? "IS" : oneOf("IS", "LIKE", "UNLIKE").read(json, path, notes);
+  },
+};
+const constraint = object<JobConstraint>({
+  attribute: required(nonEmptyText),
+  operator: required(operator),
+  value: optional(text()),
+});
+
+const runSpec = object<RunSpec>({
+  cmd: optional(nonEmptyText),
+  args: optional(list(text())),
+  cpus: withDefault(double({ min: 0.01 }), 1),
+  mem: withDefault(double({ min: 1 }), 128),
+  disk: withDefault(double({ min: 0 }), 0),
+  gpus: withDefault(integer({ min: 0 }), 0),
+  user: optional(nonEmptyText),
+  env: withDefault(dictionary(environmentValue), {}),
+  secrets: withDefault(secrets, {}),
+  artifacts: withDefault(list(artifact), []),
+  docker: optional(docker),
+  ucr: optional(ucr),
+  networks: withDefault(list(network), []),
+  volumes: withDefault(list(volume), []),
+  placement: withDefault(object<RunSpec["placement"]>({ constraints: withDefault(list(constraint), []) }), {
+    constraints: [],
+  }),
+  maxLaunchDelay: withDefault(positive, 3_600),
+  taskKillGracePeriodSeconds: optional(seconds),
+  restart: withDefault(restart, DEFAULT_RESTART),
+  instances: withDefault(integer({ min: 1, max: RUN_TASKS_MAX }), 1),
+  parallel: optional(positive),
+  timeLimitSeconds: optional(positive),
+  priority: withDefault(integer(), 0),
+  role: optional(text()),
+});
+
+export const scheduleSchema = schedule;
+export const jobSchema = object<JobDefinition>({
+  id: required(id),
+  description: optional(text()),
+  labels: withDefault(labels, {}),
+  dependencies: withDefault(list(object<JobDependency>({ id: required(id) }), { unique: true }), []),
+  schedules: withDefault(list(schedule), []),
+  run: required(runSpec),
+});

@@ -1,0 +1,117 @@
+// Cross-field validation rules for jobs and schedules.
+import { validateRole } from "../../../contract/role-names.ts";
+import type { Detail } from "../../services/definitions/rejection.ts";
+import { isValidRegex } from "../../services/definitions/validation/common.ts";
+import { parseInterval } from "../schedule/interval.ts";
+import { isTimeZone } from "../schedule/time-zone.ts";
+import type { JobDefinition, RunSpec, Schedule } from "./types.ts";
+
+type Rule<Subject> = readonly [path: string, isBroken: (subject: Subject) => boolean, error: string];
+
+const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
+  [
+    "",
+    ({ cmd, args = [], docker, ucr }) => (cmd ?? docker ?? ucr) === undefined && args.length === 0,
+    "must specify cmd, args, docker or ucr",
+  ],
+  ["", ({ cmd, args = [] }) => cmd !== undefined && args.length > 0, "cannot specify both cmd and args"],
+  ["", ({ docker, ucr }) => docker !== undefined && ucr !== undefined, "cannot specify both docker and ucr"],
+  ["/ucr/image/kind", ({ ucr }) => ucr?.image.kind === "appc", "appc is not supported"],
+  ["/ucr/privileged", ({ ucr }) => ucr?.privileged === true, "is not supported: use docker.privileged"],
+  [
+    "/placement/constraints",
+    ({ placement }) =>
+      placement.constraints.some(({ operator, value = "" }) => operator !== "IS" && !isValidRegex(value)),
+    "LIKE and UNLIKE need a valid regular expression",
+  ],
+  [
+    "/networks",
+    ({ networks }) => networks.some(({ mode, name }) => (mode === "container") !== (name !== undefined)),
+    "name is required for mode container and not allowed for other modes",
+  ],
+  [
+    "/networks",
+    ({ networks }) => networks.length > 1 && networks.some(({ mode }) => mode !== "container"),
+    "host and container/bridge cannot be combined with other networks",
+  ],
+  [
+    "/networks",
+    ({ networks }) => new Set(networks.map(({ name }) => name)).size < networks.length,
+    "network names must be unique",
+  ],
+  [
+    "/volumes",
+    ({ volumes }) =>
+      volumes.some(({ hostPath, secret }) => (hostPath === undefined) === (secret === undefined)),
+    "each volume must specify exactly one of hostPath and secret",
+  ],
+  [
+    "/secrets",
+    ({ env, volumes, secrets }) => {
+      const used = [
+        ...Object.values(env).map((value) => (typeof value === "string" ? undefined : value.secret)),
+      ];
+      const all = [...used, ...volumes.map(({ secret }) => secret)];
+      return all.some((name) => name !== undefined && !Object.hasOwn(secrets, name));
+    },
+    "env or volumes refer to an undefined secret",
+  ],
+];
+
+function validateRunRole({ role }: RunSpec): readonly Detail[] {
+  const error = role === undefined ? null : validateRole(role);
+  return error === null ? [] : [{ path: "/run/role", errors: [error] }];
+}
+
+const SCHEDULE_RULES: readonly Rule<Schedule>[] = [
+  [
+    "",
+    ({ cron, cronText = cron, interval }) => (cronText === undefined) === (interval === undefined),
+    "must specify exactly one of cron and interval",
+  ],
+  [
+    "/interval",
+    ({ interval }) => interval !== undefined && parseInterval(interval) === undefined,
+    "must be an ISO 8601 repeating interval, such as R/2026-12-24T18:00:00Z/PT1H",
+  ],
+  ["/timezone", ({ timezone }) => !isTimeZone(timezone), "must be an IANA time zone"],
+];
+
+const JOB_RULES: readonly Rule<JobDefinition>[] = [
+  [
+    "/dependencies",
+    ({ dependencies, schedules }) => dependencies.length > 0 && schedules.length > 0,
+    "a job cannot have both schedules and dependencies",
+  ],
+  [
+    "/schedules",
+    ({ schedules }) => new Set(schedules.map(({ id }) => id)).size < schedules.length,
+    "schedule ids must be unique",
+  ],
+];
+
+export function validateJob(job: JobDefinition): readonly Detail[] {
+  const schedules = job.schedules.flatMap((schedule, index) =>
+    validateSchedule(schedule, `/schedules(${index})`),
+  );
+  return [
+    ...checkRules(JOB_RULES, job, ""),
+    ...checkRules(RUN_SPEC_RULES, job.run, "/run"),
+    ...validateRunRole(job.run),
+    ...schedules,
+  ];
+}
+
+export function validateSchedule(schedule: Schedule, path = ""): readonly Detail[] {
+  return checkRules(SCHEDULE_RULES, schedule, path);
+}
+
+function checkRules<Subject>(
+  rules: readonly Rule<Subject>[],
+  subject: Subject,
+  base: string,
+): readonly Detail[] {
+  return rules.flatMap(([path, isViolated, error]) =>
+    isViolated(subject) ? [{ path: `${base}${path}` || "/", errors: [error] }] : [],
+  );
+}

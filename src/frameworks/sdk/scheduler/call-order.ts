@@ -1,0 +1,30 @@
+// Orders the calls that control offers. Calls use several connections, so a busy master may read a later call first. A
+// REVIVE that overtook an earlier SUPPRESS or DECLINE would be undone by it, and the framework would get no offers.
+import { Semaphore } from "../semaphore.ts";
+
+export class CallOrder {
+  /** Serializes SUPPRESS, REVIVE and UPDATE_FRAMEWORK. */
+  readonly #mutex = new Semaphore(1);
+  /** In-flight calls that install offer filters. */
+  readonly #filterCalls = new Set<Promise<void>>();
+
+  /** Tracks an ACCEPT or DECLINE. These calls never wait for others. */
+  trackFilterCall(call: Promise<void>): Promise<void> {
+    const untrack = (): void => void this.#filterCalls.delete(call);
+    this.#filterCalls.add(call);
+    call.then(untrack, untrack);
+    return call;
+  }
+
+  serialize(call: () => Promise<void>): Promise<void> {
+    return this.#mutex.run(call);
+  }
+
+  /** REVIVE clears offer filters, so it waits for the in-flight calls that install them. */
+  revive(call: () => Promise<void>): Promise<void> {
+    return this.#mutex.run(async () => {
+      await Promise.allSettled(this.#filterCalls);
+      await call();
+    });
+  }
+}

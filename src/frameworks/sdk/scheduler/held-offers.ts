@@ -1,0 +1,59 @@
+// Warns about offers that the scheduler neither accepts nor declines, because they block resources for other
+// frameworks.
+import type { MessageInit } from "../../../contract/message-init.ts";
+import type { Offer, SchedulerCall } from "../../../contract/types.ts";
+import { WARNING_DELAY_MS } from "../limits.ts";
+import type { PlatformClock, PlatformTimer } from "../platform.ts";
+import { warn } from "../warnings.ts";
+
+export class HeldOffers {
+  readonly #clock: PlatformClock;
+  readonly #ids: Set<string> = new Set();
+  #timer: PlatformTimer | undefined;
+  #hasWarned = false;
+
+  constructor(clock: PlatformClock) {
+    this.#clock = clock;
+  }
+
+  add(offers: readonly Offer[]): void {
+    if (this.#hasWarned) return;
+    for (const { id } of offers) this.#ids.add(id.value);
+    this.#timer ??= this.#clock.after(WARNING_DELAY_MS, () => this.#warn());
+  }
+
+  /** Removes the offers that the call accepts or declines. */
+  onCall({ accept, decline }: MessageInit<Omit<SchedulerCall, "framework_id">>): void {
+    for (const { value } of accept?.offer_ids ?? []) this.#ids.delete(value);
+    for (const { value } of decline?.offer_ids ?? []) this.#ids.delete(value);
+    this.#cancelTimerIfEmpty();
+  }
+
+  onRescind(id: string): void {
+    this.#ids.delete(id);
+    this.#cancelTimerIfEmpty();
+  }
+
+  clear(): void {
+    this.#ids.clear();
+    this.#cancelTimerIfEmpty();
+  }
+
+  #cancelTimerIfEmpty(): void {
+    if (this.#ids.size > 0) return;
+    this.#timer?.cancel();
+    this.#timer = undefined;
+  }
+
+  /** Warns only once per framework, because holding offers may be intentional. */
+  #warn(): void {
+    this.#hasWarned = true;
+    const seconds = WARNING_DELAY_MS / 1000;
+    warn(
+      "TEPUI_OFFERS_HELD",
+      `${this.#ids.size} offer(s) have been outstanding for ${seconds} s, and other frameworks cannot use their resources; ` +
+        "accept or decline every offer",
+    );
+    this.#ids.clear();
+  }
+}

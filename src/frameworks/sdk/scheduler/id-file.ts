@@ -1,0 +1,28 @@
+// Persists the framework id in a file, so that a restarted scheduler recovers its tasks.
+import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import type { PlatformFiles } from "../platform.ts";
+
+export const realFiles: PlatformFiles = {
+  async read(path) {
+    try {
+      return await readFile(path, "utf8");
+    } catch (error) {
+      if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+      throw error;
+    }
+  },
+  async write(path, text) {
+    await writeFile(`${path}.new`, text);
+    await rename(`${path}.new`, path);
+  },
+  remove: (path) => rm(path, { force: true }),
+};
+
+/** Returns undefined before the first subscription. */
+export async function readFrameworkId(files: PlatformFiles, path: string): Promise<string | undefined> {
+  return (await files.read(path))?.trim() || undefined;
+}
+
+export function writeFrameworkId(files: PlatformFiles, path: string, id: string): Promise<void> {
+  return files.write(path, `${id}\n`);
+}

@@ -1,0 +1,299 @@
+// Maintains one subscription: finds the leader, subscribes, decodes events, detects missed heartbeats and broken
+// streams, and resubscribes with backoff under the same framework id.
+import { decodeJson, encodeJson } from "../../../contract/codec/codec.ts";
+import { RecordDecoder } from "../../../contract/codec/record-io.ts";
+import type { MessageInit } from "../../../contract/message-init.ts";
+import { messageTypes } from "../../../contract/message-types.ts";
+import type {
+  FrameworkInfo,
+  SchedulerCall,
+  SchedulerCallSubscribe,
+  SchedulerEvent,
+} from "../../../contract/types.ts";
+import { FrameworkError } from "../errors.ts";
+import {
+  ACKNOWLEDGEMENTS_AT_ONCE_MAX,
+  BACKOFF_FACTOR,
+  BACKOFF_MS_MAX,
+  BACKOFF_MS_MIN,
+  CALL_TIMEOUT_MS,
+  CALLS_AT_ONCE_MAX,
+  EVENT_BYTES_MAX,
+  HEARTBEATS_MISSED_MAX,
+  REDIRECTS_MAX,
+  REQUEST_TIMEOUT_MS,
+} from "../limits.ts";
+import {
+  type Platform,
+  type PlatformTimer,
+  type Transport,
+  type TransportResponse,
+  timeoutFields,
+} from "../platform.ts";
+import { Semaphore } from "../semaphore.ts";
+import { readResponseText, redirectTarget } from "../transport/responses.ts";
+
+/** The contents of a SUBSCRIBE call. */
+export interface SubscribeParams {
+  readonly info: FrameworkInfo;
+  readonly suppressedRoles: readonly string[];
+  readonly offerConstraints: Pick<SchedulerCallSubscribe, "offer_constraints">;
+}
+
+export interface SubscriptionOptions {
+  /** `host:port` of one or more masters. */
+  readonly masters: readonly string[];
+  /** Authorization headers. Empty without credentials. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly platform: Pick<Platform, "clock" | "random">;
+  readonly transport: Transport;
+  /** Called for every SUBSCRIBE. */
+  readonly subscribeParams: () => SubscribeParams;
+  readonly onEvent: (event: SchedulerEvent) => void;
+  /** The next attempt follows automatically. */
+  readonly onAttemptFailed: (master: string, reason: string) => void;
+  /** The stream broke. The next attempt follows automatically. */
+  readonly onBroken: (reason: string) => void;
+  /** The master rejected or ended the subscription permanently. */
+  readonly onFatal: (error: FrameworkError) => void;
+}
+
+interface Stream {
+  readonly master: string;
+  readonly streamId: string;
+  readonly response: TransportResponse;
+}
+
+const SCHEDULER_PATH = "/api/v1/scheduler";
+const JSON_HEADERS = { "Content-Type": "application/json", Accept: "application/json" };
+
+export class Subscription {
+  private readonly options: SubscriptionOptions;
+  private readonly callPermits = new Semaphore(CALLS_AT_ONCE_MAX);
+  private readonly acknowledgePermits = new Semaphore(ACKNOWLEDGEMENTS_AT_ONCE_MAX);
+  private readonly subscribing = new AbortController();
+  private frameworkId: string | undefined;
+  private stream: Stream | null = null;
+  private subscribed = false;
+  private nextMaster = 0;
+  /** Failed attempts since the last successful subscription. */
+  private failures = 0;
+  private retry: PlatformTimer | undefined;
+  private heartbeatTimer: PlatformTimer | undefined;
+  private heartbeatTimeoutMs = 45_000;
+  private stopped = false;
+
+  constructor(options: SubscriptionOptions) {
+    this.options = options;
+  }
+
+  /** `host:port` of the leader, while a stream is open. */
+  master(): string | undefined {
+    return this.stream?.master;
+  }
+
+  /** @param frameworkId the id of an earlier run, if any */
+  start(frameworkId: string | undefined): void {
+    this.frameworkId = frameworkId;
+    void this.attempt(undefined, 0);
+  }
+
+  stop(): void {
+    this.stopped = true;
+    this.subscribing.abort();
+    this.retry?.cancel();
+    this.heartbeatTimer?.cancel();
+    this.stream?.response.close();
+    this.stream = null;
+    this.options.transport.close();
+  }
+
+  /** @throws FrameworkError; after "connection-lost" the call may have taken effect */
+  async call(call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
+    const stream = this.requireStream();
+    const permits = call.type === "ACKNOWLEDGE" ? this.acknowledgePermits : this.callPermits;
+    await permits.run(() => this.send(stream, call));
+  }
+
+  private requireStream(): Stream {
+    if (this.stopped) throw new FrameworkError("stopped", "the framework has been stopped");
+    if (this.stream === null || !this.subscribed) {
+      throw new FrameworkError("not-connected", "the framework is not subscribed");
+    }
+    return this.stream;
+  }
+
+  private async send(stream: Stream, call: MessageInit<Omit<SchedulerCall, "framework_id">>): Promise<void> {
+    // A call that was queued under an earlier subscription is dropped, because its offers are invalid now.
+    if (this.requireStream() !== stream || this.frameworkId === undefined) {
+      throw new FrameworkError("not-connected", "the subscription ended before the call was sent");
+    }
+    const body = encodeJson(messageTypes.SchedulerCall, {
+      ...call,
+      framework_id: { value: this.frameworkId },
+    });
+    const headers = { ...JSON_HEADERS, ...this.options.headers, "Mesos-Stream-Id": stream.streamId };
+    try {
+      const { master } = stream;
+      const response = await this.options.transport.request({
+        ...{ master, method: "POST", path: SCHEDULER_PATH, headers, body },
+        ...timeoutFields(CALL_TIMEOUT_MS),
+        isRepeatable: call.type === "ACKNOWLEDGE",
+      });
+      checkCallResponse(response.status, await readResponseText(response, this.options.platform.clock));
+    } catch (error) {
+      // Resubscribing makes the master reject the call if it is still in flight, so that a later reconciliation is
+      // conclusive.
+      if (error instanceof FrameworkError && error.code !== "refused")
+        this.onStreamBroken(stream, error.message);
+      throw error;
+    }
+  }
+
+  private async attempt(leader: string | undefined, redirects: number): Promise<void> {
+    if (this.stopped) return;
+    const master =
+      leader ?? this.options.masters[this.nextMaster++ % this.options.masters.length] ?? "127.0.0.1:5050";
+    try {
+      const response = await this.options.transport.request({
+        ...{ master, method: "POST", path: SCHEDULER_PATH, body: this.subscribeBody() },
+        headers: { ...JSON_HEADERS, ...this.options.headers },
+        isStream: true,
+        ...timeoutFields(REQUEST_TIMEOUT_MS),
+        signal: this.subscribing.signal,
+      });
+      const streamId = response.header("mesos-stream-id");
+      if (response.status === 200 && streamId !== undefined) this.readStream({ master, streamId, response });
+      else if (response.status === 200) {
+        response.close();
+        this.onAttemptFailed(master, "the response has no Mesos-Stream-Id header; is this address a master?");
+      } else await this.onErrorResponse(master, response, redirects);
+    } catch (error) {
+      this.onAttemptFailed(master, error instanceof Error ? error.message : String(error));
+    }
+  }
+
+  private onAttemptFailed(master: string, reason: string): void {
+    if (!this.stopped) this.options.onAttemptFailed(master, reason);
+    this.scheduleRetry();
+  }
+
+  private async onErrorResponse(
+    master: string,
+    response: TransportResponse,
+    redirects: number,
+  ): Promise<void> {
+    const { status } = response;
+    const leader = redirectTarget(response);
+    const text = await readResponseText(response, this.options.platform.clock);
+    if (this.stopped) return;
+    if (status === 307 && leader !== undefined && redirects < REDIRECTS_MAX)
+      await this.attempt(leader, redirects + 1);
+    else if (status >= 400 && status < 500) {
+      this.stop();
+      this.options.onFatal(new FrameworkError("refused", text, status));
+    } else this.onAttemptFailed(master, `it responded with ${status} ${text}`.trim());
+  }
+
+  private subscribeBody(): string {
+    const id = this.frameworkId === undefined ? {} : { id: { value: this.frameworkId } };
+    const { info, suppressedRoles, offerConstraints } = this.options.subscribeParams();
+    const subscribe = {
+      framework_info: { ...info, ...id },
+      suppressed_roles: suppressedRoles,
+      ...offerConstraints,
+    };
+    const framework = this.frameworkId === undefined ? {} : { framework_id: { value: this.frameworkId } };
+    return encodeJson(messageTypes.SchedulerCall, { type: "SUBSCRIBE", ...framework, subscribe });
+  }
+
+  private readStream(stream: Stream): void {
+    if (this.stopped) {
+      stream.response.close();
+      return;
+    }
+    this.stream = stream;
+    const decoder = new RecordDecoder(EVENT_BYTES_MAX);
+    this.resetHeartbeatTimer(stream);
+    stream.response.read({
+      onBytes: (bytes) => {
+        const records = decoder.push(bytes);
+        if (!records.ok) this.onStreamBroken(stream, records.error);
+        else for (const record of records.value) this.onRecord(stream, record);
+      },
+      onEnd: (error) => this.onStreamBroken(stream, error?.message ?? "the master closed the stream"),
+    });
+  }
+
+  private onRecord(stream: Stream, record: Uint8Array): void {
+    if (this.stream !== stream) return;
+    const event = decodeJson(messageTypes.SchedulerEvent, Buffer.from(record).toString("utf8"));
+    if (!event.ok) {
+      this.onStreamBroken(stream, `invalid event: ${event.error}`);
+      return;
+    }
+    if (event.value.subscribed !== undefined) this.onSubscribed(event.value.subscribed);
+    this.resetHeartbeatTimer(stream);
+    if (event.value.error === undefined) this.options.onEvent(event.value);
+    else {
+      this.stop();
+      this.options.onFatal(new FrameworkError("fatal", event.value.error.message));
+    }
+  }
+
+  private onSubscribed(subscribed: NonNullable<SchedulerEvent["subscribed"]>): void {
+    this.frameworkId = subscribed.framework_id.value;
+    this.subscribed = true;
+    this.failures = 0;
+    if (subscribed.heartbeat_interval_seconds !== undefined) {
+      this.heartbeatTimeoutMs = subscribed.heartbeat_interval_seconds * 1000 * HEARTBEATS_MISSED_MAX;
+    }
+  }
+
+  private resetHeartbeatTimer(stream: Stream): void {
+    this.heartbeatTimer?.cancel();
+    this.heartbeatTimer = this.options.platform.clock.after(this.heartbeatTimeoutMs, () =>
+      this.onStreamBroken(stream, "no heartbeat"),
+    );
+  }
+
+  private onStreamBroken(stream: Stream, reason: string): void {
+    if (this.stream !== stream) return;
+    this.stream = null;
+    this.subscribed = false;
+    this.heartbeatTimer?.cancel();
+    stream.response.close();
+    if (this.stopped) return;
+    this.options.onBroken(reason);
+    this.scheduleRetry();
+  }
+
+  /** The backoff grows once per round of all masters, not per attempt, so that a new leader is found quickly. */
+  private scheduleRetry(): void {
+    if (this.stopped) return;
+    const round = Math.floor(this.failures++ / Math.max(1, this.options.masters.length));
+    const maxDelayMs = Math.min(BACKOFF_MS_MIN * BACKOFF_FACTOR ** round, BACKOFF_MS_MAX);
+    const { clock, random } = this.options.platform;
+    const delayMs = maxDelayMs * (0.5 + random.uint32() / 2 ** 33);
+    this.retry = clock.after(delayMs, () => void this.attempt(undefined, 0));
+  }
+}
+
+/** @throws FrameworkError unless the master accepted the call */
+function checkCallResponse(status: number, text: string): void {
+  if (status === 202 || status === 200) return;
+  const message = `the master responded with ${status} ${text}`;
+  if (status === 307 || isStaleStream(status, text)) {
+    throw new FrameworkError("not-connected", message, status);
+  }
+  if ((status >= 400 && status < 500) || status === 501) throw new FrameworkError("refused", text, status);
+  throw new FrameworkError("connection-lost", message, status);
+}
+
+/** The master has already replaced or closed this stream. Mesos reports that only in the message text. */
+function isStaleStream(status: number, text: string): boolean {
+  return (
+    (status === 403 && text.includes("not subscribed")) ||
+    (status === 400 && text.includes("didn't match the stream ID"))
+  );
+}

@@ -1,0 +1,62 @@
+// Reports why a task of `runTasks` has not been launched for a long time, so that a stuck run does not look busy.
+import type { Offer } from "../../../contract/types.ts";
+import { WARNING_DELAY_MS } from "../limits.ts";
+import type { PlatformClock, PlatformTimer } from "../platform.ts";
+import { warn } from "../warnings.ts";
+import { explainNoFit } from "./placement.ts";
+import type { TaskRequest } from "./task-request.ts";
+
+export class PendingWarning {
+  readonly #clock: PlatformClock;
+  readonly #report: (request: TaskRequest, reason: string) => void;
+  #request: TaskRequest | undefined;
+  #offers: readonly Offer[] = [];
+  #timer: PlatformTimer | undefined;
+  readonly #isIdle: () => boolean;
+
+  /** @param isIdle whether no task is running; while one is, pending tasks are just waiting for its resources */
+  constructor(
+    clock: PlatformClock,
+    isIdle: () => boolean,
+    report: (request: TaskRequest, reason: string) => void = (request, reason) =>
+      warn("TEPUI_TASK_WAITS", `task "${request.id}" is pending: ${reason}`),
+  ) {
+    this.#clock = clock;
+    this.#isIdle = isIdle;
+    this.#report = report;
+  }
+
+  /**
+   * @param request the first pending task
+   * @param offers the offers that fit no task
+   */
+  update(request: TaskRequest | undefined, offers: readonly Offer[]): void {
+    this.#request = request;
+    if (request === undefined) {
+      this.reset();
+      return;
+    }
+    this.#offers = [...this.#offers, ...offers].slice(-RECENT_OFFERS_MAX);
+    this.#timer ??= this.#clock.after(WARNING_DELAY_MS, () => this.#check());
+  }
+
+  /** Resets the timer, because the run has made progress. */
+  reset(): void {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    this.#offers = [];
+  }
+
+  #check(): void {
+    if (this.#request === undefined) return;
+    if (this.#isIdle()) this.#report(this.#request, explainNoFit(this.#request, this.#offers));
+    else this.#timer = this.#clock.after(WARNING_DELAY_MS, () => this.#check());
+  }
+
+  stop(): void {
+    this.#request = undefined;
+    this.reset();
+  }
+}
+
+const RECENT_OFFERS_MAX = 1_000;

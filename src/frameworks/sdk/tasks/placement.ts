@@ -1,0 +1,113 @@
+// Assigns pending tasks to offers: first fit, round-robin over the offers to spread the tasks across agents.
+import type { Offer } from "../../../contract/types.ts";
+import { maxOf } from "../../../kernel/lists.ts";
+import { TASKS_PER_ACCEPT_MAX } from "../limits.ts";
+import { OfferedPorts } from "./ports.ts";
+import type { TaskRequest } from "./task-request.ts";
+
+export interface Placement<Task> {
+  readonly offer: Offer;
+  /** Never empty. */
+  readonly tasks: readonly Task[];
+  /** More tasks would fit, but one ACCEPT is limited to TASKS_PER_ACCEPT_MAX. */
+  readonly isTruncated: boolean;
+}
+
+/** In thousandths, which is the precision of Mesos' scalar arithmetic. */
+interface Capacity {
+  readonly ports: OfferedPorts;
+  cpus: number;
+  mem: number;
+}
+
+/** Removes the placed tasks from `pending`. */
+export function place<Task extends { readonly request: TaskRequest }>(
+  pending: Task[],
+  offers: readonly Offer[],
+): readonly Placement<Task>[] {
+  const plans = offers.map((offer) => newPlan<Task>(offer));
+  const placed = new Set<Task>();
+  let open = plans;
+  while (open.length > 0) open = open.filter((plan) => placeNext(plan, pending, placed));
+  const others = pending.filter((task) => !placed.has(task));
+  pending.length = 0;
+  for (const task of others) pending.push(task);
+  return plans.filter(({ tasks }) => tasks.length > 0);
+}
+
+interface Plan<Task> {
+  readonly offer: Offer;
+  readonly remaining: Capacity;
+  readonly tasks: Task[];
+  isTruncated: boolean;
+  /** Index into the pending tasks. Earlier tasks are placed or do not fit, and the remaining capacity only shrinks. */
+  next: number;
+}
+
+function newPlan<Task>(offer: Offer): Plan<Task> {
+  return { offer, remaining: capacity(offer), tasks: [], isTruncated: false, next: 0 };
+}
+
+/** Returns false if no further task fits or the plan is full. */
+function placeNext<Task extends { readonly request: TaskRequest }>(
+  plan: Plan<Task>,
+  pending: readonly Task[],
+  placed: Set<Task>,
+): boolean {
+  for (; plan.next < pending.length; plan.next++) {
+    const task = pending[plan.next];
+    if (task === undefined || placed.has(task) || !fits(task.request, plan.remaining)) continue;
+    plan.isTruncated = plan.tasks.length === TASKS_PER_ACCEPT_MAX;
+    if (plan.isTruncated) return false;
+    const { cpus, mem, ports } = task.request;
+    plan.remaining.cpus -= toThousandths(cpus);
+    plan.remaining.mem -= toThousandths(mem);
+    plan.remaining.ports.take(ports);
+    plan.tasks.push(task);
+    placed.add(task);
+    return true;
+  }
+  return false;
+}
+
+/** Compares the task's resources with the largest offers, for a warning. */
+export function explainNoFit(request: TaskRequest, offers: readonly Offer[]): string {
+  const ports = request.ports?.flatMap(({ host }) => (host === undefined ? [] : ` and port ${host}`)) ?? [];
+  const needs = `${request.cpus} CPUs and ${request.mem} MB${ports.join("")}`;
+  if (offers.length === 0) return `it needs ${needs}; there are no offers`;
+  const largest = (name: string): number => maxOf(offers.map((offer) => amountOf(offer, name)));
+  return `it needs ${needs}; the largest offers have ${largest("cpus")} CPUs and ${largest("mem")} MB`;
+}
+
+/**
+ * Returns the total amount of a scalar resource in an offer, or 0 if the offer has none.
+ * @param name for example `cpus`, `gpus`, `mem` or `disk`; memory and disk are in MB
+ */
+export function amountOf(offer: Offer, name: string): number {
+  return totalThousandths(offer, name) / 1000;
+}
+
+function capacity(offer: Offer): Capacity {
+  return {
+    cpus: totalThousandths(offer, "cpus"),
+    mem: totalThousandths(offer, "mem"),
+    ports: new OfferedPorts(offer),
+  };
+}
+
+function totalThousandths({ resources = [] }: Offer, name: string): number {
+  let sum = 0;
+  for (const resource of resources)
+    if (resource.name === name) sum += toThousandths(resource.scalar?.value ?? 0);
+  return sum;
+}
+
+function fits(request: TaskRequest, remaining: Capacity): boolean {
+  const hasCapacity =
+    toThousandths(request.cpus) <= remaining.cpus && toThousandths(request.mem) <= remaining.mem;
+  return hasCapacity && remaining.ports.has(request.ports);
+}
+
+function toThousandths(value: number): number {
+  return Math.round(value * 1000);
+}

@@ -1,0 +1,140 @@
+// A task description for framework authors, and its conversion to a Mesos TaskInfo.
+import type {
+  CommandInfo,
+  CommandInfoURI,
+  ContainerInfo,
+  KillPolicy,
+  Offer,
+  Resource,
+  TaskInfo,
+} from "../../../contract/types.ts";
+import { formatAddress } from "../../../kernel/address.ts";
+import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
+import { networkInfo, OfferedPorts, type PublishedPort, portsResource } from "./ports.ts";
+
+/** A task to run, for `taskInfo` and `runTasks`. */
+export interface TaskRequest {
+  /** The task id, unique within the framework. `runTasks` appends `.2`, `.3` and so on for retries. */
+  readonly id: string;
+  /** The display name. Default: the id. */
+  readonly name?: string;
+  /** The number of CPUs, with a precision of 0.001. */
+  readonly cpus: number;
+  /** Memory, in MB. */
+  readonly mem: number;
+  /** A command line for /bin/sh, or an argument vector. An empty array runs the image's default command. */
+  readonly command: string | readonly string[];
+  /** The container image: a reference, or the path of an OCI archive on the agent. Requires the containerd runtime. */
+  readonly image?: string;
+  /**
+   * The network to join: `host`, `bridge`, `none` (loopback only), or the name of a CNI network on the agent. Default:
+   * `bridge` if the task publishes ports, otherwise `host`.
+   */
+  readonly network?: string;
+  /** Container ports to publish on the agent. */
+  readonly ports?: readonly PublishedPort[];
+  /** Additional ContainerInfo fields. */
+  readonly container?: Partial<ContainerInfo>;
+  /** Resource limits above the requested amounts, for example `{ mem: { value: 512 } }` (in MB). */
+  readonly limits?: NonNullable<TaskInfo["limits"]>;
+  /** The Unix user that runs the command. Default: the framework's user. */
+  readonly user?: string;
+  /** Environment variables of the command. */
+  readonly environment?: Readonly<Record<string, string>>;
+  /**
+   * Files to fetch into the sandbox before the command starts; archives are extracted. Each is an HTTP or HTTPS URL, an
+   * absolute path on the agent, or a Mesos `CommandInfo.URI`.
+   */
+  readonly uris?: readonly (string | CommandInfoURI)[];
+  /** Seconds from SIGTERM to SIGKILL when the task is killed. Default: the agent's setting, normally 3. */
+  readonly killGraceSeconds?: number;
+  /** A health check that the agent runs. Without one, a running task counts as healthy. */
+  readonly healthCheck?: TaskHealthCheck;
+}
+
+/** The location of a task's sandbox. */
+export interface SandboxAddress {
+  /** `host:port` of the agent. */
+  readonly agent: string;
+  /** The sandbox's virtual path in the agent's files API. */
+  readonly path: string;
+}
+
+/**
+ * Builds a TaskInfo for the offer's agent and role.
+ * @param ports the offer's free ports; pass the same object for all tasks on one offer that publish ports
+ * @throws Error if the offer lacks the ports that the task publishes
+ */
+export function taskInfo(
+  taskId: string,
+  request: TaskRequest,
+  offer: Offer,
+  ports: OfferedPorts = new OfferedPorts(offer),
+): TaskInfo {
+  const hostPorts = ports.take(request.ports);
+  if (hostPorts === null) throw new Error(`the offer does not have the ports that "${taskId}" publishes`);
+  const role = offer.allocation_info?.role;
+  const allocation = role === undefined ? {} : { allocation_info: { role } };
+  const scalar = (name: string, value: number): Resource => ({
+    name,
+    type: "SCALAR",
+    scalar: { value },
+    ...allocation,
+  });
+  return {
+    name: request.name ?? request.id,
+    task_id: { value: taskId },
+    agent_id: offer.agent_id,
+    resources: [
+      scalar("cpus", request.cpus),
+      scalar("mem", request.mem),
+      ...(hostPorts.length === 0 ? [] : [{ ...portsResource(hostPorts), ...allocation }]),
+    ],
+    command: commandInfo(request),
+    ...containerFields(request, hostPorts),
+    ...(request.limits === undefined ? {} : { limits: request.limits }),
+    ...(request.killGraceSeconds === undefined
+      ? {}
+      : { kill_policy: killPolicyWithGrace(request.killGraceSeconds) }),
+    ...(request.healthCheck === undefined ? {} : { health_check: toHealthCheck(request.healthCheck) }),
+  };
+}
+
+/** @param graceSeconds time from SIGTERM to SIGKILL */
+export function killPolicyWithGrace(graceSeconds: number): KillPolicy {
+  return { grace_period: { nanoseconds: BigInt(Math.round(graceSeconds * 1_000_000_000)) } };
+}
+
+function containerFields(
+  { image, network, ports, container }: TaskRequest,
+  hostPorts: readonly number[],
+): Pick<TaskInfo, "container"> {
+  const info = networkInfo(network, ports, hostPorts);
+  if (image === undefined && info === undefined && container === undefined) return {};
+  const mesos =
+    image === undefined ? {} : { mesos: { image: { type: "DOCKER", docker: { name: image } } } as const };
+  const networks = info === undefined ? {} : { network_infos: [info] };
+  return { container: { type: "MESOS", ...mesos, ...networks, ...container } };
+}
+
+function commandInfo(request: TaskRequest): CommandInfo {
+  const { command } = request;
+  const variables = Object.entries(request.environment ?? {}).map(([name, value]) => ({ name, value }));
+  const uris = (request.uris ?? []).map((uri) => (typeof uri === "string" ? { value: uri } : uri));
+  return {
+    ...toCommandInfo(command),
+    ...(uris.length === 0 ? {} : { uris }),
+    ...(request.user === undefined ? {} : { user: request.user }),
+    ...(variables.length === 0 ? {} : { environment: { variables } }),
+  };
+}
+
+/** Returns undefined if the offer has no agent address. A command task's executor id equals its task id. */
+export function sandboxAddress(offer: Offer, taskId: string): SandboxAddress | undefined {
+  const address = offer.url?.address;
+  if (address?.port === undefined) return undefined;
+  return {
+    agent: formatAddress({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
+    path: `/frameworks/${offer.framework_id.value}/executors/${taskId}/runs/latest`,
+  };
+}

@@ -1,0 +1,114 @@
+// The HTTP transport to the masters: keep-alive connections for calls, and a dedicated connection for each stream.
+import type { IncomingMessage } from "node:http";
+import type { Socket } from "node:net";
+import { https, requestCluster, type Trust } from "../../../http/client.ts";
+import { Agent } from "../../../http/node-http.ts";
+import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
+import { FrameworkError } from "../errors.ts";
+import { CALLS_AT_ONCE_MAX, CONNECT_TIMEOUT_MS, STREAM_KEEPALIVE_MS } from "../limits.ts";
+import {
+  type BodyReader,
+  requestTimeoutMs,
+  type Transport,
+  type TransportRequest,
+  type TransportResponse,
+} from "../platform.ts";
+import { Pipeline } from "./pipeline.ts";
+
+export function openTransport(trust: Trust | null): Transport {
+  const options = { keepAlive: true, maxSockets: CALLS_AT_ONCE_MAX };
+  const agent = trust === null ? new Agent(options) : new (https().Agent)(options);
+  let pipeline: Pipeline | undefined;
+  const sendPipelined = (request: TransportRequest): Promise<TransportResponse> => {
+    if (pipeline?.isOpenTo(request.master) !== true) {
+      pipeline?.close();
+      pipeline = new Pipeline(request.master, trust);
+    }
+    // Falls back to a plain request: a proxy may close a pipelined connection or use chunked encoding.
+    return pipeline.send(request).catch(() => send(request, agent, trust));
+  };
+  return {
+    request(request) {
+      if (request.isRepeatable === true) return sendPipelined(request);
+      return send(request, request.isStream === true ? false : agent, trust);
+    },
+    close() {
+      pipeline?.close();
+      agent.destroy();
+    },
+  };
+}
+
+function send(
+  request: TransportRequest,
+  agent: Agent | false,
+  trust: Trust | null,
+): Promise<TransportResponse> {
+  return new Promise((resolve, reject) => {
+    const { master, path, body } = request;
+    const address = parseAddress(master, DEFAULT_PORTS.api);
+    if (!address.ok) {
+      reject(new FrameworkError("connection-lost", address.error));
+      return;
+    }
+    const { method, headers, signal } = request;
+    const options = { method, headers, agent, ...(signal === undefined ? {} : { signal }) };
+    const outgoing = requestCluster(
+      `http://${formatAddress(address.value)}${path}`,
+      options,
+      undefined,
+      trust,
+    );
+    let timer: NodeJS.Timeout | undefined;
+    // The timeout starts once a socket is assigned, so that waiting for the connection pool does not count against the
+    // master.
+    outgoing.once("socket", (socket) => {
+      if (socket.connecting) setConnectTimeout(socket);
+      if (request.isStream === true) socket.setKeepAlive(true, STREAM_KEEPALIVE_MS);
+      timer = setTimeout(
+        () => outgoing.destroy(new Error("the request timed out")),
+        requestTimeoutMs(request),
+      );
+    });
+    outgoing.once("response", (response) => {
+      clearTimeout(timer);
+      resolve(toTransportResponse(response));
+    });
+    outgoing.once("error", (error) => {
+      clearTimeout(timer);
+      reject(new FrameworkError("connection-lost", `${master}: ${error.message}`));
+    });
+    outgoing.end(body);
+  });
+}
+
+function setConnectTimeout(socket: Socket): void {
+  // After a pause of this process, timers fire before pending I/O is read. Check again after the I/O phase.
+  const abortIfConnecting = () =>
+    socket.connecting && socket.destroy(new Error("the connection attempt timed out"));
+  const timer = setTimeout(() => setImmediate(abortIfConnecting), CONNECT_TIMEOUT_MS);
+  for (const event of ["connect", "close"]) socket.once(event, () => clearTimeout(timer));
+}
+
+function toTransportResponse(response: IncomingMessage): TransportResponse {
+  return {
+    status: response.statusCode ?? 0,
+    header(name) {
+      const value = response.headers[name];
+      return typeof value === "string" ? value : undefined;
+    },
+    read: (reader) => readBody(response, reader),
+    close: () => void response.destroy(),
+  };
+}
+
+function readBody(response: IncomingMessage, reader: BodyReader): void {
+  let error: Error | undefined;
+  response.on("data", (bytes: Buffer) => reader.onBytes(bytes));
+  response.once("error", (reason: Error) => {
+    error = reason;
+  });
+  response.once("close", () =>
+    reader.onEnd(error ?? (response.complete ? undefined : new Error("the connection closed"))),
+  );
+}

@@ -1,0 +1,143 @@
+// Sends requests to the leading master, following redirects and retrying across failovers. Retries are safe because the
+// masters deduplicate store changes by id.
+
+import { FrameworkError } from "../errors.ts";
+import {
+  BACKOFF_FACTOR,
+  BACKOFF_MS_MAX,
+  BACKOFF_MS_MIN,
+  CALL_TIMEOUT_MS,
+  REDIRECTS_MAX,
+  REQUEST_TIMEOUT_MS,
+  STORE_IDLE_TIMEOUT_MS,
+} from "../limits.ts";
+import {
+  type Platform,
+  type Transport,
+  type TransportRequest,
+  type TransportResponse,
+  timeoutFields,
+} from "../platform.ts";
+import { readWholeBody } from "./body.ts";
+import { readResponseText, redirectTarget } from "./responses.ts";
+
+export interface LeaderClientOptions {
+  /** `host:port` of one or more masters. */
+  readonly masters: readonly string[];
+  readonly headers: Readonly<Record<string, string>>;
+  readonly transport: Transport;
+  readonly platform: Platform;
+  /** How long a request is retried until a leader responds. Milliseconds. */
+  readonly timeoutMs: number;
+  /** Clients that share a route find the leader only once, which is slow while some masters are down. */
+  readonly route?: Route;
+}
+
+export interface Route {
+  leader?: string | undefined;
+  /** Index of the master to try while no leader is known. */
+  next: number;
+}
+
+export interface LeaderRequest
+  extends Pick<TransportRequest, "method" | "path" | "body" | "isStream" | "signal"> {
+  /** The master may need a long time to respond. */
+  readonly isSlow?: boolean;
+}
+
+interface Attempt {
+  readonly response?: TransportResponse;
+  readonly problem?: string;
+  /** The response redirected to the leader. */
+  readonly isRedirect?: boolean;
+}
+
+const TOO_MANY_REQUESTS = 429;
+/** Retryable statuses. A master of an older release responds with 404. */
+const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([307, 404, TOO_MANY_REQUESTS, 503]);
+
+export class LeaderClient {
+  readonly #options: LeaderClientOptions;
+  readonly #route: Route;
+
+  constructor(options: LeaderClientOptions) {
+    this.#options = options;
+    this.#route = options.route ?? { next: 0 };
+  }
+
+  /**
+   * Returns the leader's response. Its body can still be truncated by a failover.
+   * @throws FrameworkError "connection-lost" if no leader responds in time, "stopped" if the signal is aborted
+   */
+  async request(request: LeaderRequest): Promise<TransportResponse> {
+    const { clock } = this.#options.platform;
+    const deadline = clock.monotonicMs() + this.#options.timeoutMs;
+    for (let failures = 0; ; failures++) {
+      const { response, problem = "", isRedirect } = await this.#attempt(request);
+      if (response !== undefined) return response;
+      if (request.signal?.aborted === true) throw new FrameworkError("stopped", "the request was aborted");
+      if (clock.monotonicMs() >= deadline) throw new FrameworkError("connection-lost", problem);
+      if (isRedirect !== true || failures >= REDIRECTS_MAX) await this.backOff(failures, request.signal);
+    }
+  }
+
+  /** Like `request`, but reads the whole body and retries if it is truncated. */
+  async requestText(request: LeaderRequest): Promise<{ readonly status: number; readonly text: string }> {
+    for (let failures = 0; ; failures++) {
+      const response = await this.request(request);
+      const text = await readWholeBody(response, this.#options.platform.clock, STORE_IDLE_TIMEOUT_MS);
+      if (text !== null) return { status: response.status, text };
+      await this.backOff(failures, request.signal);
+    }
+  }
+
+  /** Exponential backoff with jitter. */
+  backOff(failures: number, signal?: AbortSignal): Promise<void> {
+    const { clock, random } = this.#options.platform;
+    const round = Math.floor(failures / this.#options.masters.length);
+    const maxDelayMs = Math.min(BACKOFF_MS_MIN * BACKOFF_FACTOR ** round, BACKOFF_MS_MAX);
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        timer.cancel();
+        signal?.removeEventListener("abort", finish);
+        resolve();
+      };
+      const timer = clock.after(maxDelayMs * (0.5 + random.uint32() / 2 ** 33), finish);
+      signal?.addEventListener("abort", finish);
+    });
+  }
+
+  async #attempt({ isSlow = false, ...request }: LeaderRequest): Promise<Attempt> {
+    const { masters, headers, transport, platform } = this.#options;
+    const master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
+    const type = request.body === undefined ? {} : { "Content-Type": "application/json" };
+    try {
+      const response = await transport.request({
+        ...request,
+        master,
+        headers: { ...headers, ...type },
+        ...timeoutFields(isSlow ? CALL_TIMEOUT_MS : REQUEST_TIMEOUT_MS),
+      });
+      if (!RETRYABLE_STATUSES.has(response.status)) {
+        this.#route.leader = master;
+        return { response };
+      }
+      const leader = redirectTarget(response);
+      if (response.status !== TOO_MANY_REQUESTS) this.#replaceLeader(master, leader);
+      const text = await readResponseText(response, platform.clock);
+      const detail =
+        response.status === 404
+          ? "runs an older release that has no key-value store"
+          : `responded with ${response.status} ${text}`;
+      return { problem: `${master} ${detail}`.trimEnd(), isRedirect: leader !== undefined };
+    } catch (error) {
+      this.#replaceLeader(master, undefined);
+      return { problem: error instanceof Error ? error.message : String(error) };
+    }
+  }
+
+  /** A concurrent request may already have found the new leader. */
+  #replaceLeader(master: string, next: string | undefined): void {
+    if (this.#route.leader === undefined || this.#route.leader === master) this.#route.leader = next;
+  }
+}

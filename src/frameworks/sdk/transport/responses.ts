@@ -1,0 +1,29 @@
+// Reads the body and the redirect target of a master's response.
+import { RESPONSE_BODY_TIMEOUT_MS, RESPONSE_BYTES_MAX } from "../limits.ts";
+import type { PlatformClock, TransportResponse } from "../platform.ts";
+
+/** Returns the body, truncated at RESPONSE_BYTES_MAX or after RESPONSE_BODY_TIMEOUT_MS. Never rejects. */
+export function readResponseText(response: TransportResponse, clock: PlatformClock): Promise<string> {
+  return new Promise((resolve) => {
+    const chunks: Uint8Array[] = [];
+    let size = 0;
+    const timer = clock.after(RESPONSE_BODY_TIMEOUT_MS, () => response.close());
+    response.read({
+      onBytes(bytes) {
+        size += bytes.length;
+        if (size <= RESPONSE_BYTES_MAX) chunks.push(bytes);
+      },
+      // A partial body is good enough: it only explains the status code.
+      onEnd() {
+        timer.cancel();
+        resolve(Buffer.concat(chunks).toString("utf8"));
+      },
+    });
+  });
+}
+
+/** Returns `host:port` from the Location header, which is `//host:port/path` (Mesos) or a full URL. */
+export function redirectTarget(response: TransportResponse): string | undefined {
+  const match = /^(?:https?:)?\/\/([^/]+)/.exec(response.header("location") ?? "");
+  return match?.[1];
+}

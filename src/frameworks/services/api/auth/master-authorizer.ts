@@ -1,0 +1,80 @@
+// Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
+// for the new leader.
+import type { ServiceRule } from "../../../../contract/auth/service-rules.ts";
+import { type Identity, identityHeaders, identityTrust } from "../../../sdk/identity.ts";
+import type { Platform } from "../../../sdk/platform.ts";
+import { LeaderClient } from "../../../sdk/transport/leader-client.ts";
+import { VERDICT_TIMEOUT_MS } from "../limits.ts";
+import type { Authorizer } from "./gate.ts";
+
+const PATH = "/tepui/v1/can-i";
+
+/**
+ * @param masters `host:port` of each master
+ * @param identity this process's own credential
+ */
+export function createMasterAuthorizer(
+  outside: Platform,
+  masters: readonly string[],
+  identity: Identity = {},
+): Authorizer {
+  const trust = identityTrust(identity);
+  // No client certificate: a request with the client's header must not be authenticated as this process.
+  const anonymous = outside.connect(
+    trust === null ? null : { ...(trust.ca === undefined ? {} : { ca: trust.ca }) },
+  );
+  const authenticated = outside.connect(trust);
+  const route = { next: 0 };
+  return async ({ authorization, certificate }, words) => {
+    const headers: Readonly<Record<string, string>> =
+      certificate !== undefined
+        ? identityHeaders(identity)
+        : authorization === undefined
+          ? {}
+          : { Authorization: authorization };
+    const transport = certificate === undefined ? anonymous : authenticated;
+    const link = new LeaderClient({
+      masters,
+      headers,
+      transport,
+      platform: outside,
+      timeoutMs: VERDICT_TIMEOUT_MS,
+      route,
+    });
+    try {
+      const body = JSON.stringify({ words, as: certificate });
+      const { status, text } = await link.requestText({ method: "POST", path: PATH, body });
+      return parseVerdict(status, text, certificate?.name);
+    } catch (error) {
+      const reason = error instanceof Error ? error.message : String(error);
+      return { status: 503, isAllowed: false, reason };
+    }
+  };
+}
+
+/**
+ * @param expectedName the principal that the verdict must be about; an older master ignores `as` and reports on the
+ * sender
+ */
+function parseVerdict(
+  status: number,
+  text: string,
+  expectedName: string | undefined,
+): Awaited<ReturnType<Authorizer>> {
+  if (status !== 200) return { status, isAllowed: false, reason: text };
+  const { name, isAllowed, reason, services } = JSON.parse(text) as {
+    readonly name: unknown;
+    readonly isAllowed: unknown;
+    readonly reason: unknown;
+    readonly services?: readonly ServiceRule[];
+  };
+  if (expectedName !== undefined && name !== expectedName && name !== null)
+    return {
+      status,
+      isAllowed: false,
+      reason: "the masters are too old to authorize a forwarded client certificate",
+    };
+  const rules = services === undefined ? {} : { services };
+  const principal = typeof name === "string" ? { name } : {};
+  return { status, isAllowed: isAllowed === true, reason: String(reason), ...principal, ...rules };
+}

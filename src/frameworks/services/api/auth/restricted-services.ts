@@ -1,0 +1,216 @@
+// Wraps the services with one client's rights. Apps, pods and groups that the client may not view are hidden, and a
+// change that touches a forbidden path is rejected entirely.
+import { err, type Result } from "../../../../kernel/result.ts";
+import type { UserRequest } from "../../../../kernel/user-request.ts";
+import { isDeepEqual } from "../../core/deep-equal.ts";
+import { instanceCountOf, isSameConfig } from "../../core/run-spec.ts";
+import { rollbackTarget } from "../../core/state/healthy-versions.ts";
+import { changedKeys } from "../../definitions/edits/overlay-map.ts";
+import { parentsOf, ROOT } from "../../definitions/paths.ts";
+import type { Rejection } from "../../definitions/rejection.ts";
+import type { PathId } from "../../definitions/types.ts";
+import type {
+  ChangeOptions,
+  ChangeResult,
+  DeploymentConflict,
+  KillOptions,
+  KillResult,
+  Services,
+} from "../../interfaces.ts";
+import type { DesiredState, Group, RunSpec, ServicesState } from "../../model.ts";
+import { type LaunchRequirements, requirementsOfSpec } from "./launch-requirements.ts";
+import type { Rights } from "./rights.ts";
+
+/** The part of `Services` that handlers use, with authorization failures added to the results. */
+export interface HandlerServices extends Pick<Services, "state" | "resetDelay"> {
+  change<ChangeError>(
+    change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
+    options?: ChangeOptions,
+  ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict | Rejection>>;
+  kill(
+    instanceIds: readonly string[],
+    options?: KillOptions,
+  ): Promise<Result<KillResult, DeploymentConflict | Rejection>>;
+  cancelDeployment(
+    id: string,
+    options: { readonly force: boolean },
+  ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>>;
+}
+
+export class RestrictedServices implements HandlerServices {
+  readonly #services: Services;
+  readonly #rights: Rights;
+  #cachedView: { readonly of: ServicesState; readonly state: ServicesState } | undefined;
+
+  constructor(services: Services, rights: Rights) {
+    this.#services = services;
+    this.#rights = rights;
+  }
+
+  state(): ServicesState {
+    const all = this.#services.state();
+    const { mayView, mayViewAll } = this.#rights;
+    if (mayViewAll) return all;
+    if (this.#cachedView?.of !== all) this.#cachedView = { of: all, state: filterState(all, mayView) };
+    return this.#cachedView.state;
+  }
+
+  /**
+   * The core decides synchronously, so a change with a Unix user that is not yet authorized is retried after the
+   * masters respond.
+   */
+  async change<ChangeError>(
+    change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
+    options: ChangeOptions = {},
+  ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict | Rejection>> {
+    const { restart = [] } = options;
+    let requirements = combinedRequirements([]);
+    let isComplete = true;
+    const about: PathId[] = [];
+    // Filled in when the core applies the change, before it writes the record.
+    const record = { action: "restarted service", about };
+    const authorized = (
+      desired: DesiredState,
+      version: string,
+    ): Result<DesiredState, ChangeError | Rejection> => {
+      const next = change(desired, version);
+      if (!next.ok) return next;
+      for (const id of new Set([...changedPaths(desired, next.value), ...restart])) about.push(id);
+      if (restart.length === 0) record.action = actionOf(desired, next.value);
+      const forbidden = this.#checkChanges(about);
+      if (forbidden !== undefined) return err(forbidden);
+      requirements = combinedRequirements(launchedBy(desired, next.value, restart));
+      isComplete = this.#rights.hasUserVerdicts(requirements);
+      const rejection = this.#rights.checkLaunch(requirements);
+      return rejection === undefined ? next : err(rejection);
+    };
+    const changed = await this.#audited(record, () => this.#services.change(authorized, options));
+    if (isComplete) return changed;
+    await this.#rights.loadUserVerdicts(requirements);
+    return await this.change(change, options);
+  }
+
+  async kill(
+    instanceIds: readonly string[],
+    options?: KillOptions,
+  ): Promise<Result<KillResult, DeploymentConflict | Rejection>> {
+    const { instances } = this.#services.state();
+    const about = [...new Set(instanceIds.flatMap((id) => instances.get(id)?.specId ?? []))];
+    const rejection = this.#checkChanges(about);
+    if (rejection !== undefined) return err(rejection);
+    return await this.#audited({ action: "killed instances of", about }, () =>
+      this.#services.kill(instanceIds, options),
+    );
+  }
+
+  async cancelDeployment(
+    id: string,
+    options: { readonly force: boolean },
+  ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>> {
+    const { deployments, versions } = this.#services.state();
+    const deployment = deployments.get(id);
+    const previous = options.force ? [] : [...(deployment?.before.values() ?? [])];
+    const restored = previous.map((spec) => spec && rollbackTarget(versions, spec));
+    const requirements = combinedRequirements(restored);
+    const about = [...(deployment?.after.keys() ?? [])];
+    await this.#rights.loadUserVerdicts(requirements);
+    const rejection = this.#checkChanges(about) ?? this.#rights.checkLaunch(requirements);
+    if (rejection !== undefined) return err(rejection);
+    return await this.#audited(
+      { action: options.force ? "cancelled the deployment of" : "rolled back", about },
+      () => this.#services.cancelDeployment(id, options),
+    );
+  }
+
+  resetDelay(specId: PathId): boolean {
+    return this.#checkChanges([specId]) === undefined && this.#services.resetDelay(specId);
+  }
+
+  #audited<Value>(record: Omit<UserRequest, "principal">, act: () => Value): Value {
+    const { principal } = this.#rights;
+    if (principal === null || this.#services.onBehalfOf === undefined) return act();
+    return this.#services.onBehalfOf(Object.assign(record, { principal }), act);
+  }
+
+  #checkChanges(ids: readonly PathId[]): Rejection | undefined {
+    const id = ids.find((each) => !this.#rights.mayChange(each));
+    return id === undefined ? undefined : this.#rights.checkChange(id);
+  }
+}
+
+function actionOf(desired: DesiredState, next: DesiredState): string {
+  const ids = changedIds(desired.specs, next.specs);
+  return ids.length > 0 && ids.every((id) => !next.specs.has(id)) ? "deleted service" : "changed service";
+}
+
+/** Returns the run specs for which the change launches instances. Scaling down launches none. */
+function launchedBy(
+  desired: DesiredState,
+  next: DesiredState,
+  restart: readonly PathId[],
+): readonly (RunSpec | undefined)[] {
+  const launched = changedIds(desired.specs, next.specs).filter((id) => {
+    const [old, spec] = [desired.specs.get(id), next.specs.get(id)];
+    return (
+      old === undefined ||
+      spec === undefined ||
+      instanceCountOf(spec) > instanceCountOf(old) ||
+      !isSameConfig(old, spec)
+    );
+  });
+  return [...launched, ...restart].map((id) => next.specs.get(id));
+}
+
+function combinedRequirements(specs: readonly (RunSpec | undefined)[]): LaunchRequirements {
+  const all = specs.flatMap((spec) => (spec === undefined ? [] : [requirementsOfSpec(spec)]));
+  return { users: all.flatMap(({ users }) => users), secrets: all.flatMap(({ secrets }) => secrets) };
+}
+
+/** Returns the ids of changed apps, pods and groups. An ancestor group counts only if its own settings changed. */
+function changedPaths(desired: DesiredState, next: DesiredState): readonly PathId[] {
+  const specs = changedIds(desired.specs, next.specs);
+  const groups = changedIds(desired.groups, next.groups);
+  const ancestors = new Set([...specs, ...groups].flatMap(parentsOf));
+  const isExplicit = (id: PathId): boolean =>
+    !ancestors.has(id) || !isImplicitChange(desired.groups.get(id), next.groups.get(id));
+  return [...specs, ...groups.filter(isExplicit)];
+}
+
+function changedIds<Value>(
+  old: ReadonlyMap<PathId, Value>,
+  next: ReadonlyMap<PathId, Value>,
+): readonly PathId[] {
+  return [...changedKeys(old, next)].filter((id) => old.get(id) !== next.get(id));
+}
+
+/** True if the group was only created, deleted or given a new version because of its contents. */
+function isImplicitChange(old: Group | undefined, next: Group | undefined): boolean {
+  if (old === undefined || next === undefined) return true;
+  return isDeepEqual({ ...old, version: next.version }, next);
+}
+
+function filterState(state: ServicesState, mayView: (id: PathId) => boolean): ServicesState {
+  const { desired, deployments, instances } = state;
+  const specs = filterKeys(desired.specs, mayView);
+  const ancestors = new Set([ROOT, ...[...specs.keys()].flatMap(parentsOf)]);
+  const groups = filterKeys(desired.groups, (id) => ancestors.has(id) || mayView(id));
+  const instancesOf = filterKeys(state.instancesOf, mayView);
+  return {
+    ...state,
+    desired: { groups, specs },
+    versions: filterKeys(state.versions, mayView),
+    instances: new Map([...instances].filter(([, { specId }]) => instancesOf.has(specId))),
+    instancesOf,
+    deployments: new Map([...deployments].filter(([, { after }]) => [...after.keys()].every(mayView))),
+    delays: filterKeys(state.delays, mayView),
+    lastFailures: filterKeys(state.lastFailures, mayView),
+    offers: filterKeys(state.offers, mayView),
+  };
+}
+
+function filterKeys<Value>(
+  all: ReadonlyMap<PathId, Value>,
+  predicate: (id: PathId) => boolean,
+): ReadonlyMap<PathId, Value> {
+  return new Map([...all].filter(([id]) => predicate(id)));
+}

@@ -1,0 +1,99 @@
+// The per-path permissions of one request's client for services, jobs and secrets. Each denial names the rule that
+// caused it.
+import {
+  findRule,
+  findViewRule,
+  pathOfSecret,
+  type ServiceRule,
+} from "../../../../contract/auth/service-rules.ts";
+import { absolutePath } from "../../definitions/paths.ts";
+import { createRejection, type Rejection } from "../../definitions/rejection.ts";
+import type { LaunchRequirements } from "./launch-requirements.ts";
+
+/** The masters' verdict on one permission. */
+export interface Grant {
+  readonly rules: readonly ServiceRule[];
+  /** Why paths that no rule covers are denied; null if they are allowed. */
+  readonly denial: string | null;
+}
+
+export interface RightsOptions {
+  /** Null on a cluster without authentication. */
+  readonly principal: string | null;
+  readonly view: Grant;
+  readonly change: Grant;
+  /** Checks `run_tasks` with the masters. Resolves to undefined if it is allowed. */
+  readonly runAs: (user: string) => Promise<Rejection | undefined>;
+}
+
+export class Rights {
+  readonly principal: string | null;
+  readonly #options: RightsOptions;
+  readonly #users = new Map<string, Rejection | undefined>();
+
+  constructor(options: RightsOptions) {
+    this.principal = options.principal;
+    this.#options = options;
+  }
+
+  get mayViewAll(): boolean {
+    const { denial, rules } = this.#options.view;
+    return denial === null && rules.every(({ isAllowed }) => isAllowed);
+  }
+
+  readonly mayView = (path: string): boolean => this.#viewDenial(path) === null;
+
+  readonly mayChange = (path: string): boolean => this.#changeDenial(path) === null;
+
+  checkView(path: string): Rejection | undefined {
+    return forbidden(`view_services ${path}`, this.#viewDenial(path));
+  }
+
+  checkChange(path: string): Rejection | undefined {
+    return forbidden(`change_services ${path}`, this.#changeDenial(path));
+  }
+
+  /** A source that contains `..` must be allowed both as written and normalized, since either may be looked up. */
+  checkSecret(source: string): Rejection | undefined {
+    const path = pathOfSecret(source);
+    const denial = this.#changeDenial(path) ?? this.#changeDenial(absolutePath(path));
+    return forbidden(`secret ${source} needs change_services ${path}`, denial);
+  }
+
+  /** False if `checkLaunch` cannot decide until `loadUserVerdicts` has resolved. */
+  hasUserVerdicts({ users }: LaunchRequirements): boolean {
+    return users.every((user) => this.#users.has(user));
+  }
+
+  async loadUserVerdicts({ users }: LaunchRequirements): Promise<void> {
+    for (const user of users)
+      if (!this.#users.has(user)) this.#users.set(user, await this.#options.runAs(user));
+  }
+
+  checkLaunch({ users, secrets }: LaunchRequirements): Rejection | undefined {
+    const notLoaded = createRejection(503, "The definition changed while it was being authorized; try again");
+    return [
+      ...users.map((user) => (this.#users.has(user) ? this.#users.get(user) : notLoaded)),
+      ...secrets.map((source) => this.checkSecret(source)),
+    ].find((each) => each !== undefined);
+  }
+
+  #viewDenial(path: string): string | null {
+    const { view, change } = this.#options;
+    return denialBy(findViewRule({ view: view.rules, change: change.rules }, path), view);
+  }
+
+  #changeDenial(path: string): string | null {
+    const { change } = this.#options;
+    return denialBy(findRule(change.rules, path), change);
+  }
+}
+
+function denialBy(rule: ServiceRule | undefined, { denial }: Grant): string | null {
+  if (rule !== undefined) return rule.isAllowed ? null : (rule.reason ?? "an ACL rule denies it");
+  return denial === null ? null : `no ACL rule allows this path, and ${denial}`;
+}
+
+function forbidden(permission: string, denial: string | null): Rejection | undefined {
+  return denial === null ? undefined : createRejection(403, `Permission denied (${permission}): ${denial}`);
+}

@@ -1,0 +1,116 @@
+// Dispatches a request to its route, after the checks that all routes share, in Marathon's order.
+import type { IncomingMessage } from "node:http";
+import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { JobForbidden, restrictedJobs } from "../../jobs/api/authorization.ts";
+import { absolutePath, type Rejection } from "../definitions/index.ts";
+import type { Services } from "../interfaces.ts";
+import type { Gate } from "./auth/gate.ts";
+import { RestrictedServices } from "./auth/restricted-services.ts";
+import type { Rights } from "./auth/rights.ts";
+import type { ApiContext } from "./context.ts";
+import { validateQuery } from "./guards/ignored-input.ts";
+import { isAcceptable, isSupportedContentType } from "./media-types.ts";
+import { errorReply, message, type Reply } from "./reply.ts";
+import { type ApiRequest, clientIpOf, schemeOf } from "./request.ts";
+import type { Route } from "./routes.ts";
+import { matchRoute, type RouteMatch } from "./routing.ts";
+
+export interface Target {
+  /** Percent-decoded, with repeated slashes collapsed, because clients request `/v2/apps//id`. */
+  readonly path: string;
+  readonly query: URLSearchParams;
+}
+
+/** Routes that are authorized by service path. Includes `info`, which clients read before they deploy. */
+const SERVICE_PATHS = /^\/v2\/(apps|pods|groups|deployments|queue|tasks|volumes|secrets|info)(\/|$)/;
+/** Metronome and Chronos routes, which are authorized by job path. */
+const JOB_PATHS = /^\/(v0|v1\/(jobs|queue|scheduler)|scheduler)(\/|$)/;
+
+const URI_NOT_FOUND = message(500, "URI not found");
+
+/** Returns null if the percent-encoding is invalid. */
+export function targetOf({ url = "/" }: IncomingMessage): Target | null {
+  const [path = "/", ...query] = url.split("?");
+  try {
+    const decoded = decodeURIComponent(path).replaceAll(/\/{2,}/g, "/");
+    return { path: decoded, query: new URLSearchParams(query.join("?")) };
+  } catch {
+    return null;
+  }
+}
+
+/** @param gate null if authentication is disabled */
+export async function dispatch(
+  services: Services,
+  context: ApiContext,
+  request: IncomingMessage,
+  { path, query }: Target,
+  body: Uint8Array,
+  gate: Gate | null,
+): Promise<Reply> {
+  const { method = "GET", headers, url = "/" } = request;
+  const match = matchRoute(method, path);
+  if (match.kind === "unknown") return URI_NOT_FOUND;
+  if (method === "OPTIONS") return optionsReply(match);
+  if (match.kind === "other-methods") return message(405, "Method Not Allowed");
+  const { route, params } = match;
+  if (!isAcceptable(route, headers.accept)) return message(406, "Not Acceptable");
+  if (body.length > 0 && !isSupportedContentType(route, headers["content-type"]))
+    return message(415, "Unsupported Media Type");
+  const badQuery = validateQuery(route, query);
+  if (badQuery !== undefined) return badQuery;
+  const isByPath = SERVICE_PATHS.test(route.path) || JOB_PATHS.test(route.path);
+  const admission = await gate?.admit(request, route.permission, isByPath);
+  if (admission?.kind === "refused") return admission.reply;
+  const apiRequest = {
+    method,
+    path: url.split("?")[0] ?? "/",
+    params,
+    query,
+    body,
+    clientIp: clientIpOf(request),
+    origin: `${schemeOf(request)}://${headers.host ?? context.serverInfo.address}`,
+  };
+  if (admission === undefined || !isByPath) return await route.handle(context, apiRequest);
+  return await handleAs(admission.rights, { ...context, services }, route, apiRequest);
+}
+
+async function handleAs(
+  rights: Rights,
+  context: ApiContext & { readonly services: Services },
+  route: Route,
+  request: ApiRequest,
+): Promise<Reply> {
+  const rejection = checkTarget(rights, route, request);
+  if (rejection !== undefined) return errorReply(rejection);
+  const services = new RestrictedServices(context.services, rights);
+  const jobs = context.jobs === undefined ? {} : { jobs: restrictedJobs(context.jobs, rights) };
+  try {
+    return await route.handle({ ...context, rights, services, ...jobs }, request);
+  } catch (error) {
+    if (error instanceof JobForbidden) return errorReply(error.rejection);
+    throw error;
+  }
+}
+
+/**
+ * Rejects a request for a forbidden app, pod or job whether or not it exists, so that the response can name the rule.
+ */
+function checkTarget(rights: Rights, route: Route, { params: { id } }: ApiRequest): Rejection | undefined {
+  const isJob = JOB_PATHS.test(route.path);
+  const isService = /^\/v2\/(apps|pods|queue)\//.test(route.path) && id?.endsWith("*") !== true;
+  if (id === undefined || !(isJob || isService)) return undefined;
+  const path = isJob ? pathOfJob(id) : absolutePath(`/${id}`);
+  if (route.permission === "change") return rights.checkChange(path);
+  // Clients try a name as an app and as a pod before they try it as a group.
+  return !isJob && rights.mayView(`${path}/%`) ? undefined : rights.checkView(path);
+}
+
+function optionsReply(match: Exclude<RouteMatch, { kind: "unknown" }>): Reply {
+  const methods = match.methods.includes("GET") ? [...new Set(["HEAD", ...match.methods])] : match.methods;
+  return {
+    status: 200,
+    headers: { Allow: [...methods, "OPTIONS"].join(",") },
+    content: { kind: "text", type: "application/json", text: "" },
+  };
+}

@@ -1,0 +1,70 @@
+// The common path of all requests that change the desired state.
+import type { Result } from "../../../../kernel/result.ts";
+import type { Edit, Rejection } from "../../definitions/index.ts";
+import type { AppDefinition, PathId, PodDefinition } from "../../definitions/types.ts";
+import type { ChangeOptions, ChangeResult } from "../../interfaces.ts";
+import type { DesiredState } from "../../model.ts";
+import type { ApiContext } from "../context.ts";
+import { checkDefinitionSizes } from "../guards/definition-size.ts";
+import { withWarning } from "../guards/ignored-input.ts";
+import { checkVolumesUnchanged } from "../guards/volumes.ts";
+import { errorReply, type Reply } from "../reply.ts";
+import { type ApiRequest, queryFlag } from "../request.ts";
+
+export interface AppliedEdit extends ChangeResult {
+  /** The first id in the request. */
+  readonly id: PathId;
+  /** True if the app, pod or group did not exist before. */
+  readonly isNew: boolean;
+  /** The desired state before the core assigned versions and service ports. */
+  readonly requested: DesiredState;
+}
+
+/** @param respond builds the response after the change is persisted */
+export async function applyEdit(
+  { services }: ApiContext,
+  edit: Result<Edit, Rejection>,
+  options: ChangeOptions,
+  respond: (applied: AppliedEdit) => Reply,
+): Promise<Reply> {
+  if (!edit.ok) return errorReply(edit.error);
+  const { ids, change: edited } = edit.value;
+  const [id = "/"] = ids;
+  const state = services.state();
+  let isNew = false;
+  let requested: DesiredState | undefined;
+  const changed = await services.change((desired, version) => {
+    isNew = !desired.specs.has(id) && !desired.groups.has(id);
+    const next = checkVolumesUnchanged(
+      desired,
+      checkDefinitionSizes(desired, edited(desired, version)),
+      state,
+    );
+    if (next.ok) requested = next.value;
+    return next;
+  }, options);
+  if (!changed.ok) return errorReply(changed.error);
+  return withWarning(
+    respond({ ...changed.value, id, isNew, requested: requested ?? changed.value.desired }),
+    edit.value,
+  );
+}
+
+/** DELETE deletes persistent volumes, as in Marathon, unless the request has `keepVolumes=true`. */
+export function deleteOptions(request: ApiRequest, isForcedByDefault = false): ChangeOptions {
+  const keepVolumes = request.query.get("keepVolumes") ?? "false";
+  return {
+    force: queryFlag(request, "force", isForcedByDefault),
+    deleteVolumes: keepVolumes.trim().toLowerCase() === "false",
+  };
+}
+
+export function appOf({ specs }: DesiredState, id: PathId): AppDefinition | undefined {
+  const spec = specs.get(id);
+  return spec?.kind === "app" ? spec.definition : undefined;
+}
+
+export function podOf({ specs }: DesiredState, id: PathId): PodDefinition | undefined {
+  const spec = specs.get(id);
+  return spec?.kind === "pod" ? spec.definition : undefined;
+}

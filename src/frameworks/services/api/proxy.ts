@@ -1,0 +1,69 @@
+// Proxies requests, including event streams, from a standby to the leader.
+import type { IncomingMessage, ServerResponse } from "node:http";
+import { requestCluster, type Trust } from "../../../http/client.ts";
+import { PROXY_CONNECT_TIMEOUT_MS } from "./limits.ts";
+
+/** Marks a proxied request, which is never proxied again. */
+export const VIA_HEADER = "x-marathon-via";
+
+/** Headers that apply to one connection and must not be forwarded. */
+const HOP_BY_HOP = [
+  ...["connection", "keep-alive", "transfer-encoding", "upgrade", "te", "trailer", "expect"],
+  "content-length",
+];
+
+export interface ProxyOptions {
+  /** The leader's `host:port`. */
+  readonly to: string;
+  readonly trust: Trust | null;
+  readonly body: Uint8Array;
+}
+
+/** `connectionError` means that nothing was sent, so a retry is safe. */
+export type ProxyResult =
+  | { readonly kind: "answered" }
+  | { readonly kind: "unreached" | "broken"; readonly reason: string };
+
+export function proxyRequest(
+  request: IncomingMessage,
+  response: ServerResponse,
+  { to, trust, body }: ProxyOptions,
+): Promise<ProxyResult> {
+  return new Promise((resolve) => {
+    const headers = {
+      ...withoutHopByHop(request.headers),
+      "content-length": body.length,
+      [VIA_HEADER]: "tepui",
+    };
+    const options = { method: request.method ?? "GET", headers, agent: false as const };
+    const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, trust);
+    let kind: "unreached" | "broken" = "unreached";
+    const timer = setTimeout(() => outgoing.destroy(new Error("connect timeout")), PROXY_CONNECT_TIMEOUT_MS);
+    outgoing.once("socket", (socket) =>
+      socket.once("connect", () => {
+        clearTimeout(timer);
+        kind = "broken";
+      }),
+    );
+    outgoing.once("response", (upstream) => {
+      response.writeHead(upstream.statusCode ?? 502, withoutHopByHop(upstream.headers));
+      response.flushHeaders();
+      upstream.once("error", () => response.destroy());
+      upstream.pipe(response);
+      resolve({ kind: "answered" });
+    });
+    outgoing.once("error", (error) => {
+      clearTimeout(timer);
+      response.off("close", stop);
+      if (response.headersSent) response.destroy();
+      resolve({ kind, reason: error.message });
+    });
+    const stop = (): void => void outgoing.destroy();
+    response.once("close", stop);
+    outgoing.end(body);
+  });
+}
+
+function withoutHopByHop(headers: IncomingMessage["headers"]): IncomingMessage["headers"] {
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_BY_HOP.includes(name)));
+}

@@ -1,0 +1,32 @@
+// `embed=apps.backends`, which Marathon does not have: the addresses to which a load balancer may send an app's traffic.
+import { isServing } from "../../core/instances/serving.ts";
+import type { AppDefinition } from "../../definitions/types.ts";
+import type { Instance, ServicesState } from "../../model.ts";
+import { agentAddressOf } from "../../placement/agent-address.ts";
+import { instancesOf, servicePortsOf, specOf } from "./specs.ts";
+
+export interface Backend {
+  readonly servicePort: number;
+  readonly host: string;
+  readonly port: number;
+}
+
+export function backendsOf(state: ServicesState, app: AppDefinition): readonly Backend[] {
+  return instancesOf(state, app.id).flatMap((instance) => backendsOfInstance(state, instance));
+}
+
+/**
+ * Uses the instance's own version, because during a rolling update its checks and port order may differ from the app's.
+ */
+function backendsOfInstance(state: ServicesState, instance: Instance): readonly Backend[] {
+  const spec = specOf(state, instance);
+  const { place } = instance;
+  const [task] = Object.values(instance.tasks);
+  if (spec?.kind !== "app" || place === undefined || task === undefined) return [];
+  if (!isServing(spec, instance)) return [];
+  const host = agentAddressOf(spec, task, place);
+  return servicePortsOf(spec.definition).flatMap((servicePort, at) => {
+    const port = task.hostPorts[at] ?? 0;
+    return port === 0 ? [] : { servicePort, host, port };
+  });
+}

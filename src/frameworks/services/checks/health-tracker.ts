@@ -1,0 +1,48 @@
+// The state machine of one health check of one task. It performs no I/O.
+import { healthOfCheck } from "../core/tasks/health.ts";
+import type { InstanceTask } from "../model.ts";
+import type { ProbeResult } from "./prober.ts";
+import type { HealthProbe } from "./probes.ts";
+
+export type Verdict =
+  /** The result is ignored: a failure during the grace period, or a 1xx status with `ignoreHttp1xx`. */
+  | { readonly kind: "nothing" }
+  | { readonly kind: "healthy" }
+  | { readonly kind: "unhealthy"; readonly cause: string; readonly shouldKill: boolean };
+
+export class HealthTracker {
+  readonly #probe: HealthProbe;
+  readonly #startedAt: number;
+  /** True once the check has passed. Until then the task is probed more often. */
+  hasPassed: boolean;
+  #failures: number;
+
+  constructor(task: InstanceTask, probe: HealthProbe) {
+    const previous = healthOfCheck(task, probe.check);
+    this.#probe = probe;
+    this.#startedAt = task.startedAt ?? 0;
+    this.hasPassed = previous?.firstSuccess !== undefined;
+    this.#failures = previous?.consecutiveFailures ?? 0;
+  }
+
+  record(result: ProbeResult, wallMs: number): Verdict {
+    const { failuresMax, graceMs, ignores1xx } = this.#probe;
+    if (result.kind === "status" && result.status < 200 && ignores1xx) return { kind: "nothing" };
+    const cause = failureCause(result);
+    if (cause === undefined) {
+      this.hasPassed = true;
+      this.#failures = 0;
+      return { kind: "healthy" };
+    }
+    if (!this.hasPassed && wallMs < this.#startedAt + graceMs) return { kind: "nothing" };
+    this.#failures++;
+    return { kind: "unhealthy", cause, shouldKill: failuresMax > 0 && this.#failures >= failuresMax };
+  }
+}
+
+/** Returns undefined if the probe succeeded. */
+function failureCause(result: ProbeResult): string | undefined {
+  if (result.kind === "none") return result.error;
+  if (result.kind === "listens" || (result.status >= 200 && result.status < 400)) return undefined;
+  return `HTTP status ${result.status}`;
+}

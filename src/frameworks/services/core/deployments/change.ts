@@ -1,0 +1,258 @@
+// Applies changes to the desired state. Each change gets a version and is compared with the previous state; the
+// difference becomes a deployment.
+import { randomUuid } from "../../../../kernel/random.ts";
+import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { changedKeys } from "../../definitions/edits/overlay-map.ts";
+import type { PathId } from "../../definitions/types.ts";
+import type {
+  ChangeOptions,
+  ChangeResult,
+  DeploymentConflict,
+  KillOptions,
+  KillResult,
+} from "../../interfaces.ts";
+import type { DesiredState, Group, Instance, RunSpec } from "../../model.ts";
+import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
+import { isDeepEqual } from "../deep-equal.ts";
+import { hasVolumes, killInstance, retireInstance } from "../instances/instances.ts";
+import { configVersionOf, instanceCountOf, isSameConfig, versionOf, withInstanceCount } from "../run-spec.ts";
+import { rollbackTarget } from "../state/healthy-versions.ts";
+import { ServicePorts } from "../state/service-ports.ts";
+import { pruneDeletedSpecs, storeDeletion, storeVersion, withVersion } from "../state/versions.ts";
+import { abortDeployment, remainingWorkOf, startDeployment } from "./deployments.ts";
+import { ancestorsOf, isInside, planSteps, type UnfinishedActions } from "./plan.ts";
+
+type Specs = Map<PathId, RunSpec | undefined>;
+
+/** Marathon's failure reason for a superseded deployment. */
+const CANCELLED_REASON = "The upgrade has been cancelled";
+
+/** @param next returns the new desired state, or undefined to reject the change */
+export function changeDesiredState(
+  core: Core,
+  next: (desired: DesiredState, version: string) => DesiredState | undefined,
+  options: ChangeOptions = {},
+): Result<ChangeResult | undefined, DeploymentConflict> {
+  const desired = desiredStateOf(core);
+  const version = newVersion(core);
+  const requested = next(desired, version);
+  if (requested === undefined) return ok(undefined);
+  const restarted = new Set(options.restart);
+  const specs = diffSpecs(desired.specs, requested.specs, restarted);
+  // A deletion is never blocked by a running deployment.
+  const locked = [...specs].filter(([id, spec]) => spec !== undefined && core.deploymentOf.has(id));
+  if (locked.length > 0 && options.force !== true) {
+    return err({
+      kind: "locked",
+      deploymentIds: deploymentsOf(
+        core,
+        locked.map(([id]) => id),
+      ),
+    });
+  }
+  for (const [id, spec] of specs) {
+    const old = desired.specs.get(id);
+    if (spec !== undefined) {
+      const withPorts = core.servicePorts.assign(spec, old);
+      specs.set(id, withVersion(withPorts, old, version, restarted.has(id)));
+    }
+    updateServicePorts(core, old, specs.get(id));
+  }
+  const deleted = [...specs].flatMap(([id, spec]) => (spec === undefined ? id : []));
+  const changed = deploy(core, version, specs, requested.groups, CANCELLED_REASON);
+  if (options.deleteVolumes === true) for (const id of deleted) deleteVolumes(core, id);
+  return ok(changed);
+}
+
+function deleteVolumes(core: Core, specId: PathId): void {
+  for (const instance of instancesOf(core, specId)) {
+    if (hasVolumes(instance)) killInstance(core, instance, "Decommissioned");
+  }
+}
+
+/** Kills instances. With `scale`, also lowers the instance count so that they are not replaced. */
+export function killInstances(
+  core: Core,
+  ids: readonly string[],
+  options: KillOptions,
+): Result<KillResult, DeploymentConflict> {
+  const instances = [...new Set(ids)].flatMap((id) => core.state.instances.get(id) ?? []);
+  const isScaled = options.scale === true && instances.length > 0;
+  const scaled = isScaled
+    ? changeDesiredState(core, (desired) => scaledDown(desired, instances), options)
+    : ok(undefined);
+  if (!scaled.ok) return scaled;
+  for (const instance of instances) {
+    if (options.wipe === true) killInstance(core, instance, "Decommissioned");
+    else if (isScaled) retireInstance(core, instance);
+    else killInstance(core, instance, instance.goal);
+  }
+  return ok({ instances, ...(scaled.value === undefined ? {} : { changed: scaled.value }) });
+}
+
+/**
+ * Rolls back to the last healthy versions. With `force`, only stops the deployment.
+ * @returns undefined if there is no such deployment
+ */
+export function cancelDeployment(
+  core: Core,
+  id: string,
+  force: boolean,
+  reason: string = CANCELLED_REASON,
+): ChangeResult | undefined {
+  const deployment = core.state.deployments.get(id);
+  if (deployment === undefined) return undefined;
+  if (force) {
+    abortDeployment(core, deployment, reason);
+    return { version: deployment.version, desired: desiredStateOf(core) };
+  }
+  const targets: Specs = new Map();
+  for (const [specId, old] of deployment.before) {
+    targets.set(specId, old && rollbackTarget(core.state.versions, old));
+    updateServicePorts(core, deployment.after.get(specId), targets.get(specId));
+  }
+  return deploy(core, newVersion(core), targets, desiredStateOf(core).groups, reason);
+}
+
+/**
+ * Starts a deployment that supersedes those affecting the same run specs and takes over their unfinished work.
+ * @param specs the changed run specs, already versioned
+ */
+function deploy(
+  core: Core,
+  version: string,
+  specs: Specs,
+  groups: ReadonlyMap<PathId, Group>,
+  reason: string,
+): ChangeResult {
+  const before: Specs = new Map([...specs.keys()].map((id) => [id, core.state.specs.get(id)]));
+  const unfinished: UnfinishedActions = new Map();
+  for (const id of deploymentsOf(core, [...specs.keys()])) {
+    for (const [specId, remaining] of remainingWorkOf(core, id)) {
+      if (!specs.has(specId)) specs.set(specId, core.state.specs.get(specId));
+      before.set(specId, remaining.from);
+      if (remaining.action !== undefined) unfinished.set(specId, remaining.action);
+    }
+    const old = core.state.deployments.get(id);
+    if (old !== undefined) abortDeployment(core, old, reason);
+  }
+  for (const [id, spec] of specs) {
+    if (spec === undefined) storeDeletion(core, id, version);
+    else storeVersion(core, id, spec);
+  }
+  for (const [id, spec] of specs) setDesiredSpec(core, id, spec);
+  const changedGroups = updateGroups(core, groups, version, specs);
+  const steps = planSteps(before, specs, desiredStateOf(core), unfinished);
+  const isEmpty = steps.length === 0;
+  const id = randomUuid(core.random);
+  if (!isEmpty) {
+    startDeployment(core, { id, version, steps, step: 0, startedAt: core.nowMs, before, after: specs });
+  }
+  // After a crash between the deployment's entry and these, `load` restores the desired versions from the deployment.
+  for (const [groupId, value] of changedGroups) persist(core, { kind: "group", id: groupId, value });
+  for (const [specId, spec] of specs) {
+    persist(core, { kind: "wanted", id: specId, value: spec === undefined ? undefined : versionOf(spec) });
+  }
+  pruneDeletedSpecs(core);
+  if (!isEmpty || changedGroups.size > 0) emitEvent(core, "group_change_success", { groupId: "/", version });
+  return { ...(isEmpty ? {} : { deploymentId: id }), version, desired: desiredStateOf(core) };
+}
+
+export function desiredStateOf({ state }: Core): DesiredState {
+  return { groups: state.groups.snapshot(), specs: state.specs.snapshot() };
+}
+
+/** Updates the desired state in memory only. */
+function setDesiredSpec(core: Core, id: PathId, spec: RunSpec | undefined): void {
+  const old = core.state.specs.get(id);
+  if (spec !== undefined) core.state.specs.set(id, spec);
+  else core.state.specs.delete(id);
+  core.dirty.add(id);
+  if (spec !== undefined && old !== undefined && configVersionOf(old) === configVersionOf(spec)) return;
+  core.offerTallies.delete(id);
+  if (spec !== undefined || !core.state.lastFailures.has(id)) return;
+  core.state.lastFailures.delete(id);
+  persist(core, { kind: "failure", id, value: undefined });
+}
+
+/**
+ * Returns the run specs that were added, deleted, changed or restarted. A service port of 0 counts as equal to the port
+ * already assigned.
+ */
+export function diffSpecs(
+  old: DesiredState["specs"],
+  next: DesiredState["specs"],
+  restarted: ReadonlySet<PathId>,
+): Specs {
+  const ports = new ServicePorts();
+  const specs: Specs = new Map();
+  for (const id of new Set([...changedKeys(old, next), ...restarted])) {
+    const [existing, spec] = [old.get(id), next.get(id)];
+    const isSame =
+      existing === spec ||
+      (existing !== undefined &&
+        spec !== undefined &&
+        instanceCountOf(existing) === instanceCountOf(spec) &&
+        isSameConfig(existing, ports.assign(spec, existing)));
+    if (!isSame || (spec !== undefined && restarted.has(id))) specs.set(id, spec);
+  }
+  return specs;
+}
+
+/**
+ * Applies group changes, gives the ancestors of every changed id the new version, and creates missing parent groups.
+ */
+function updateGroups(
+  core: Core,
+  groups: ReadonlyMap<PathId, Group>,
+  version: string,
+  specs: Specs,
+): ReadonlyMap<PathId, Group | undefined> {
+  const existing = desiredStateOf(core).groups;
+  const changed = new Map<PathId, Group | undefined>();
+  const changedIds = [...specs.keys()];
+  if (groups !== existing) {
+    for (const [id, group] of groups) {
+      const old = existing.get(id);
+      if (old !== undefined && isDeepEqual({ ...old, version }, { ...group, version })) continue;
+      changed.set(id, { ...group, version });
+      changedIds.push(id);
+    }
+    for (const id of existing.keys()) {
+      if (groups.has(id) || id === "/") continue;
+      changed.set(id, undefined);
+      changedIds.push(id);
+    }
+  }
+  for (const id of new Set(changedIds.flatMap(ancestorsOf))) {
+    const group = changed.get(id) ?? groups.get(id);
+    if (group !== undefined) changed.set(id, { ...group, version });
+    else if (changedIds.some((each) => specs.get(each) !== undefined && isInside(each, id))) {
+      changed.set(id, { id, dependencies: [], version });
+    }
+  }
+  for (const [id, group] of changed) {
+    if (group === undefined) core.state.groups.delete(id);
+    else core.state.groups.set(id, group);
+  }
+  return changed;
+}
+
+function updateServicePorts(core: Core, old: RunSpec | undefined, next: RunSpec | undefined): void {
+  if (old !== undefined) core.servicePorts.free(old);
+  if (next !== undefined) core.servicePorts.use(next);
+}
+
+function deploymentsOf(core: Core, ids: readonly PathId[]): readonly string[] {
+  return [...new Set(ids.flatMap((id) => core.deploymentOf.get(id) ?? []))];
+}
+
+function scaledDown(desired: DesiredState, instances: readonly Instance[]): DesiredState {
+  const specs = new Map(desired.specs);
+  for (const { specId, goal } of instances) {
+    const spec = specs.get(specId);
+    if (spec !== undefined && goal === "Running")
+      specs.set(specId, withInstanceCount(spec, Math.max(0, instanceCountOf(spec) - 1)));
+  }
+  return { ...desired, specs };
+}

@@ -1,0 +1,194 @@
+// Tracks running deployments: the current step of each, and the target of each run spec at that step.
+import type { PathId } from "../../definitions/types.ts";
+import type { Deployment, DeploymentAction, RunSpec } from "../../model.ts";
+import { type Core, emitEvent, persist } from "../core.ts";
+import { healthChecksOf, rollbackMsOf, versionOf } from "../run-spec.ts";
+
+/** The state that a run spec should converge to now. */
+export interface Target {
+  /** Undefined if the run spec should not exist. */
+  readonly spec: RunSpec | undefined;
+  /** True during a rolling update. Otherwise only the instance count matters. */
+  readonly isReplacing: boolean;
+}
+
+export function targetOf(core: Core, specId: PathId): Target {
+  const id = core.deploymentOf.get(specId) ?? "";
+  const [deployment, progress] = [core.state.deployments.get(id), core.progress.get(id)];
+  if (deployment === undefined || progress === undefined) {
+    return { spec: core.state.specs.get(specId), isReplacing: false };
+  }
+  const step = progress.stepOf.get(specId) ?? 0;
+  if (deployment.step < step) return { spec: deployment.before.get(specId), isReplacing: false };
+  return { spec: deployment.after.get(specId), isReplacing: progress.restarted.has(specId) };
+}
+
+export function startDeployment(core: Core, deployment: Deployment): void {
+  persist(core, { kind: "deployment", id: deployment.id, value: deployment });
+  resumeDeployment(core, deployment);
+  emitStepEvent(core, deployment, "deployment_info");
+  emitHealthCheckEvents(core, deployment);
+  completeStartActions(core, deployment.id);
+}
+
+/** Tracks a deployment that is already persisted. */
+export function resumeDeployment(core: Core, deployment: Deployment): void {
+  const stepOf = new Map<PathId, number>();
+  const restarted = new Set<PathId>();
+  deployment.steps.forEach((step, index) => {
+    for (const { action, specId } of step) {
+      if (!isStart(action)) stepOf.set(specId, index);
+      if (action === "RestartApplication" || action === "RestartPod") restarted.add(specId);
+    }
+  });
+  core.state.deployments.set(deployment.id, deployment);
+  core.progress.set(deployment.id, { stepOf, restarted, pending: idsOf(deployment.steps[deployment.step]) });
+  for (const specId of deployment.after.keys()) {
+    core.deploymentOf.set(specId, deployment.id);
+    core.dirty.add(specId);
+  }
+  core.timers.add(rollbackAt(deployment) ?? Number.POSITIVE_INFINITY, deployment.id);
+}
+
+/** Records that a run spec has completed the current step, and advances the deployment after the last one. */
+export function completeAction(core: Core, specId: PathId): void {
+  const id = core.deploymentOf.get(specId);
+  const progress = core.progress.get(id ?? "");
+  if (id === undefined || progress?.pending.delete(specId) !== true) return;
+  if (progress.pending.size === 0) nextStep(core, id);
+}
+
+/** Whether the current step of a deployment waits for the run spec. */
+export function isAwaited(core: Core, specId: PathId): boolean {
+  return core.progress.get(core.deploymentOf.get(specId) ?? "")?.pending.has(specId) === true;
+}
+
+interface RemainingWork {
+  /** The version that its instances have, or are being moved to. */
+  readonly from: RunSpec | undefined;
+  /** Absent if its step has not started. */
+  readonly action?: "Scale" | "Restart";
+}
+
+/** Returns the work that a deployment has not completed, by run spec. */
+export function remainingWorkOf(core: Core, id: string): ReadonlyMap<PathId, RemainingWork> {
+  const [deployment, progress] = [core.state.deployments.get(id), core.progress.get(id)];
+  const remaining = new Map<PathId, RemainingWork>();
+  if (deployment === undefined || progress === undefined) return remaining;
+  for (const [specId, spec] of deployment.after) {
+    const step = progress.stepOf.get(specId) ?? -1;
+    if (deployment.step < step) remaining.set(specId, { from: deployment.before.get(specId) });
+    else if (deployment.step === step && progress.pending.has(specId)) {
+      remaining.set(specId, {
+        from: spec ?? deployment.before.get(specId),
+        action: progress.restarted.has(specId) ? "Restart" : "Scale",
+      });
+    }
+  }
+  return remaining;
+}
+
+/** Stops a deployment without rolling it back. */
+export function abortDeployment(core: Core, deployment: Deployment, reason: string): void {
+  removeDeployment(core, deployment);
+  const plan = renderPlan(deployment);
+  emitEvent(core, "deployment_failed", { id: deployment.id, plan, reason });
+}
+
+/**
+ * Time of the automatic rollback: the earliest that the run specs' labels request. Undefined for a deployment that is
+ * itself a rollback.
+ */
+export function rollbackAt({ after, before, startedAt }: Deployment): number | undefined {
+  let earliest: number | undefined;
+  for (const [id, spec] of after) {
+    const old = before.get(id);
+    if (spec === undefined || old === undefined || versionOf(old) > versionOf(spec)) continue;
+    const ms = rollbackMsOf(spec);
+    if (ms !== undefined) earliest = Math.min(earliest ?? Number.POSITIVE_INFINITY, startedAt + ms);
+  }
+  return earliest;
+}
+
+function nextStep(core: Core, id: string): void {
+  const deployment = core.state.deployments.get(id);
+  const progress = core.progress.get(id);
+  if (deployment === undefined || progress === undefined) return;
+  emitStepEvent(core, deployment, "deployment_step_success");
+  const step = deployment.step + 1;
+  if (step >= deployment.steps.length) {
+    removeDeployment(core, deployment);
+    emitEvent(core, "deployment_success", { id, plan: renderPlan(deployment) });
+    return;
+  }
+  const next = { ...deployment, step };
+  core.state.deployments.set(id, next);
+  persist(core, { kind: "deployment", id, value: next });
+  progress.pending = idsOf(next.steps[step]);
+  for (const specId of progress.pending) core.dirty.add(specId);
+  emitStepEvent(core, next, "deployment_info");
+  emitHealthCheckEvents(core, next);
+  completeStartActions(core, id);
+}
+
+/** Start actions launch no instances, so they complete immediately. */
+function completeStartActions(core: Core, id: string): void {
+  const { steps = [], step = 0 } = core.state.deployments.get(id) ?? {};
+  for (const { action, specId } of steps[step] ?? []) if (isStart(action)) completeAction(core, specId);
+}
+
+function removeDeployment(core: Core, deployment: Deployment): void {
+  core.state.deployments.delete(deployment.id);
+  core.progress.delete(deployment.id);
+  for (const specId of deployment.after.keys()) {
+    if (core.deploymentOf.get(specId) !== deployment.id) continue;
+    core.deploymentOf.delete(specId);
+    core.dirty.add(specId);
+  }
+  persist(core, { kind: "deployment", id: deployment.id, value: undefined });
+}
+
+function isStart(action: DeploymentAction["action"]): boolean {
+  return action === "StartApplication" || action === "StartPod";
+}
+
+function idsOf(step: readonly DeploymentAction[] = []): Set<PathId> {
+  return new Set(step.map(({ specId }) => specId));
+}
+
+/** Older clients expect the `original` and `target` groups, but read only their ids. */
+function renderPlan({ id, steps, version }: Deployment): object {
+  return { id, steps: steps.map(renderStep), version, original: { id: "/" }, target: { id: "/", version } };
+}
+
+function renderStep(step: readonly DeploymentAction[]): object {
+  return {
+    actions: step.map(({ action, specId }) =>
+      action.endsWith("Pod") ? { action, pod: specId } : { action, app: specId },
+    ),
+  };
+}
+
+function emitStepEvent(core: Core, deployment: Deployment, eventType: string): void {
+  const currentStep = renderStep(deployment.steps[deployment.step] ?? []);
+  emitEvent(core, eventType, { plan: renderPlan(deployment), currentStep });
+}
+
+/** Emits Marathon's events for health checks that the current step adds or removes. */
+function emitHealthCheckEvents(core: Core, deployment: Deployment): void {
+  for (const { action, specId } of deployment.steps[deployment.step] ?? []) {
+    if (action === "StopApplication") {
+      for (const _ of healthChecksOf(deployment.before.get(specId))) {
+        emitEvent(core, "remove_health_check_event", { appId: specId });
+      }
+    } else if (action !== "ScaleApplication" || deployment.before.get(specId) !== undefined) {
+      for (const healthCheck of healthChecksOf(deployment.after.get(specId))) {
+        emitEvent(core, "add_health_check_event", {
+          appId: specId,
+          healthCheck,
+          version: deployment.version,
+        });
+      }
+    }
+  }
+}

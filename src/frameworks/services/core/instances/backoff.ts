@@ -1,0 +1,55 @@
+// Exponential launch backoff for failing run specs. The backoff resets when the configuration changes or after a long
+// time without failures.
+
+import type { PathId } from "../../definitions/types.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { type Core, persist, specOf } from "../core.ts";
+import { type Target, targetOf } from "../deployments/deployments.ts";
+import { requestOffers } from "../offers/demand.ts";
+import { backoffOf, configVersionOf } from "../run-spec.ts";
+import { recordRecovery } from "./failures.ts";
+
+/** Starts or increases the backoff after an instance terminated without being killed. */
+export function delayLaunches(core: Core, instance: Instance): void {
+  const spec = specOf(core, instance);
+  if (spec === undefined || isReplaced(spec, targetOf(core, instance.specId))) return;
+  const { ms: initialMs, factor, msMax } = backoffOf(spec);
+  const previous = core.state.delays.get(instance.specId);
+  // Failures during the current delay count as one.
+  if (previous !== undefined && core.nowMs < previous.until) return;
+  const isRecent = previous !== undefined && core.nowMs < previous.until + msMax;
+  const ms = Math.min(isRecent ? Math.max(previous.ms, 1) * factor : initialMs, msMax);
+  const delay = { specVersion: instance.specVersion, ms, until: core.nowMs + ms };
+  core.state.delays.set(instance.specId, delay);
+  persist(core, { kind: "delay", id: instance.specId, value: delay });
+}
+
+/**
+ * Resets the backoff of a configuration that is being replaced, and the failure streak of a run spec that is stable
+ * again.
+ */
+export function resetStaleDelay(core: Core, specId: PathId, target: Target): void {
+  recordRecovery(core, specId);
+  const delay = core.state.delays.get(specId);
+  if (delay === undefined) return;
+  const spec = core.state.versions.get(specId)?.get(delay.specVersion);
+  if (spec === undefined || isReplaced(spec, target)) clearDelay(core, specId);
+}
+
+/** Failures of the outgoing configuration must not delay the new one. */
+function isReplaced(spec: RunSpec, target: Target): boolean {
+  return (
+    target.spec === undefined ||
+    (target.isReplacing && configVersionOf(spec) !== configVersionOf(target.spec))
+  );
+}
+
+/** @returns false if the run spec has no delay */
+export function clearDelay(core: Core, specId: PathId): boolean {
+  if (!core.state.delays.has(specId)) return false;
+  core.state.delays.delete(specId);
+  persist(core, { kind: "delay", id: specId, value: undefined });
+  const spec = core.state.specs.get(specId);
+  if (spec !== undefined) requestOffers(core, spec);
+  return true;
+}

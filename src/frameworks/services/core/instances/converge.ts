@@ -1,0 +1,285 @@
+// Converges the instances of a run spec to its target: scales them, and performs rolling updates within the bounds of
+// the upgrade strategy. Decisions depend only on the current state, so they resume unchanged after a failover.
+import type { PathId } from "../../definitions/types.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { type Core, emitEvent, instancesOf } from "../core.ts";
+import { completeAction, isAwaited, type Target, targetOf } from "../deployments/deployments.ts";
+import { requestOffers } from "../offers/demand.ts";
+import {
+  configVersionOf,
+  instanceCountOf,
+  isOnEveryAgent,
+  isResident,
+  upgradeStrategyOf,
+  versionOf,
+} from "../run-spec.ts";
+import { markHealthy, wasHealthy } from "../state/healthy-versions.ts";
+import { resetStaleDelay } from "./backoff.ts";
+import { createInstance, hasVolumes, isIdle, isReady, killInstance, retireInstance } from "./instances.ts";
+import { inKillOrder } from "./kill-order.ts";
+import { isOnLeavingAgent } from "./leaving-agents.ts";
+import { stableInstances } from "./min-healthy-time.ts";
+import { checkTimeouts } from "./timeouts.ts";
+
+export function convergeAll(core: Core): void {
+  // Run specs that become dirty during the loop are visited again.
+  for (const specId of core.dirty) {
+    core.dirty.delete(specId);
+    converge(core, specId);
+  }
+}
+
+function converge(core: Core, specId: PathId): void {
+  const target = targetOf(core, specId);
+  resetStaleDelay(core, specId, target);
+  const delayedUntil = core.state.delays.get(specId)?.until ?? 0;
+  let wakeAt = delayedUntil > core.nowMs ? delayedUntil : Number.POSITIVE_INFINITY;
+  for (const instance of instancesOf(core, specId)) wakeAt = Math.min(wakeAt, checkTimeouts(core, instance));
+  const { spec } = target;
+  trackEveryAgentSpec(core, specId, spec);
+  if (spec === undefined || instanceCountOf(spec) === 0) retireAll(core, specId);
+  else if (isOnEveryAgent(spec)) convergeEveryAgent(core, spec, target.isReplacing);
+  else if (target.isReplacing) rollingUpdate(core, spec);
+  else scale(core, spec);
+  if (spec !== undefined) recordHealth(core, spec);
+  core.timers.add(wakeAt, specId);
+  if (isAwaited(core, specId) && hasReachedTarget(core, specId, target)) {
+    if (spec === undefined) emitEvent(core, "app_terminated_event", { appId: specId });
+    completeAction(core, specId);
+  }
+}
+
+function trackEveryAgentSpec(core: Core, specId: PathId, spec: RunSpec | undefined): void {
+  if (spec === undefined || instanceCountOf(spec) === 0 || !isOnEveryAgent(spec))
+    core.everyAgentSpecs.delete(specId);
+  else if (core.everyAgentSpecs.get(specId) !== spec) {
+    core.everyAgentSpecs.set(specId, spec);
+    requestOffers(core, spec);
+  }
+}
+
+function retireAll(core: Core, specId: PathId): void {
+  for (const instance of instancesOf(core, specId))
+    if (instance.goal === "Running") retireInstance(core, instance);
+}
+
+function recordHealth(core: Core, spec: RunSpec): void {
+  const count = instanceCountOf(spec);
+  if (count === 0 || (core.readyCounts.get(spec.definition.id) ?? 0) < count || wasHealthy(core, spec))
+    return;
+  const current = instancesByGoal(core, spec).live.filter((each) => isCurrent(core, spec, each));
+  if (stableInstances(core, spec, current).length >= Math.max(count, current.length)) markHealthy(core, spec);
+}
+
+function scale(core: Core, spec: RunSpec): void {
+  const groups = instancesByGoal(core, spec);
+  const [leaving, staying] = partition(groups.live, (each) => mustMove(core, spec, each));
+  const count = instanceCountOf(spec);
+  if (leaving.length === 0) {
+    retireSurplus(core, spec, staying, staying.length - count);
+    addInstances(core, spec, groups.stopped, count - staying.length);
+    return;
+  }
+  // Drops below the full count only if no surge is allowed.
+  const { healthyMin, max } = boundsOf(spec, count);
+  replaceInstances(core, spec, groups, staying, leaving, {
+    healthyMin: max > count ? count : healthyMin,
+    max,
+  });
+}
+
+/** True if the instance's agent is leaving and no volume pins the instance to it. */
+function mustMove(core: Core, spec: RunSpec, instance: Instance): boolean {
+  return !isResident(spec) && isOnLeavingAgent(core, instance);
+}
+
+function rollingUpdate(core: Core, spec: RunSpec): void {
+  const groups = instancesByGoal(core, spec);
+  const isOld = (each: Instance): boolean => !isCurrent(core, spec, each) || mustMove(core, spec, each);
+  const [old, current] = partition(groups.live, isOld);
+  replaceInstances(core, spec, groups, current, old, boundsOf(spec, instanceCountOf(spec)));
+}
+
+/** Replaces old instances with new ones, as many at a time as the bounds allow. */
+function replaceInstances(
+  core: Core,
+  spec: RunSpec,
+  { live, stopped, terminating }: InstancesByGoal,
+  current: readonly Instance[],
+  old: readonly Instance[],
+  { healthyMin, max }: Bounds,
+): void {
+  const count = instanceCountOf(spec);
+  retireSurplus(core, spec, current, current.length - count);
+  const readyCount =
+    old.filter((each) => isReady(core, each)).length + stableInstances(core, spec, current).length;
+  const removed = killOld(core, spec, inKillOrder(core, spec, old, current), readyCount - healthyMin);
+  const pinned = isResident(spec) ? old.length : 0;
+  const headroom = max - (live.length + terminating.length - removed);
+  addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom));
+}
+
+interface Bounds {
+  /** Minimum number of ready instances. */
+  readonly healthyMin: number;
+  /** Maximum number of instances. */
+  readonly max: number;
+}
+
+/**
+ * Computes the bounds of a rolling update as Marathon does. If they are equal, one is relaxed so that the update can
+ * progress.
+ */
+function boundsOf(spec: RunSpec, count: number): Bounds {
+  const { minimumHealthCapacity, maximumOverCapacity } = upgradeStrategyOf(spec);
+  // The epsilon absorbs floating-point error in products such as 10 × 1.1.
+  const healthyMin = Math.ceil(count * minimumHealthCapacity - 1e-6);
+  const max = isResident(spec) ? count : Math.floor(count * (1 + maximumOverCapacity) + 1e-6);
+  if (healthyMin < max) return { healthyMin, max };
+  return isResident(spec) ? { healthyMin: max - 1, max } : { healthyMin, max: healthyMin + 1 };
+}
+
+/**
+ * @param old in kill order
+ * @param spare how many ready instances may be killed now
+ * @returns how many were removed immediately because they had no task
+ */
+function killOld(core: Core, spec: RunSpec, old: readonly Instance[], spare: number): number {
+  let remaining = spare;
+  let removed = 0;
+  for (const instance of old) {
+    if (instance.condition === "Killing" && !isResident(spec)) {
+      retireInstance(core, instance);
+      continue;
+    }
+    if (isReady(core, instance) && remaining-- <= 0) continue;
+    if (isResident(spec)) killInstance(core, instance, "Running", versionOf(spec));
+    else {
+      retireInstance(core, instance);
+      if (!core.state.instances.has(instance.id)) removed++;
+    }
+  }
+  return removed;
+}
+
+function retireSurplus(core: Core, spec: RunSpec, live: readonly Instance[], surplus: number): void {
+  if (surplus <= 0) return;
+  for (const instance of inKillOrder(core, spec, live).slice(0, surplus)) retireInstance(core, instance);
+}
+
+/** Restarts stopped instances on their volumes before it creates new ones. */
+function addInstances(core: Core, spec: RunSpec, stopped: readonly Instance[], count: number): void {
+  for (const instance of stopped.slice(0, Math.max(0, count))) {
+    killInstance(core, instance, "Running", versionOf(spec));
+  }
+  // An instance that is still stopping returns to its volumes afterwards: a new one would start with empty volumes.
+  const stopping = isResident(spec)
+    ? instancesByGoal(core, spec).terminating.filter(({ goal }) => goal === "Stopped")
+    : [];
+  for (let total = stopped.length + stopping.length; total < count; total++) createInstance(core, spec);
+}
+
+/**
+ * For a run spec that runs on every agent, offers create the instances. This only kills duplicates and outdated
+ * instances.
+ */
+function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boolean): void {
+  const { live, stopped } = instancesByGoal(core, spec);
+  const occupied = new Set(live.map(({ place }) => place?.agentId));
+  const returning = stopped.filter(({ place }) => !occupied.has(place?.agentId));
+  addInstances(core, spec, returning, returning.length);
+  const [current, old] = partition(live, (each) => !isReplacing || isCurrent(core, spec, each));
+  const served = new Set<string | undefined>();
+  const stable = new Set(stableInstances(core, spec, current));
+  for (const instance of inKillOrder(core, spec, current).toReversed()) {
+    if (served.has(instance.place?.agentId)) retireInstance(core, instance);
+    else if (!isReplacing || stable.has(instance)) served.add(instance.place?.agentId);
+  }
+  const [replaced, others] = partition(old, ({ place }) => served.has(place?.agentId));
+  for (const instance of replaced) retireInstance(core, instance);
+  const { healthyMin } = boundsOf(spec, occupied.size);
+  const readyCount = others.filter((each) => isReady(core, each)).length + stable.size;
+  killOld(core, spec, inKillOrder(core, spec, others), readyCount - healthyMin);
+}
+
+/**
+ * For a run spec that runs on every agent, returns a predicate for one batch of offers: may an instance start on this
+ * agent? Each call scans only that agent's instances. All instances are counted at most once, and only if an update or
+ * a volume requires it.
+ */
+export function vacanciesOf(core: Core, spec: RunSpec): (agentId: string) => boolean {
+  const { id } = spec.definition;
+  const size = (): number => core.state.instancesOf.get(id)?.size ?? 0;
+  let sizeMax: number | undefined;
+  // An instance that waits for its volumes has no task, so `instancesByAgent` omits it.
+  const withVolumes = new Set(
+    (isResident(spec) ? instancesOf(core, id) : []).filter(hasVolumes).map(({ place }) => place?.agentId),
+  );
+  return (agentId) => {
+    if (withVolumes.has(agentId)) return false;
+    const onAgent = [...(core.instancesByAgent.get(agentId) ?? [])].flatMap(
+      (each) => core.state.instances.get(each) ?? [],
+    );
+    const here = onAgent.filter((each) => each.specId === id && each.condition !== "UnreachableInactive");
+    if (here.length === 0) return true;
+    if (here.some((each) => each.goal === "Running" && isCurrent(core, spec, each))) return false;
+    sizeMax ??= size() + surgeOf(core, spec);
+    return size() < sizeMax;
+  };
+}
+
+/** How many more instances `upgradeStrategy` allows now. */
+function surgeOf(core: Core, spec: RunSpec): number {
+  const { live, terminating } = instancesByGoal(core, spec);
+  const agents = new Set(live.map(({ place }) => place?.agentId));
+  return boundsOf(spec, agents.size).max - live.length - terminating.length;
+}
+
+interface InstancesByGoal {
+  /** Instances with the goal Running, launched or not. */
+  readonly live: readonly Instance[];
+  /** Stopped instances that retain their volumes. */
+  readonly stopped: readonly Instance[];
+  /** Instances that are being killed and will not be relaunched. */
+  readonly terminating: readonly Instance[];
+}
+
+function instancesByGoal(core: Core, spec: RunSpec): InstancesByGoal {
+  const [live, stopped, terminating]: [Instance[], Instance[], Instance[]] = [[], [], []];
+  for (const instance of instancesOf(core, spec.definition.id)) {
+    if (instance.condition === "UnreachableInactive" || instance.isReplaced === true) continue;
+    if (instance.goal === "Running") live.push(instance);
+    else if (instance.goal === "Stopped" && isIdle(instance)) stopped.push(instance);
+    else terminating.push(instance);
+  }
+  return { live, stopped, terminating };
+}
+
+function isCurrent(core: Core, spec: RunSpec, { specId, specVersion }: Instance): boolean {
+  const instanceSpec = core.state.versions.get(specId)?.get(specVersion);
+  return instanceSpec !== undefined && configVersionOf(instanceSpec) === configVersionOf(spec);
+}
+
+function hasReachedTarget(core: Core, specId: PathId, { spec, isReplacing }: Target): boolean {
+  if (spec === undefined) return instancesOf(core, specId).every(isRetained);
+  const { live, terminating } = instancesByGoal(core, spec);
+  const count = instanceCountOf(spec);
+  if (terminating.length > 0 || live.length < count) return false;
+  if (isReplacing && !live.every((each) => isCurrent(core, spec, each))) return false;
+  if (isOnEveryAgent(spec)) return live.every((each) => isReady(core, each));
+  // Replacements for instances on leaving agents may stay queued for a long time, and must not block the deployment.
+  const leaving = live.filter((each) => mustMove(core, spec, each)).length;
+  return live.length <= count + leaving && live.filter((each) => isReady(core, each)).length >= count;
+}
+
+/** True if only the instance's volumes remain. An unreachable agent must not block the deletion of a run spec. */
+function isRetained(instance: Instance): boolean {
+  const isUnreachable = Object.values(instance.tasks).some(({ state }) => state === "TASK_UNREACHABLE");
+  return instance.goal === "Stopped" && (isIdle(instance) || isUnreachable);
+}
+
+function partition<Item>(items: readonly Item[], isFirst: (item: Item) => boolean): [Item[], Item[]] {
+  const groups: [Item[], Item[]] = [[], []];
+  for (const item of items) groups[isFirst(item) ? 0 : 1].push(item);
+  return groups;
+}

@@ -1,0 +1,64 @@
+// Records the last failure of a run spec and counts consecutive failures. Recovery is persisted too, so that a crash
+// loop can be diagnosed from the store alone, without a clock.
+import type { PathId } from "../../definitions/types.ts";
+import type { Instance, TaskFailure } from "../../model.ts";
+import { type Core, instancesOf, persist } from "../core.ts";
+import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../limits.ts";
+import { isReady } from "./instances.ts";
+
+export interface RecordedFailure extends TaskFailure {
+  /** The task failed before its agent had started it. */
+  readonly neverStarted?: boolean;
+  /** Absent after recovery, for lost tasks, and in records of older releases. */
+  readonly streak?: { readonly count: number; readonly stableAfterMs: number };
+}
+
+/** Terminal states caused by the task itself. TASK_KILLED is recorded only for failed health checks. */
+const TASK_CAUSED_STATES: ReadonlySet<string> = new Set([
+  "TASK_FAILED",
+  "TASK_ERROR",
+  "TASK_FINISHED",
+  "TASK_KILLED",
+]);
+
+export function recordFailure(
+  core: Core,
+  { specId, specVersion, place, condition, since }: Instance,
+  termination: Pick<TaskFailure, "taskId" | "state" | "message">,
+): void {
+  const before: RecordedFailure | undefined = core.state.lastFailures.get(specId);
+  const uptimeMs = condition === "Running" ? core.nowMs - since : 0;
+  const continues = before?.specVersion === specVersion && uptimeMs < STABLE_MS_MAX;
+  const streak = {
+    count: (continues ? (before.streak?.count ?? 0) : 0) + 1,
+    stableAfterMs: Math.min(Math.max(uptimeMs * STABLE_UPTIME_FACTOR, STABLE_MS_MIN), STABLE_MS_MAX),
+  };
+  const location = { agentId: place?.agentId ?? "", host: place?.host ?? "" };
+  const neverStarted =
+    termination.state === "TASK_FAILED" && (condition === "Provisioned" || condition === "Staging");
+  const failure = {
+    ...termination,
+    ...location,
+    specVersion,
+    at: core.nowMs,
+    ...(neverStarted ? { neverStarted } : {}),
+  };
+  saveFailure(core, specId, TASK_CAUSED_STATES.has(termination.state) ? { ...failure, streak } : failure);
+}
+
+/** Ends the streak once the restarted instance has been ready for long enough. */
+export function recordRecovery(core: Core, specId: PathId): void {
+  const recorded: RecordedFailure | undefined = core.state.lastFailures.get(specId);
+  if (recorded?.streak === undefined) return;
+  const { streak, ...failure } = recorded;
+  const instance = instancesOf(core, specId).find(({ id }) => failure.taskId.startsWith(`${id}.`));
+  const upSince = instance === undefined ? failure.at : isReady(core, instance) ? instance.since : core.nowMs;
+  const stableAt = upSince + streak.stableAfterMs;
+  if (core.nowMs < stableAt) core.timers.add(stableAt, specId);
+  else saveFailure(core, specId, failure);
+}
+
+function saveFailure(core: Core, specId: PathId, failure: RecordedFailure): void {
+  core.state.lastFailures.set(specId, failure);
+  persist(core, { kind: "failure", id: specId, value: failure });
+}

@@ -1,0 +1,252 @@
+// State transitions of a single instance. Each one updates the store entry and the indexes, and emits the event.
+
+import { minOf } from "../../../../kernel/lists.ts";
+import { randomUuid } from "../../../../kernel/random.ts";
+import { isTerminal } from "../../../../kernel/task-states.ts";
+import type { Condition, Goal, Instance, InstanceTask, RunSpec } from "../../model.ts";
+import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } from "../core.ts";
+import { isAwaited, targetOf } from "../deployments/deployments.ts";
+import { LAUNCH_CONFIRM_TIMEOUT_MS, ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
+import { requestOffers } from "../offers/demand.ts";
+import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";
+import { isServing } from "./serving.ts";
+
+/** Adds a new instance to the launch queue. */
+export function createInstance(core: Core, spec: RunSpec): void {
+  putInstance(core, newInstance(core, spec));
+  requestOffers(core, spec);
+}
+
+/** Builds an instance without adding it to the state. */
+export function newInstance(core: Core, spec: RunSpec): Instance {
+  const { id } = spec.definition;
+  return {
+    id: `${id.slice(1).replaceAll("/", "_")}.instance-${randomUuid(core.random)}`,
+    specId: id,
+    specVersion: versionOf(spec),
+    incarnation: 0,
+    condition: "Scheduled",
+    goal: "Running",
+    since: core.nowMs,
+    tasks: {},
+  };
+}
+
+export function putInstance(core: Core, next: Instance): void {
+  const old = core.state.instances.get(next.id);
+  core.state.putInstance(next);
+  updateIndexes(core, old, next);
+  if (!isTransient(old, next)) persist(core, { kind: "instance", id: next.id, value: next });
+  if (next.condition === "Provisioned") core.timers.add(core.nowMs + LAUNCH_CONFIRM_TIMEOUT_MS, next.specId);
+  if (old === undefined || !isRoutineLaunchProgress(core, old, next)) core.dirty.add(next.specId);
+  if (old?.condition !== next.condition || old.goal !== next.goal) emitInstanceChanged(core, next);
+}
+
+/**
+ * Transitions that need not be persisted: the next leader recreates instances that were never launched, and learns of
+ * staging and starting tasks by reconciliation.
+ */
+function isTransient(old: Instance | undefined, { condition, goal, incarnation }: Instance): boolean {
+  if (old === undefined) return condition === "Scheduled" && incarnation === 0;
+  const isStarting = condition === "Staging" || condition === "Starting";
+  return isStarting && goal === "Running" && old.goal === goal && LAUNCH_CONDITIONS.has(old.condition);
+}
+
+const LAUNCH_CONDITIONS: ReadonlySet<Condition> = new Set([
+  "Scheduled",
+  "Provisioned",
+  "Staging",
+  "Starting",
+  "Running",
+]);
+
+/**
+ * True for a launch transition that cannot affect convergence. Converging scans all instances of the run spec, so doing
+ * it on every transition would be quadratic in a large launch.
+ */
+function isRoutineLaunchProgress(core: Core, old: Instance, next: Instance): boolean {
+  const isLaunching =
+    LAUNCH_CONDITIONS.has(old.condition) &&
+    LAUNCH_CONDITIONS.has(next.condition) &&
+    next.condition !== "Scheduled";
+  const hasLeavingAgents = core.maintenance.size > 0 || core.draining.size > 0;
+  if (!isLaunching || old.goal !== "Running" || next.goal !== "Running" || hasLeavingAgents) return false;
+  if (next.condition !== "Running") return true;
+  const { spec, isReplacing } = targetOf(core, next.specId);
+  if (spec === undefined || isReplacing) return false;
+  return !isAwaited(core, next.specId) || (core.readyCounts.get(next.specId) ?? 0) < instanceCountOf(spec);
+}
+
+/** Records the address of an agent in its instances. The event makes the health checker use the new address. */
+export function updateAgentAddress(core: Core, agentId: string, address: string): void {
+  if (core.agentAddresses.get(agentId) === address) return;
+  const ids = core.instancesByAgent.get(agentId);
+  if (ids === undefined) return;
+  core.agentAddresses.set(agentId, address);
+  for (const id of ids) {
+    const instance = core.state.instances.get(id);
+    if (instance?.place === undefined || instance.place.address === address) continue;
+    const next = { ...instance, place: { ...instance.place, address } };
+    putInstance(core, next);
+    emitInstanceChanged(core, next);
+  }
+}
+
+/** Updates an instance in memory only, for details that the next leader can learn again. */
+export function putInstanceInMemory(core: Core, next: Instance): void {
+  core.state.putInstance(next);
+}
+
+/** Expunges an instance that terminated permanently or is considered lost. */
+export function removeInstance(core: Core, instance: Instance, condition: Condition): void {
+  const old = core.state.instances.get(instance.id);
+  core.state.deleteInstance(instance);
+  updateIndexes(core, old, undefined);
+  core.lastCallAt.delete(instance.id);
+  const spec = specOf(core, instance);
+  if (spec !== undefined && hasVolumes(instance)) {
+    core.orphanedVolumes.set(instance.id, {
+      role: roleOf(spec),
+      untilMs: core.nowMs + ORPHANED_VOLUMES_MS_MAX,
+    });
+    requestOffers(core, spec);
+  }
+  persist(core, { kind: "instance", id: instance.id, value: undefined });
+  core.dirty.add(instance.specId);
+  if (condition !== instance.condition) emitInstanceChanged(core, { ...instance, condition });
+}
+
+/**
+ * Kills the instance's tasks. `goal` decides what follows: "Running" relaunches it (on its volumes, and as `version` if
+ * given), "Stopped" retains it with its volumes, and "Decommissioned" removes it.
+ */
+export function killInstance(core: Core, instance: Instance, goal: Goal, version?: string): void {
+  const next = { ...instance, goal, specVersion: version ?? instance.specVersion };
+  const isLost = instance.condition === "Unreachable" || instance.condition === "UnreachableInactive";
+  if (isIdle(instance)) requeueOrRemove(core, next, instance.condition);
+  // The kill cannot be delivered now; if the agent returns, the task is killed as unknown. A replacement has to wait
+  // only if it needs the volumes.
+  else if (isLost && (goal === "Decommissioned" || !hasVolumes(instance))) {
+    removeInstance(core, instance, "Gone");
+  } else {
+    putInstance(core, { ...next, condition: "Killing", since: core.nowMs });
+    if (instance.condition !== "Killing") killTasks(core, next);
+  }
+}
+
+/**
+ * Stops an instance that is no longer needed, and retains its volumes. Only an explicit request decommissions an
+ * instance with volumes.
+ */
+export function retireInstance(core: Core, instance: Instance): void {
+  killInstance(core, instance, hasVolumes(instance) ? "Stopped" : "Decommissioned");
+}
+
+/** Sends a KILL for each non-terminal task and records the time for retries. */
+export function killTasks(core: Core, instance: Instance): void {
+  core.lastCallAt.set(instance.id, core.nowMs);
+  const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
+  for (const task of Object.values(instance.tasks)) {
+    if (!isTerminal(task.state ?? "")) sendCall(core, { kind: "kill", taskId: task.id, ...agent });
+  }
+}
+
+/** Requeues or removes an instance whose tasks are all terminal. */
+export function requeueOrRemove(core: Core, instance: Instance, terminalCondition: Condition): void {
+  core.lastCallAt.delete(instance.id);
+  const spec = specOf(core, instance);
+  // For a run spec that runs on every agent, the next offer creates a new instance.
+  const isDone = instance.goal === "Stopped" || (spec !== undefined && isOnEveryAgent(spec));
+  if (instance.goal === "Decommissioned" || (isDone && !hasVolumes(instance))) {
+    removeInstance(core, instance, terminalCondition === "Scheduled" ? "Killed" : terminalCondition);
+    if (instance.goal === "Running" && spec !== undefined) requestOffers(core, spec);
+    return;
+  }
+  if (terminalCondition !== instance.condition && terminalCondition !== "Scheduled")
+    emitInstanceChanged(core, { ...instance, condition: terminalCondition });
+  putInstance(core, { ...instance, condition: "Scheduled", since: core.nowMs });
+  if (instance.goal === "Running" && spec !== undefined) requestOffers(core, spec);
+}
+
+/** True if the instance has no active task: it is queued or stopped. */
+export function isIdle({ condition }: Instance): boolean {
+  return condition === "Scheduled";
+}
+
+/** True if the instance has persistent volumes on its agent. */
+export function hasVolumes({ place }: Instance): boolean {
+  return place !== undefined && place.volumes.length > 0;
+}
+
+/** True if the instance is running and passes its health and readiness checks. */
+export function isReady(core: Core, instance: Instance): boolean {
+  if (instance.condition !== "Running") return false;
+  const spec = specOf(core, instance);
+  return spec === undefined || isServing(spec, instance);
+}
+
+/** When the instance was launched, or queued if it has no tasks. `killSelection` sorts by this time. */
+export function launchedAt({ tasks, since }: Instance): number {
+  const starts = Object.values(tasks).map(
+    ({ startedAt, stagedAt }: InstanceTask) => startedAt ?? stagedAt ?? since,
+  );
+  return starts.length === 0 ? since : minOf(starts);
+}
+
+export function graceMsOf(core: Core, instance: Instance): number {
+  const spec = specOf(core, instance);
+  return spec === undefined ? 0 : graceSecondsOf(spec) * 1_000;
+}
+
+/** Indexes an instance that was loaded from the store. */
+export function addIndexes(core: Core, instance: Instance): void {
+  updateIndexes(core, undefined, instance);
+}
+
+function updateIndexes(core: Core, old: Instance | undefined, next: Instance | undefined): void {
+  const [oldQueue, newQueue] = [queuedSpecId(old), queuedSpecId(next)];
+  if (oldQueue !== newQueue) {
+    if (oldQueue !== undefined && old !== undefined) removeFrom(core.launchQueue, oldQueue, old.id);
+    if (newQueue !== undefined && next !== undefined) addTo(core.launchQueue, newQueue, next.id);
+  }
+  if (oldQueue !== newQueue || old?.specVersion !== next?.specVersion) {
+    countQueued(core, oldQueue === undefined ? undefined : old, -1);
+    countQueued(core, newQueue === undefined ? undefined : next, 1);
+  }
+  const specId = (next ?? old)?.specId ?? "";
+  const difference =
+    Number(next !== undefined && isReady(core, next)) - Number(old !== undefined && isReady(core, old));
+  if (difference !== 0) core.readyCounts.set(specId, (core.readyCounts.get(specId) ?? 0) + difference);
+  if (!core.state.instancesOf.has(specId)) core.readyCounts.delete(specId);
+  const [from, to] = [agentOf(old), agentOf(next)];
+  if (from === to) return;
+  if (from !== undefined && old !== undefined) removeFrom(core.instancesByAgent, from, old.id);
+  if (from !== undefined && !core.instancesByAgent.has(from)) core.agentAddresses.delete(from);
+  if (to !== undefined && next !== undefined) addTo(core.instancesByAgent, to, next.id);
+}
+
+function countQueued(core: Core, instance: Instance | undefined, delta: 1 | -1): void {
+  const spec = instance && specOf(core, instance);
+  if (spec !== undefined) core.queuedRoles.count(roleOf(spec), spec.definition.id, delta);
+}
+
+/** Returns the instance's run spec id if the instance is in the launch queue. */
+function queuedSpecId(instance: Instance | undefined): string | undefined {
+  return instance?.condition === "Scheduled" && instance.goal === "Running" ? instance.specId : undefined;
+}
+
+/** Returns the agent on which the instance has active tasks. */
+function agentOf(instance: Instance | undefined): string | undefined {
+  return instance === undefined || isIdle(instance) ? undefined : instance.place?.agentId;
+}
+
+function emitInstanceChanged(core: Core, instance: Instance): void {
+  emitEvent(core, "instance_changed_event", {
+    instanceId: instance.id,
+    condition: instance.condition,
+    runSpecId: instance.specId,
+    agentId: instance.place?.agentId ?? null,
+    host: instance.place?.host ?? null,
+    runSpecVersion: instance.specVersion,
+  });
+}

@@ -1,0 +1,88 @@
+// Per-instance timeouts: reconciles unconfirmed launches, retries kills, applies the unreachable strategy, and replaces
+// resident instances that cannot return to their volumes.
+
+import { pushAll } from "../../../../kernel/lists.ts";
+import { isTerminal } from "../../../../kernel/task-states.ts";
+import type { TaskRef } from "../../../runtime/core.ts";
+import type { Instance } from "../../model.ts";
+import { type Core, specOf } from "../core.ts";
+import { KILL_RETRY_MS, LAUNCH_CONFIRM_TIMEOUT_MS } from "../limits.ts";
+import { unreachableTimeoutsOf } from "../run-spec.ts";
+import { graceMsOf, hasVolumes, killTasks, putInstance, removeInstance } from "./instances.ts";
+
+const NEVER = Number.POSITIVE_INFINITY;
+
+/** @returns the time of the instance's next timeout */
+export function checkTimeouts(core: Core, instance: Instance): number {
+  switch (instance.condition) {
+    case "Provisioned":
+      return reconcileLaunch(core, instance);
+    case "Killing":
+      return retryKill(core, instance);
+    case "Unreachable":
+    case "UnreachableInactive":
+      return applyUnreachableStrategy(core, instance);
+    case "Scheduled":
+      return escalateRelaunch(core, instance);
+    default:
+      return NEVER;
+  }
+}
+
+/** The launch was persisted, but the call may have been lost. The master then reports the task as unknown. */
+function reconcileLaunch(core: Core, instance: Instance): number {
+  const lastCallAt = core.lastCallAt.get(instance.id) ?? instance.since;
+  const at = lastCallAt + LAUNCH_CONFIRM_TIMEOUT_MS;
+  if (core.nowMs < at) return at;
+  core.lastCallAt.set(instance.id, core.nowMs);
+  pushAll(core.tasksToReconcile, activeTasks(instance));
+  return core.nowMs + LAUNCH_CONFIRM_TIMEOUT_MS;
+}
+
+/** Returns the instance's non-terminal tasks. */
+export function activeTasks(instance: Instance): readonly TaskRef[] {
+  const agent = instance.place === undefined ? {} : { agentId: instance.place.agentId };
+  return Object.values(instance.tasks).flatMap(({ id, state = "" }) =>
+    isTerminal(state) ? [] : [{ taskId: id, ...agent }],
+  );
+}
+
+function retryKill(core: Core, instance: Instance): number {
+  const timeout = graceMsOf(core, instance) + KILL_RETRY_MS;
+  const lastCallAt = core.lastCallAt.get(instance.id);
+  if (lastCallAt !== undefined && core.nowMs < lastCallAt + timeout) return lastCallAt + timeout;
+  killTasks(core, instance);
+  return core.nowMs + timeout;
+}
+
+function applyUnreachableStrategy(core: Core, instance: Instance): number {
+  const spec = specOf(core, instance);
+  const strategy =
+    spec === undefined ? { inactiveAfterMs: 0, expungeAfterMs: 0 } : unreachableTimeoutsOf(spec);
+  if (strategy === undefined || hasVolumes(instance)) return NEVER;
+  const { inactiveAfterMs, expungeAfterMs } = strategy;
+  const isInactive = instance.condition === "UnreachableInactive";
+  const lostAt = isInactive ? instance.since - inactiveAfterMs : instance.since;
+  if (core.nowMs >= lostAt + expungeAfterMs) {
+    removeInstance(core, instance, "Gone");
+    return NEVER;
+  }
+  if (isInactive) return lostAt + expungeAfterMs;
+  if (core.nowMs < lostAt + inactiveAfterMs) return lostAt + inactiveAfterMs;
+  putInstance(core, { ...instance, condition: "UnreachableInactive", since: lostAt + inactiveAfterMs });
+  return lostAt + expungeAfterMs;
+}
+
+/** With RELAUNCH_AFTER_TIMEOUT, replaces an instance that could not be relaunched on its volumes in time. */
+function escalateRelaunch(core: Core, instance: Instance): number {
+  const { place, goal, since } = instance;
+  const spec = specOf(core, instance);
+  if (goal !== "Running" || place === undefined || place.volumes.length === 0 || spec?.kind !== "app")
+    return NEVER;
+  const { residency } = spec.definition;
+  if (residency?.taskLostBehavior !== "RELAUNCH_AFTER_TIMEOUT") return NEVER;
+  const at = since + residency.relaunchEscalationTimeoutSeconds * 1_000;
+  if (core.nowMs < at) return at;
+  putInstance(core, { ...instance, goal: "Stopped", isReplaced: true });
+  return NEVER;
+}

@@ -1,0 +1,271 @@
+// Matches queued instances to offers, oldest first, and spreads each run spec over the available offers. A placement is
+// persisted before the offer is accepted, so the next leader knows every launched task.
+import type { Offer, OfferOperation } from "../../../../contract/types.ts";
+import { pushAll } from "../../../../kernel/lists.ts";
+import type { Placement, RemainingOffer } from "../../interfaces.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { fieldsWith } from "../../placement/constraints.ts";
+import { release } from "../../placement/resources/release.ts";
+import {
+  addTo,
+  type Core,
+  captureOutput,
+  endPart,
+  instancesOf,
+  type StepOutput,
+  sendCall,
+  specOf,
+} from "../core.ts";
+import { vacanciesOf } from "../instances/converge.ts";
+import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
+import { isAgentLeaving, isOnLeavingAgent } from "../instances/leaving-agents.ts";
+import { REFUSE_IDLE_SECONDS, REFUSE_LEAVING_SECONDS, REFUSE_WAITING_SECONDS } from "../limits.ts";
+import { configVersionOf, hasConstraints, isResident, roleOf } from "../run-spec.ts";
+import { isDelayed } from "./demand.ts";
+
+/** An offer and the operations planned on it so far. */
+interface OfferPlan {
+  remaining: RemainingOffer;
+  readonly operations: OfferOperation[];
+  /** Output of the instances placed on this offer. */
+  readonly launched: StepOutput[];
+  /**
+   * The smallest CPU request that did not fit, by role. In a full cluster this rejects thousands of apps without
+   * matching each.
+   */
+  readonly tooManyCpus: Map<string, number>;
+}
+
+/** Offers that arrived together, partitioned once by whether their agent is leaving. */
+interface Batch {
+  readonly plans: readonly OfferPlan[];
+  readonly staying: readonly OfferPlan[];
+  readonly leaving: readonly OfferPlan[];
+}
+
+export function handleOffers(core: Core, offers: readonly Offer[]): void {
+  core.demand.lastActivityAt = core.nowMs;
+  for (const { agent_id, url } of offers) {
+    if (url?.address.ip !== undefined) updateAgentAddress(core, agent_id.value, url.address.ip);
+  }
+  const plans = offers.map(
+    (offer): OfferPlan => ({
+      remaining: { offer, resources: offer.resources },
+      operations: [],
+      launched: [],
+      tooManyCpus: new Map(),
+    }),
+  );
+  const isFromLeavingAgent = ({ remaining }: OfferPlan): boolean =>
+    isAgentLeaving(core, remaining.offer.agent_id.value);
+  const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
+  const batch = { plans, staying, leaving: plans.filter(isFromLeavingAgent) };
+  for (const [specId, ids] of [...core.launchQueue]) {
+    if (isDelayed(core, specId)) continue;
+    for (const [spec, instances] of groupByConfig(core, ids)) placeQueued(core, spec, instances, batch);
+  }
+  for (const [specId, spec] of core.everyAgentSpecs) {
+    if (!isDelayed(core, specId)) placeOnEveryAgent(core, spec, staying);
+  }
+  for (const offer of plans) releaseOrphans(core, offer);
+  acceptOrDecline(core, plans);
+}
+
+/** Destroys offered volumes and reservations that no instance will use again. */
+function releaseOrphans(core: Core, plan: OfferPlan): void {
+  const agentId = plan.remaining.offer.agent_id.value;
+  const { operations, remaining } = release(plan.remaining, (id) => {
+    const place = core.state.instances.get(id)?.place;
+    const isInUse = place?.agentId === agentId && place.volumes.length > 0;
+    if (!isInUse) core.orphanedVolumes.delete(id);
+    return isInUse;
+  });
+  pushAll(plan.operations, operations);
+  plan.remaining = remaining;
+}
+
+function acceptOrDecline(core: Core, plans: readonly OfferPlan[]): void {
+  const refuseSeconds = core.launchQueue.size > 0 ? REFUSE_WAITING_SECONDS : REFUSE_IDLE_SECONDS;
+  const unused = new Map<number, Set<string>>();
+  for (const { remaining, operations, launched } of plans) {
+    const { id, allocation_info, unavailability } = remaining.offer;
+    core.demand.filtered.add(allocation_info?.role ?? "*");
+    const isUnavailable = core.launchQueue.size > 0 && unavailability !== undefined;
+    if (operations.length === 0) {
+      addTo(unused, isUnavailable ? REFUSE_LEAVING_SECONDS : refuseSeconds, id.value);
+      continue;
+    }
+    for (const { entries, actions } of launched) {
+      pushAll(core.entries, entries);
+      pushAll(core.actions, actions);
+    }
+    sendCall(core, { kind: "accept", offerIds: [id.value], operations, refuseSeconds });
+    endPart(core);
+  }
+  for (const [seconds, ids] of unused)
+    sendCall(core, { kind: "decline", offerIds: [...ids], refuseSeconds: seconds });
+}
+
+/** Groups instances by configuration, so that an old configuration that does not fit cannot block a new one. */
+function groupByConfig(core: Core, ids: Iterable<string>): Iterable<readonly [RunSpec, readonly Instance[]]> {
+  const groups = new Map<string, readonly [RunSpec, Instance[]]>();
+  for (const id of ids) {
+    const instance = core.state.instances.get(id);
+    const spec = instance && specOf(core, instance);
+    if (instance === undefined || spec === undefined) continue;
+    const group = groups.get(configVersionOf(spec));
+    if (group === undefined) groups.set(configVersionOf(spec), [spec, [instance]]);
+    else group[1].push(instance);
+  }
+  return groups.values();
+}
+
+/** @param waiting queued instances that have the same configuration */
+function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], batch: Batch): void {
+  const { plans, staying, leaving } = batch;
+  const peers = peersOf(core, spec);
+  const unpinned = queued.filter((each) => !hasVolumes(each));
+  for (const instance of queued) {
+    if (!hasVolumes(instance)) continue;
+    const others = peers.filter((each) => each.id !== instance.id);
+    placeOnVolumes(core, instance, others, plans);
+  }
+  const tally = unpinned.length === 0 ? undefined : core.offerTallies.of(spec.definition.id);
+  for (const { remaining } of leaving) {
+    tally?.recordRejected({ offer: remaining.offer, reason: "AgentMaintenance", at: core.nowMs });
+  }
+  spread(core, unpinned, peers, staying);
+}
+
+/** Places instances round-robin until no offer fits another one. */
+function spread(
+  core: Core,
+  queued: readonly Instance[],
+  peers: Instance[],
+  plans: readonly OfferPlan[],
+): void {
+  let candidates = plans;
+  let at = 0;
+  while (at < queued.length && candidates.length > 0) {
+    const stillUsable: OfferPlan[] = [];
+    const placedBefore = at;
+    for (const offer of candidates) {
+      const instance = queued[at];
+      if (instance === undefined) return;
+      const result = tryPlace(core, instance, peers, offer);
+      if (result === "placed") at++;
+      // Constraints depend on the other placements, so a rejected offer may match in the next round.
+      if (result === "placed" || result === "UnfulfilledConstraint") stillUsable.push(offer);
+    }
+    if (at === placedBefore) return;
+    candidates = stillUsable;
+  }
+}
+
+function placeOnVolumes(
+  core: Core,
+  instance: Instance,
+  peers: Instance[],
+  plans: readonly OfferPlan[],
+): void {
+  for (const offer of plans) {
+    const isSameAgent = offer.remaining.offer.agent_id.value === instance.place?.agentId;
+    if (isSameAgent && tryPlace(core, instance, peers, offer) === "placed") return;
+  }
+}
+
+function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[]): void {
+  const isVacant = vacanciesOf(core, spec);
+  let peers: Instance[] | undefined;
+  for (const offer of plans) {
+    if (!isVacant(offer.remaining.offer.agent_id.value)) continue;
+    peers ??= peersOf(core, spec);
+    tryPlace(core, newInstance(core, spec), peers, offer);
+  }
+}
+
+/** Returns the instances that the run spec's constraints are evaluated against. */
+function peersOf(core: Core, spec: RunSpec): Instance[] {
+  if (!hasConstraints(spec)) return [];
+  // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
+  const countsLeaving = isResident(spec) || fieldsWith(spec, ["UNIQUE", "MAX_PER", "CLUSTER"]).length > 0;
+  return instancesOf(core, spec.definition.id).filter((instance) => {
+    if (!countsLeaving && isOnLeavingAgent(core, instance)) return false;
+    const instanceSpec = specOf(core, instance);
+    const isPlaced = !isIdle(instance) || hasVolumes(instance);
+    const isLost = instance.condition === "UnreachableInactive";
+    return (
+      isPlaced &&
+      !isLost &&
+      instanceSpec !== undefined &&
+      configVersionOf(instanceSpec) === configVersionOf(spec)
+    );
+  });
+}
+
+function tryPlace(core: Core, instance: Instance, peers: Instance[], offer: OfferPlan): "placed" | string {
+  const spec = specOf(core, instance);
+  if (spec === undefined) return "gone";
+  const tally = core.offerTallies.of(spec.definition.id);
+  const cpus = plainCpusOf(spec);
+  const role = roleOf(spec);
+  if (cpus >= (offer.tooManyCpus.get(role) ?? Number.POSITIVE_INFINITY)) {
+    tally.recordRejected({ offer: offer.remaining.offer, reason: "InsufficientCpus", at: core.nowMs });
+    return "InsufficientCpus";
+  }
+  const next = { ...withoutPlace(instance), incarnation: instance.incarnation + 1 };
+  const placement = core.placement.place(offer.remaining, {
+    spec,
+    instance: next,
+    peers,
+    random: () => core.random.uint32() / 0x1_0000_0000,
+    nowMs: core.nowMs,
+    secret: core.placement.secret,
+    ...(core.placement.principal === undefined ? {} : { principal: core.placement.principal }),
+    ...(core.homeRegion === undefined ? {} : { homeRegion: core.homeRegion }),
+  });
+  if (placement.kind === "refused") {
+    if (placement.reason === "InsufficientCpus" && cpus >= 0) offer.tooManyCpus.set(role, cpus);
+    tally.recordRejected({ offer: offer.remaining.offer, reason: placement.reason, at: core.nowMs });
+    return placement.reason;
+  }
+  tally.recordUsed(core.nowMs);
+  peers.push(launch(core, next, placement, offer));
+  return "placed";
+}
+
+/**
+ * Returns the CPU request, or -1 if matching depends on more than CPUs and role, so that `tooManyCpus` does not apply.
+ */
+function plainCpusOf(spec: RunSpec): number {
+  if (spec.kind === "pod" || hasConstraints(spec) || isResident(spec)) return -1;
+  const { acceptedResourceRoles, executorResources, cpus } = spec.definition;
+  return acceptedResourceRoles === undefined && executorResources === undefined ? cpus : -1;
+}
+
+/** Drops the previous placement unless the instance has volumes there. */
+function withoutPlace(instance: Instance): Instance {
+  if (hasVolumes(instance)) return instance;
+  const { place: _, ...remaining } = instance;
+  return remaining;
+}
+
+function launch(
+  core: Core,
+  instance: Instance,
+  placement: Placement & { kind: "placed" },
+  offer: OfferPlan,
+): Instance {
+  const { place, remaining, operations } = placement;
+  const tasks = Object.fromEntries(
+    Object.entries(placement.tasks).map(([name, task]) => [
+      name,
+      { ...task, stagedAt: task.stagedAt ?? core.nowMs },
+    ]),
+  );
+  const launched: Instance = { ...instance, condition: "Provisioned", since: core.nowMs, place, tasks };
+  offer.launched.push(captureOutput(core, () => putInstance(core, launched)));
+  offer.remaining = remaining;
+  pushAll(offer.operations, operations);
+  return launched;
+}

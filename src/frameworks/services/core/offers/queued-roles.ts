@@ -1,0 +1,28 @@
+// Counts queued instances by role and run spec. A run spec whose role changes can be queued in both roles. The counts
+// are maintained incrementally because every core step reads them.
+import type { PathId } from "../../definitions/types.ts";
+
+export class QueuedRoles {
+  readonly #counts = new Map<string, Map<PathId, number>>();
+
+  count(role: string, specId: PathId, delta: 1 | -1): void {
+    const ofRole = this.#counts.get(role) ?? new Map<PathId, number>();
+    const total = (ofRole.get(specId) ?? 0) + delta;
+    if (total > 0) this.#counts.set(role, ofRole.set(specId, total));
+    else if (ofRole.delete(specId) && ofRole.size === 0) this.#counts.delete(role);
+  }
+
+  /**
+   * Yields the roles that have a launchable instance.
+   * @param mayStart false for a run spec that is in backoff
+   */
+  *launchable(mayStart: (specId: PathId) => boolean): Iterable<string> {
+    for (const [role, specIds] of this.#counts) {
+      for (const specId of specIds.keys()) {
+        if (!mayStart(specId)) continue;
+        yield role;
+        break;
+      }
+    }
+  }
+}

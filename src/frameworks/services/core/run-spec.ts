@@ -1,0 +1,182 @@
+// Accessors that hide the differences between app and pod definitions.
+
+import { maxOf } from "../../../kernel/lists.ts";
+import type { AppHealthCheck, PathId, UnreachableStrategy } from "../definitions/types.ts";
+import type { RunSpec } from "../model.ts";
+import { isDeepEqual } from "./deep-equal.ts";
+import { KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
+
+/** Label that runs one instance on every agent that has the resources and satisfies the constraints. */
+export const EVERY_AGENT_LABEL = "TEPUI_EVERY_AGENT";
+
+/** Label that makes every ingress listen on the app's service ports. */
+export const INGRESS_LABEL = "TEPUI_INGRESS";
+
+/** Label that rolls a deployment back if it has not finished after this many seconds. */
+export const ROLLBACK_LABEL = "TEPUI_ROLLBACK_AFTER_SECONDS";
+
+export interface Upgrade {
+  readonly minimumHealthCapacity: number;
+  readonly maximumOverCapacity: number;
+}
+
+export interface Backoff {
+  readonly ms: number;
+  readonly factor: number;
+  readonly msMax: number;
+}
+
+/** An unreachable strategy, in milliseconds since the instance became unreachable. */
+export interface UnreachableTimeouts {
+  readonly inactiveAfterMs: number;
+  readonly expungeAfterMs: number;
+}
+
+export function versionOf({ definition }: RunSpec): string {
+  return definition.version;
+}
+
+/**
+ * The newest version that changed more than the instance count. Instances with the same config version need no restart.
+ */
+export function configVersionOf(spec: RunSpec): string {
+  if (spec.kind === "app") return spec.definition.versionInfo.lastConfigChangeAt;
+  return spec.lastConfigChangeAt ?? spec.definition.version;
+}
+
+export function instanceCountOf(spec: RunSpec): number {
+  return spec.kind === "app" ? spec.definition.instances : (spec.definition.scaling?.instances ?? 1);
+}
+
+export function withInstanceCount(spec: RunSpec, instances: number): RunSpec {
+  return spec.kind === "app"
+    ? { ...spec, definition: { ...spec.definition, instances } }
+    : { ...spec, definition: { ...spec.definition, scaling: { kind: "fixed", instances } } };
+}
+
+/** Compares everything except versions and the instance count. */
+export function isSameConfig(a: RunSpec, b: RunSpec): boolean {
+  return isDeepEqual(configFields(a), configFields(b));
+}
+
+function configFields({ kind, definition }: RunSpec): object {
+  return {
+    kind,
+    ...definition,
+    version: undefined,
+    versionInfo: undefined,
+    instances: undefined,
+    scaling: undefined,
+  };
+}
+
+export function labelsOf({ definition }: RunSpec): Readonly<Record<string, string>> {
+  return definition.labels ?? {};
+}
+
+/** Returns an app's health checks, and none for a pod. */
+export function healthChecksOf(spec: RunSpec | undefined): readonly AppHealthCheck[] {
+  return spec?.kind === "app" ? (spec.definition.healthChecks ?? []) : [];
+}
+
+export function isOnEveryAgent(spec: RunSpec): boolean {
+  return hasEveryAgentLabel(labelsOf(spec));
+}
+
+export function hasEveryAgentLabel(labels: Readonly<Record<string, string>>): boolean {
+  return labels[EVERY_AGENT_LABEL]?.trim().toLowerCase() === "true";
+}
+
+/** Undefined if the label is missing or not a positive number. */
+export function rollbackMsOf(spec: RunSpec): number | undefined {
+  const seconds = Number.parseFloat(labelsOf(spec)[ROLLBACK_LABEL] ?? "");
+  return seconds > 0 ? seconds * 1_000 : undefined;
+}
+
+export function roleOf({ definition }: RunSpec): string {
+  return definition.role;
+}
+
+export function upgradeStrategyOf(spec: RunSpec): Upgrade {
+  const strategy =
+    spec.kind === "app" ? spec.definition.upgradeStrategy : spec.definition.scheduling?.upgrade;
+  return {
+    minimumHealthCapacity: strategy?.minimumHealthCapacity ?? 1,
+    maximumOverCapacity: strategy?.maximumOverCapacity ?? 1,
+  };
+}
+
+export function backoffOf(spec: RunSpec): Backoff {
+  if (spec.kind === "app") {
+    const { backoffSeconds, backoffFactor, maxLaunchDelaySeconds } = spec.definition;
+    return { ms: backoffSeconds * 1_000, factor: backoffFactor, msMax: maxLaunchDelaySeconds * 1_000 };
+  }
+  const {
+    backoff = 1,
+    backoffFactor = 1.15,
+    maxLaunchDelay = 300,
+  } = spec.definition.scheduling?.backoff ?? {};
+  return { ms: backoff * 1_000, factor: backoffFactor, msMax: maxLaunchDelay * 1_000 };
+}
+
+/** Undefined if the strategy is disabled, so that unreachable instances are never replaced. */
+export function unreachableTimeoutsOf(spec: RunSpec): UnreachableTimeouts | undefined {
+  const strategy: UnreachableStrategy | undefined =
+    spec.kind === "app"
+      ? spec.definition.unreachableStrategy
+      : spec.definition.scheduling?.unreachableStrategy;
+  if (strategy === "disabled") return undefined;
+  const { inactiveAfterSeconds = 0, expungeAfterSeconds = 0 } = strategy ?? {};
+  return {
+    inactiveAfterMs: inactiveAfterSeconds * 1_000,
+    expungeAfterMs: Math.max(inactiveAfterSeconds, expungeAfterSeconds) * 1_000,
+  };
+}
+
+export function isOldestFirst(spec: RunSpec): boolean {
+  const selection =
+    spec.kind === "app" ? spec.definition.killSelection : spec.definition.scheduling?.killSelection;
+  return selection === "OLDEST_FIRST";
+}
+
+/** True if the run spec has persistent volumes, which pin each instance to an agent. */
+export function isResident(spec: RunSpec): boolean {
+  if (spec.kind === "pod") return (spec.definition.volumes ?? []).some((each) => "persistent" in each);
+  return (spec.definition.container?.volumes ?? []).some((each) => "persistent" in each);
+}
+
+export function hasConstraints({ kind, definition }: RunSpec): boolean {
+  const constraints = kind === "app" ? definition.constraints : definition.scheduling?.placement?.constraints;
+  return (constraints ?? []).length > 0;
+}
+
+export function hasHealthChecks(spec: RunSpec): boolean {
+  if (spec.kind === "app") return healthChecksOf(spec).length > 0;
+  return spec.definition.containers.some(({ healthCheck }) => healthCheck !== undefined);
+}
+
+/** In a pod, only some containers may have a health check. */
+export function containerHasHealthCheck(spec: RunSpec, container: string): boolean {
+  if (spec.kind === "app") return healthChecksOf(spec).length > 0;
+  return spec.definition.containers.some(
+    ({ name, healthCheck }) => name === container && healthCheck !== undefined,
+  );
+}
+
+export function hasReadinessChecks(spec: RunSpec): boolean {
+  return spec.kind === "app" && (spec.definition.readinessChecks ?? []).length > 0;
+}
+
+/** For a pod, the longest grace period of its containers. */
+export function graceSecondsOf(spec: RunSpec): number {
+  if (spec.kind === "app") return spec.definition.taskKillGracePeriodSeconds ?? KILL_GRACE_SECONDS_DEFAULT;
+  return maxOf(
+    spec.definition.containers.map(({ lifecycle }) => lifecycle?.killGracePeriodSeconds ?? 0),
+    KILL_GRACE_SECONDS_DEFAULT,
+  );
+}
+
+/** Apps and groups that must be deployed first. */
+export function dependenciesOf(spec: RunSpec): readonly PathId[] {
+  return spec.kind === "app" ? (spec.definition.dependencies ?? []) : [];
+}

@@ -1,0 +1,29 @@
+// The persisted state of the services, as one entry per store key. The core orders entries so that every prefix of them
+// is a state that it can recover from.
+import type { PathId } from "../../definitions/types.ts";
+import type { Delay, Deployment, Group, Instance, RunSpec, TaskFailure } from "../../model.ts";
+
+/** An undefined `value` deletes the key. */
+export type StateEntry =
+  | { readonly kind: "framework"; readonly value: string | undefined }
+  | { readonly kind: "group"; readonly id: PathId; readonly value: Group | undefined }
+  /** One version of an app or a pod. */
+  | {
+      readonly kind: "spec";
+      readonly id: PathId;
+      readonly version: string;
+      readonly value: RunSpec | undefined;
+    }
+  /** The desired version of a run spec. Always written after that version's `spec` entry. */
+  | { readonly kind: "wanted"; readonly id: PathId; readonly value: string | undefined }
+  | { readonly kind: "instance"; readonly id: string; readonly value: Instance | undefined }
+  /** The run specs in `before` and `after` have their own `spec` entries, so only their versions need to be stored. */
+  | { readonly kind: "deployment"; readonly id: string; readonly value: Deployment | undefined }
+  | { readonly kind: "delay"; readonly id: PathId; readonly value: Delay | undefined }
+  | { readonly kind: "failure"; readonly id: PathId; readonly value: TaskFailure | undefined };
+
+/** Returns the store key of an entry. */
+export function keyOf(entry: StateEntry): string {
+  if (entry.kind === "framework") return entry.kind;
+  return entry.kind === "spec" ? `spec/${entry.id}@${entry.version}` : `${entry.kind}/${entry.id}`;
+}

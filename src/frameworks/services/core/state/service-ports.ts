@@ -1,0 +1,77 @@
+// Assigns service ports, on which load balancers expose an app. A port of 0 is replaced by the lowest free port, which
+// the app retains across versions.
+import type { AppDefinition } from "../../definitions/types.ts";
+import type { RunSpec } from "../../model.ts";
+import { SERVICE_PORT_MAX, SERVICE_PORT_MIN } from "../limits.ts";
+
+export class ServicePorts {
+  /** Reference counts, because two apps can request the same port explicitly. */
+  private readonly refCounts = new Map<number, number>();
+  /** Lower bound of the free ports. */
+  private lowest = SERVICE_PORT_MIN;
+
+  use(spec: RunSpec): void {
+    for (const port of servicePortsOf(spec)) this.refCounts.set(port, (this.refCounts.get(port) ?? 0) + 1);
+  }
+
+  free(spec: RunSpec): void {
+    for (const port of servicePortsOf(spec)) {
+      const count = (this.refCounts.get(port) ?? 0) - 1;
+      if (count > 0) this.refCounts.set(port, count);
+      else {
+        this.refCounts.delete(port);
+        if (port >= SERVICE_PORT_MIN) this.lowest = Math.min(this.lowest, port);
+      }
+    }
+  }
+
+  /**
+   * Returns the run spec with every service port of 0 replaced.
+   * @param old the previous version, whose ports are reused
+   */
+  assign(spec: RunSpec, old: RunSpec | undefined): RunSpec {
+    if (spec.kind === "pod") return spec;
+    const before = old === undefined ? [] : servicePortsOf(old);
+    const taken = new Set(servicePortsOf(spec));
+    const portAt = (index: number): number => {
+      const previous = before[index] ?? 0;
+      const port = previous >= SERVICE_PORT_MIN && !taken.has(previous) ? previous : this.nextFree(taken);
+      taken.add(port);
+      return port;
+    };
+    return { ...spec, definition: withPorts(spec.definition, portAt) };
+  }
+
+  /** Returns 0 if the range is exhausted. */
+  private nextFree(taken: ReadonlySet<number>): number {
+    while (this.refCounts.has(this.lowest)) this.lowest++;
+    let port = this.lowest;
+    while (port <= SERVICE_PORT_MAX && (this.refCounts.has(port) || taken.has(port))) port++;
+    return port <= SERVICE_PORT_MAX ? port : 0;
+  }
+}
+
+function withPorts(definition: AppDefinition, portAt: (index: number) => number): AppDefinition {
+  const { portDefinitions, container } = definition;
+  const ports = portDefinitions?.map((each, index) =>
+    (each.port ?? 0) === 0 ? { ...each, port: portAt(index) } : each,
+  );
+  const first = portDefinitions?.length ?? 0;
+  const mappings = container?.portMappings?.map((each, index) =>
+    (each.servicePort ?? 0) === 0 ? { ...each, servicePort: portAt(first + index) } : each,
+  );
+  return {
+    ...definition,
+    ...(ports === undefined ? {} : { portDefinitions: ports }),
+    ...(container === undefined || mappings === undefined
+      ? {}
+      : { container: { ...container, portMappings: mappings } }),
+  };
+}
+
+function servicePortsOf(spec: RunSpec): readonly number[] {
+  if (spec.kind === "pod") return [];
+  const { portDefinitions = [], container } = spec.definition;
+  const ports = portDefinitions.map(({ port = 0 }) => port);
+  return [...ports, ...(container?.portMappings ?? []).map(({ servicePort = 0 }) => servicePort)];
+}

@@ -1,0 +1,77 @@
+// Assigns versions to run specs and maintains their version history.
+import type { PathId } from "../../definitions/types.ts";
+import type { RunSpec } from "../../model.ts";
+import { type Core, instancesOf, persist } from "../core.ts";
+import { DELETED_SPECS_MAX, VERSIONS_MAX } from "../limits.ts";
+import { configVersionOf, isSameConfig, versionOf } from "../run-spec.ts";
+
+/** @param isRestarted treat it as a configuration change even if the definition is unchanged */
+export function withVersion(
+  spec: RunSpec,
+  old: RunSpec | undefined,
+  version: string,
+  isRestarted: boolean,
+): RunSpec {
+  const isScaled = old !== undefined && !isRestarted && isSameConfig(old, spec);
+  const lastConfigChangeAt = isScaled ? configVersionOf(old) : version;
+  if (spec.kind === "pod")
+    return { kind: "pod", definition: { ...spec.definition, version }, lastConfigChangeAt };
+  const versionInfo = { lastScalingAt: version, lastConfigChangeAt };
+  return { kind: "app", definition: { ...spec.definition, version, versionInfo } };
+}
+
+export function storeVersion(core: Core, id: PathId, spec: RunSpec): void {
+  const version = versionOf(spec);
+  const stored = core.state.versions.get(id)?.get(version);
+  if (stored === spec && stored.deletedAt === undefined) return;
+  // A rollback can restore a deleted version.
+  const { deletedAt: _, ...value } = stored ?? spec;
+  core.state.putVersion(id, version, value);
+  persist(core, { kind: "spec", id, version, value });
+  if ((core.state.versions.get(id)?.size ?? 0) > VERSIONS_MAX) pruneOldestVersion(core, id);
+}
+
+/**
+ * Records the deletion in the version history, so that past group versions can be reconstructed.
+ * @param deletedAt the first root group version without the run spec
+ */
+export function storeDeletion(core: Core, id: PathId, deletedAt: string): void {
+  const spec = core.state.specs.get(id);
+  if (spec === undefined) return;
+  const version = versionOf(spec);
+  const value = { ...(core.state.versions.get(id)?.get(version) ?? spec), deletedAt };
+  core.state.putVersion(id, version, value);
+  persist(core, { kind: "spec", id, version, value });
+}
+
+/** Drops the history of the oldest deleted run specs that have no instances left. */
+export function pruneDeletedSpecs(core: Core): void {
+  const { versions, specs, instancesOf: members } = core.state;
+  let surplus = versions.size - specs.size - DELETED_SPECS_MAX;
+  if (surplus <= 0) return;
+  for (const id of [...versions.keys()]) {
+    if (surplus <= 0) return;
+    if (specs.has(id) || members.has(id) || core.deploymentOf.has(id)) continue;
+    for (const version of [...(versions.get(id)?.keys() ?? [])]) deleteVersion(core, id, version);
+    surplus--;
+  }
+}
+
+function pruneOldestVersion(core: Core, id: PathId): void {
+  const deployment = core.state.deployments.get(core.deploymentOf.get(id) ?? "");
+  const used = new Set(instancesOf(core, id).map(({ specVersion }) => specVersion));
+  for (const spec of [core.state.specs.get(id), deployment?.before.get(id), deployment?.after.get(id)]) {
+    if (spec !== undefined) used.add(versionOf(spec));
+  }
+  const lastHealthy = [...(core.state.versions.get(id)?.values() ?? [])].findLast((each) => each.wasHealthy);
+  if (lastHealthy !== undefined) used.add(versionOf(lastHealthy));
+  const oldest = [...(core.state.versions.get(id)?.keys() ?? [])]
+    .slice(0, -1)
+    .find((each) => !used.has(each));
+  if (oldest !== undefined) deleteVersion(core, id, oldest);
+}
+
+function deleteVersion(core: Core, id: PathId, version: string): void {
+  core.state.deleteVersion(id, version);
+  persist(core, { kind: "spec", id, version, value: undefined });
+}

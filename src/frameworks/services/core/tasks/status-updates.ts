@@ -1,0 +1,221 @@
+// Applies task status updates. An update can be duplicated, late, or about an expunged task. Unknown running tasks are
+// killed.
+
+import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
+import { isTerminal } from "../../../../kernel/task-states.ts";
+import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
+import { type Core, emitEvent, sendCall } from "../core.ts";
+import { delayLaunches } from "../instances/backoff.ts";
+import { recordFailure } from "../instances/failures.ts";
+import {
+  hasVolumes,
+  isIdle,
+  killInstance,
+  putInstance,
+  removeInstance,
+  requeueOrRemove,
+} from "../instances/instances.ts";
+import { recordDrain } from "../instances/leaving-agents.ts";
+import { findTask, instanceIdOf } from "./find-task.ts";
+import { emitHealthEvents, withHealth } from "./health.ts";
+
+/** Terminal states that trigger the launch backoff. */
+const BACKOFF_STATES: ReadonlySet<string> = new Set([
+  "TASK_FAILED",
+  "TASK_FINISHED",
+  "TASK_ERROR",
+  "TASK_DROPPED",
+  "TASK_LOST",
+]);
+
+const CONDITIONS: Readonly<Record<string, Condition>> = {
+  TASK_STAGING: "Staging",
+  TASK_STARTING: "Starting",
+  TASK_RUNNING: "Running",
+  TASK_KILLING: "Killing",
+  TASK_UNREACHABLE: "Unreachable",
+  TASK_ERROR: "Error",
+  TASK_FAILED: "Failed",
+  TASK_DROPPED: "Dropped",
+  TASK_LOST: "Dropped",
+  TASK_GONE: "Gone",
+  TASK_GONE_BY_OPERATOR: "Gone",
+  TASK_UNKNOWN: "Unknown",
+  TASK_KILLED: "Killed",
+  TASK_FINISHED: "Finished",
+};
+
+/** In order of precedence: an instance has the first condition that any of its tasks has. */
+const ACTIVE_CONDITIONS: readonly Condition[] = [
+  "Killing",
+  "Unreachable",
+  "Provisioned",
+  "Staging",
+  "Starting",
+  "Running",
+];
+const TERMINAL_CONDITIONS: readonly Condition[] = [
+  "Error",
+  "Failed",
+  "Dropped",
+  "Gone",
+  "Unknown",
+  "Killed",
+  "Finished",
+];
+const PRE_RUNNING_STATES: ReadonlySet<string | undefined> = new Set([
+  undefined,
+  "TASK_STAGING",
+  "TASK_STARTING",
+]);
+
+export function handleStatusUpdate(core: Core, status: TaskStatus): void {
+  const taskId = status.task_id.value;
+  const found = findTask(core, taskId);
+  if (found === undefined || isIdle(found.instance)) killUnknownTask(core, status);
+  else if (!isTerminal(found.task.state ?? "") && !isOutdated(found.task, status)) {
+    const announcesDrain = status.state === "TASK_RUNNING" && status.reason === "REASON_AGENT_DRAINING";
+    const instance = announcesDrain ? recordDrain(core, found.instance) : found.instance;
+    applyUpdate(core, instance, found.container, found.task, status);
+  }
+}
+
+/** Kills a task whose instance was expunged or requeued. Tasks whose ids are not instance task ids are ignored. */
+function killUnknownTask(core: Core, { task_id, state, agent_id }: TaskStatus): void {
+  const isGone =
+    isTerminal(state) || state === "TASK_UNREACHABLE" || state === "TASK_UNKNOWN" || state === "TASK_KILLING";
+  if (isGone || instanceIdOf(task_id.value) === undefined) return;
+  const agent = agent_id === undefined ? {} : { agentId: agent_id.value };
+  sendCall(core, { kind: "kill", taskId: task_id.value, ...agent });
+}
+
+/** A reconciliation response can be older than the latest update. */
+function isOutdated({ state }: InstanceTask, status: TaskStatus): boolean {
+  return (
+    PRE_RUNNING_STATES.has(status.state) && !PRE_RUNNING_STATES.has(state) && state !== "TASK_UNREACHABLE"
+  );
+}
+
+function applyUpdate(
+  core: Core,
+  instance: Instance,
+  container: string,
+  task: InstanceTask,
+  status: TaskStatus,
+): void {
+  const checked = withHealth(core, instance, task, status);
+  if (checked === task && status.state === task.state) return;
+  const next = withStatus(core, checked, status);
+  emitStatusUpdate(core, instance, next, status);
+  if (next.health?.isHealthy !== task.health?.isHealthy) emitHealthEvents(core, instance, next.health);
+  // A kill sent while the task was unreachable was not delivered.
+  if (task.state === "TASK_UNREACHABLE") core.lastCallAt.delete(instance.id);
+  const tasks = { ...instance.tasks, [container]: next };
+  updateCondition(core, { ...instance, tasks }, status);
+}
+
+function withStatus(core: Core, task: InstanceTask, status: TaskStatus): InstanceTask {
+  const ms = status.timestamp === undefined ? core.nowMs : Math.round(status.timestamp * 1_000);
+  const startedAt = task.startedAt ?? (status.state === "TASK_RUNNING" ? ms : undefined);
+  const addresses = addressesOf(status);
+  return {
+    ...task,
+    state: status.state,
+    ...(status.message === undefined ? {} : { message: status.message }),
+    ...(startedAt === undefined ? {} : { startedAt }),
+    ipAddresses: addresses.length === 0 ? task.ipAddresses : addresses,
+  };
+}
+
+function updateCondition(core: Core, instance: Instance, status: TaskStatus): void {
+  const states = Object.values(instance.tasks).map(({ state }) => CONDITIONS[state ?? ""] ?? "Provisioned");
+  const active = ACTIVE_CONDITIONS.find((each) => states.includes(each));
+  if (active === undefined) {
+    handleTermination(
+      core,
+      instance,
+      TERMINAL_CONDITIONS.find((each) => states.includes(each)) ?? "Killed",
+      status,
+    );
+    return;
+  }
+  const isKilling = instance.condition === "Killing" && active !== "Unreachable";
+  const condition = isKilling ? "Killing" : active;
+  const since = condition === instance.condition ? instance.since : sinceOf(core, status);
+  if (condition === "Unreachable" && instance.condition === "UnreachableInactive") return;
+  const next = { ...instance, condition, since };
+  // The task is already being killed, so no kill is due yet.
+  if (active === "Killing" && !core.lastCallAt.has(instance.id)) core.lastCallAt.set(instance.id, core.nowMs);
+  // The instance should be killed, but the kill was or is undeliverable.
+  const needsKill =
+    condition !== "Killing" && (instance.goal !== "Running" || instance.condition === "Killing");
+  if (needsKill) killInstance(core, next, instance.goal);
+  else if (isDrained(instance, status)) putInstance(core, { ...next, goal: "Decommissioned" });
+  else putInstance(core, next);
+}
+
+/** Uses the update's `unreachable_time` if it has one. */
+function sinceOf(core: Core, { unreachable_time }: TaskStatus): number {
+  if (unreachable_time === undefined) return core.nowMs;
+  return Math.min(core.nowMs, Number(unreachable_time.nanoseconds / 1_000_000n));
+}
+
+/** True if a draining agent is killing the task. The replacement then starts during the grace period. */
+function isDrained(instance: Instance, { state, reason }: TaskStatus): boolean {
+  const isDrainKill = state === "TASK_KILLING" && reason === "REASON_AGENT_DRAINING";
+  return isDrainKill && instance.goal === "Running" && !hasVolumes(instance);
+}
+
+function handleTermination(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
+  const wasKilled = instance.condition === "Killing";
+  if (!wasKilled && BACKOFF_STATES.has(status.state) && status.reason !== "REASON_INVALID_OFFERS")
+    delayLaunches(core, instance);
+  recordIfFailed(core, instance, condition, status);
+  const tasks = Object.fromEntries(
+    Object.entries(instance.tasks).map(([name, { id, state, message, ipAddresses }]) => [
+      name,
+      { id, ...(state && { state }), ...(message && { message }), hostPorts: [], ipAddresses },
+    ]),
+  );
+  // The first launch may have been lost, in which case the volumes were never created.
+  const isWithoutVolumes = instance.condition === "Provisioned" && instance.incarnation === 1;
+  if (isWithoutVolumes && hasVolumes(instance)) removeInstance(core, instance, condition);
+  else requeueOrRemove(core, { ...instance, tasks }, condition);
+}
+
+function recordIfFailed(core: Core, instance: Instance, condition: Condition, status: TaskStatus): void {
+  const { task_id, state, message = "", healthy } = status;
+  const wasKilled = instance.condition === "Killing";
+  const isUnhealthy = state === "TASK_KILLED" && healthy === false;
+  const isCleanExit = condition === "Finished" || condition === "Killed";
+  // An agent that kills an unhealthy task sends TASK_KILLING first, just as for a requested kill.
+  if (isCleanExit && !isUnhealthy && (wasKilled || state !== "TASK_FINISHED")) return;
+  const taskId = task_id.value;
+  // The agent reported the result of the health check in the previous status.
+  const previous = findTask(core, taskId)?.task.message;
+  recordFailure(core, instance, { taskId, state, message: isUnhealthy ? (previous ?? message) : message });
+}
+
+function emitStatusUpdate(core: Core, instance: Instance, task: InstanceTask, status: TaskStatus): void {
+  emitEvent(core, "status_update_event", {
+    slaveId: status.agent_id?.value ?? instance.place?.agentId ?? "",
+    taskId: task.id,
+    taskStatus: status.state,
+    message: status.message ?? "",
+    appId: instance.specId,
+    host: instance.place?.host ?? "",
+    ipAddresses: task.ipAddresses,
+    ports: task.hostPorts.filter((port) => port > 0),
+    version: instance.specVersion,
+  });
+}
+
+function addressesOf({ container_status }: TaskStatus): readonly IpAddress[] {
+  return (container_status?.network_infos ?? []).flatMap(({ ip_addresses = [] }: NetworkInfo) =>
+    ip_addresses.flatMap(({ ip_address, protocol }) =>
+      ip_address === undefined
+        ? []
+        : [{ ipAddress: ip_address, protocol: protocol === "IPv6" ? "IPv6" : "IPv4" } as const],
+    ),
+  );
+}

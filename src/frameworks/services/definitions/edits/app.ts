@@ -1,0 +1,191 @@
+// Turns create and update requests for apps into edits of the desired state.
+import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { isDeepEqual } from "../../core/deep-equal.ts";
+import type { DesiredState } from "../../model.ts";
+import { normalizeApp } from "../normalization/app.ts";
+import { findLegacyConflict, migratePartialApp } from "../normalization/legacy-fields.ts";
+import { absolutePath, ROOT } from "../paths.ts";
+import { createRejection, type Rejection } from "../rejection.ts";
+import { appSchema, partialAppSchema } from "../schema/app.ts";
+import { type IgnoredField, isObject, list } from "../schema/combinators.ts";
+import { parseWithSchema } from "../schema/parse.ts";
+import type { DefinitionSettings } from "../settings.ts";
+import type { App, AppDefinition, PathId } from "../types.ts";
+import { toRejection, when } from "../validation/common.ts";
+import { ineffectiveFields } from "../validation/ineffective-fields.ts";
+import { rolesFor } from "../validation/roles.ts";
+import { type Draft, draftOf, finishDraft, putSpec, validateUniqueId } from "./draft.ts";
+import type { Edit, VersionHistory } from "./edit.ts";
+
+export interface ChangeAppOptions {
+  /** If true, omitted fields retain their values. Otherwise they get their defaults. */
+  readonly partial: boolean;
+  /** Whether to create a missing app: true for PUT, false for PATCH. */
+  readonly create: boolean;
+  readonly force: boolean;
+}
+
+/** POST /v2/apps */
+export function createApp(body: unknown, settings: DefinitionSettings): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parsed = parseWithSchema(appSchema, body, ignoredFields);
+  if (!parsed.ok) return parsed;
+  const id = absolutePath(parsed.value.id);
+  return ok({
+    ids: [id],
+    ignoredFields: [...ignoredFields, ...ineffectiveFields(parsed.value, settings)],
+    change(desired, version) {
+      const roles = rolesFor(id, desired, settings);
+      const app = normalizeApp(parsed.value, { base: ROOT, roles, settings, version });
+      if (!app.ok) return app;
+      if (desired.specs.get(id)?.kind === "app") {
+        return err(createRejection(409, `An app with id [${id}] already exists.`));
+      }
+      return withApps(desired, [app.value], version, settings);
+    },
+  });
+}
+
+function withApps(
+  desired: DesiredState,
+  apps: readonly AppDefinition[],
+  version: string,
+  settings: DefinitionSettings,
+): Result<DesiredState, Rejection> {
+  const draft: Draft = draftOf(desired, version, settings);
+  for (const definition of apps) {
+    const rejection = validateUniqueId(draft, definition.id, "app");
+    if (rejection !== undefined) return err(rejection);
+    putSpec(draft, { kind: "app", definition });
+  }
+  return finishDraft(
+    draft,
+    apps.map(({ id }) => id),
+  );
+}
+
+interface Update {
+  readonly id: PathId;
+  /** True if the request contains a list of apps. */
+  readonly isBatch: boolean;
+  readonly json: Readonly<Record<string, unknown>>;
+  readonly part: Partial<App>;
+}
+
+/** PUT and PATCH /v2/apps/{id} */
+export function changeApp(
+  path: PathId,
+  body: unknown,
+  options: ChangeAppOptions,
+  history: VersionHistory,
+  settings: DefinitionSettings,
+): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  // Marathon treats an empty array as an empty update.
+  const part = parseWithSchema(
+    partialAppSchema,
+    Array.isArray(body) && body.length === 0 ? {} : body,
+    ignoredFields,
+  );
+  if (!part.ok) return part;
+  const id = absolutePath(path);
+  const json = isObject(body) ? { ...body, id } : { id };
+  const update: Update = { id, isBatch: false, json, part: part.value };
+  return ok(editOf([update], ignoredFields, options, history, settings));
+}
+
+/** PUT and PATCH /v2/apps */
+export function changeApps(
+  body: unknown,
+  options: ChangeAppOptions,
+  history: VersionHistory,
+  settings: DefinitionSettings,
+): Result<Edit, Rejection> {
+  const ignoredFields: IgnoredField[] = [];
+  const parts = parseWithSchema(list(partialAppSchema), body, ignoredFields);
+  if (!parts.ok) return parts;
+  const bodies: readonly unknown[] = Array.isArray(body) ? body : [];
+  const updates: Update[] = [];
+  for (const [index, part] of parts.value.entries()) {
+    if (part.id === undefined) {
+      return err(createRejection(422, "requirement failed: App Update must have app id set"));
+    }
+    const id = absolutePath(part.id);
+    const json = bodies[index];
+    updates.push({ id, isBatch: true, json: isObject(json) ? { ...json, id } : { id }, part });
+  }
+  return ok(editOf(updates, ignoredFields, options, history, settings));
+}
+
+function editOf(
+  updates: readonly Update[],
+  ignoredFields: readonly IgnoredField[],
+  options: ChangeAppOptions,
+  history: VersionHistory,
+  settings: DefinitionSettings,
+): Edit {
+  return {
+    ids: updates.map(({ id }) => id),
+    ignoredFields: [
+      ...ignoredFields,
+      ...(options.partial ? [] : updates.flatMap(({ part }) => ineffectiveFields(part, settings))),
+    ],
+    change(desired, version) {
+      const apps: AppDefinition[] = [];
+      for (const update of updates) {
+        const app = updatedApp(update, desired, version, options, history, settings);
+        if (!app.ok) return app;
+        apps.push(app.value);
+      }
+      return withApps(desired, apps, version, settings);
+    },
+  };
+}
+
+function updatedApp(
+  { id, isBatch, json, part }: Update,
+  desired: DesiredState,
+  version: string,
+  options: ChangeAppOptions,
+  history: VersionHistory,
+  settings: DefinitionSettings,
+): Result<AppDefinition, Rejection> {
+  const roles = rolesFor(id, desired, settings, { force: options.force });
+  const spec = desired.specs.get(id);
+  const current = spec?.kind === "app" ? spec.definition : undefined;
+  const context = { base: ROOT, roles, settings, version, storedChecks: current?.healthChecks };
+  const isMissing = current === undefined && !options.create;
+  const unknownApp = err(createRejection(404, `App '${id}' does not exist`));
+  if (isMissing && isBatch) return unknownApp;
+  if (current === undefined || !options.partial) {
+    const parsed = parseWithSchema(appSchema, json);
+    const app = parsed.ok ? normalizeApp(parsed.value, context) : parsed;
+    return app.ok && isMissing ? unknownApp : app;
+  }
+  // An app copied from a GET response also has a version, but is not a rollback request.
+  if (part.version !== undefined && part.versionInfo === undefined) return rolledBackApp(id, part, history);
+  const conflict = findLegacyConflict(part);
+  if (conflict !== undefined) return err(createRejection(500, conflict));
+  const { healthChecks, ...others } = part;
+  const changes = isDeepEqual(healthChecks, current.healthChecks) ? others : part;
+  const merged: App = { ...current, ...migratePartialApp(changes, settings), id };
+  return normalizeApp(merged, { ...context, isUpdate: true });
+}
+
+/** A `version` in a partial update rolls the app back to that version. */
+function rolledBackApp(
+  id: PathId,
+  part: Partial<App>,
+  history: VersionHistory,
+): Result<AppDefinition, Rejection> {
+  const { id: _, version = "", ...others } = part;
+  const isMixed = Object.keys(others).length > 0;
+  const rejection = toRejection(
+    when(isMixed, "", "The 'version' field may only be combined with the 'id' field."),
+  );
+  if (rejection !== undefined) return err(rejection);
+  const older = history.spec(id, version);
+  return older?.kind === "app"
+    ? ok(older.definition)
+    : err(createRejection(404, `App '${id}' does not exist`));
+}

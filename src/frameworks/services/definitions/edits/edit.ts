@@ -1,0 +1,25 @@
+// A parsed request to change the desired state.
+import type { Result } from "../../../../kernel/result.ts";
+import type { DesiredState, RunSpec } from "../../model.ts";
+import type { Rejection } from "../rejection.ts";
+import type { IgnoredField } from "../schema/combinators.ts";
+import type { PathId } from "../types.ts";
+
+/**
+ * A request that passed schema validation. Pass `change` to `Services.change`; it validates against the state at that
+ * time.
+ */
+export interface Edit {
+  /** Absolute ids of the apps, pods or groups in the request. */
+  readonly ids: readonly PathId[];
+  /** Fields that Marathon would ignore. `toFieldWarnings` turns them into warnings. */
+  readonly ignoredFields: readonly IgnoredField[];
+  readonly change: (desired: DesiredState, version: string) => Result<DesiredState, Rejection>;
+}
+
+/** Earlier versions, for rollback requests. */
+export interface VersionHistory {
+  readonly spec: (id: PathId, version: string) => RunSpec | undefined;
+  /** The desired state as of that version. */
+  readonly desiredState: (version: string) => DesiredState | undefined;
+}

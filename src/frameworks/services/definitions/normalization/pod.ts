@@ -1,0 +1,64 @@
+// Normalizes a pod from a request into its stored form: validates it and fills in all defaults.
+import { err, type Result } from "../../../../kernel/result.ts";
+import { absolutePath } from "../paths.ts";
+import type { Rejection } from "../rejection.ts";
+import { parseWithSchema } from "../schema/parse.ts";
+import { storedPodSchema } from "../schema/pod.ts";
+import type { DefinitionSettings } from "../settings.ts";
+import type { Endpoint, Pod, PodContainer, PodDefinition, PodSchedulingPolicy } from "../types.ts";
+import { toRejection } from "../validation/common.ts";
+import { hasPersistentVolume, validateNormalizedPod, validatePod } from "../validation/pod.ts";
+import type { Roles } from "../validation/roles.ts";
+import {
+  defaultUnreachableStrategy,
+  defaultUpgradeStrategy,
+  residentUpgradeStrategy,
+  withDefaultNetworkName,
+} from "./defaults.ts";
+
+export interface PodContext {
+  readonly roles: Roles;
+  readonly settings: DefinitionSettings;
+  readonly version: string;
+}
+
+export function normalizePod(submitted: Pod, context: PodContext): Result<PodDefinition, Rejection> {
+  const rejection = toRejection(validatePod(submitted, context.settings));
+  if (rejection !== undefined) return err(rejection);
+  const pod = withPodDefaults(submitted, context);
+  const finalRejection = toRejection(validateNormalizedPod(pod, context.roles));
+  return finalRejection === undefined ? parseWithSchema(storedPodSchema, pod) : err(finalRejection);
+}
+
+function withPodDefaults(pod: Pod, { roles, settings, version }: PodContext): Pod {
+  const networks = (pod.networks ?? []).map((each) => withDefaultNetworkName(each, settings));
+  const isOnContainerNetwork = networks.some(({ mode }) => mode === "container");
+  return {
+    ...pod,
+    id: absolutePath(pod.id),
+    version,
+    containers: isOnContainerNetwork ? pod.containers : pod.containers.map(withHostPorts),
+    networks,
+    scaling: pod.scaling ?? { kind: "fixed", instances: 1 },
+    scheduling: withSchedulingDefaults(pod),
+    executorResources: pod.executorResources ?? { cpus: 0.1, mem: 32, disk: 10 },
+    role: pod.role ?? roles.default,
+  };
+}
+
+function withHostPorts(container: PodContainer): PodContainer {
+  const endpoints = container.endpoints?.map((each: Endpoint) => ({ ...each, hostPort: each.hostPort ?? 0 }));
+  return endpoints === undefined ? container : { ...container, endpoints };
+}
+
+function withSchedulingDefaults(pod: Pod): PodSchedulingPolicy {
+  const { backoff, killSelection, placement, unreachableStrategy, upgrade } = pod.scheduling ?? {};
+  const isResident = hasPersistentVolume(pod);
+  return {
+    backoff: backoff ?? { backoff: 1, backoffFactor: 1.15, maxLaunchDelay: 300 },
+    upgrade: upgrade ?? (isResident ? residentUpgradeStrategy : defaultUpgradeStrategy),
+    placement: placement ?? {},
+    killSelection: killSelection ?? "YOUNGEST_FIRST",
+    unreachableStrategy: unreachableStrategy ?? (isResident ? "disabled" : defaultUnreachableStrategy),
+  };
+}

@@ -1,0 +1,133 @@
+// Schemas shared by apps and pods, with each field's limits and default. Fields are listed in output order.
+import { dnsLabel, isValidPath } from "../paths.ts";
+import type {
+  ArgvCommand,
+  Artifact,
+  CommandCheck,
+  DockerPullConfig,
+  EnvVarSecret,
+  EnvVarValueOrSecret,
+  ExecutorResources,
+  IPCInfo,
+  LinuxInfo,
+  MesosCommand,
+  Network,
+  PersistentVolumeInfo,
+  ResourceLimit,
+  ResourceLimits,
+  Seccomp,
+  SecretDef,
+  ShellCommand,
+  UnreachableEnabled,
+  UnreachableStrategy,
+} from "../types.ts";
+import {
+  bool,
+  dictionary,
+  double,
+  integer,
+  list,
+  object,
+  omitIfEmpty,
+  oneOf,
+  optional,
+  required,
+  type Schema,
+  text,
+  union,
+  withDefault,
+} from "./combinators.ts";
+
+const networkLabel = /^[a-z0-9]([-a-z0-9_]*[a-z0-9])?$/;
+
+export const name = text({ minLength: 1, maxLength: 63, matches: (value) => dnsLabel.test(value) });
+/** Like `name`, but with no length limit. */
+export const legacyName = text({ minLength: 1, matches: (value) => dnsLabel.test(value) });
+export const pathId = text({ minLength: 1, matches: isValidPath });
+export const nonEmptyText = text({ minLength: 1 });
+export const path = text({ minLength: 1, maxLength: 1024 });
+
+export const port = integer({ min: 1, max: 65_535 });
+export const anyPort = integer({ min: 0, max: 65_535 });
+export const count = integer({ min: 0 });
+
+export const labels = dictionary(text());
+export const httpScheme = oneOf("HTTP", "HTTPS");
+export const networkProtocol = oneOf("tcp", "udp", "udp,tcp");
+export const readMode = oneOf("RO", "RW");
+
+const secretReference = object<EnvVarSecret>({ secret: required(text()) }, { plain: true });
+export const environmentValue: Schema<EnvVarValueOrSecret> = union(text(), secretReference);
+export const secrets = dictionary(object<SecretDef>({ source: required(nonEmptyText) }));
+
+export const artifact = object<Artifact>({
+  uri: required(path),
+  extract: withDefault(bool, true),
+  executable: withDefault(bool, false),
+  cache: withDefault(bool, false),
+  destPath: optional(path),
+});
+
+export const network = object<Network>({
+  name: optional(text({ minLength: 1, maxLength: 63, matches: (value) => networkLabel.test(value) })),
+  mode: withDefault(oneOf("container", "container/bridge", "host"), "container"),
+  labels: omitIfEmpty(labels),
+});
+
+export const command: Schema<MesosCommand> = union(
+  object<ShellCommand>({ shell: required(nonEmptyText) }),
+  object<ArgvCommand>({ argv: required(list(text(), { min: 1 })) }),
+);
+export const commandCheck = object<CommandCheck>({ command: required(command) }, { plain: true });
+
+export const executorResources = object<ExecutorResources>({
+  cpus: withDefault(double({ min: 0.1 }), 0.1),
+  mem: withDefault(double({ min: 32 }), 32),
+  disk: withDefault(double({ min: 10 }), 10),
+});
+
+const limit: Schema<ResourceLimit> = {
+  read: (json, at, issues) =>
+    (typeof json === "string" ? oneOf("unlimited") : double()).read(json, at, issues),
+};
+export const resourceLimits = object<ResourceLimits>(
+  { cpus: optional(limit), mem: optional(limit) },
+  { plain: true },
+);
+
+export const linuxInfo = object<LinuxInfo>(
+  {
+    seccomp: optional(
+      object<Seccomp>({ profileName: optional(text()), unconfined: withDefault(bool, false) }),
+    ),
+    ipcInfo: optional(
+      object<IPCInfo>(
+        { mode: required(oneOf("PRIVATE", "SHARE_PARENT")), shmSize: optional(integer()) },
+        { plain: true },
+      ),
+    ),
+  },
+  { plain: true },
+);
+
+export const pullConfig = object<DockerPullConfig>({ secret: required(nonEmptyText) });
+
+const unreachableTimes = object<UnreachableEnabled>({
+  inactiveAfterSeconds: withDefault(integer({ min: 0, long: true }), 0),
+  expungeAfterSeconds: withDefault(integer({ min: 0, long: true }), 0),
+});
+/** Any string disables the strategy, even `"on"`. */
+export const unreachableStrategy: Schema<UnreachableStrategy> = {
+  read: (json, at, issues) =>
+    typeof json === "string" ? "disabled" : unreachableTimes.read(json, at, issues),
+};
+
+export const killSelection = oneOf("YOUNGEST_FIRST", "OLDEST_FIRST");
+
+export const persistentVolume = object<PersistentVolumeInfo>({
+  type: optional(oneOf("root", "path", "mount")),
+  size: required(integer({ min: 0, long: true })),
+  maxSize: optional(integer({ min: 0, long: true })),
+  profileName: optional(text()),
+  constraints: withDefault(list(list(text()), { unique: true }), []),
+});

@@ -1,0 +1,77 @@
+// Builds the TaskInfo of an app from the resources allocated to it.
+import type { CommandInfo, ExecutorInfo, Resource, TaskInfo } from "../../../../contract/types.ts";
+import type { AppDefinition, ResourceLimits } from "../../definitions/types.ts";
+import { hasCustomExecutor } from "../resources/requests.ts";
+import { portsOfApp } from "../spec-ports.ts";
+import { checkOfApp, healthCheckOfApp } from "./checks.ts";
+import { commandOfApp } from "./command.ts";
+import { containerOfApp } from "./container.ts";
+import { discoveryOf, hostNameOf } from "./discovery.ts";
+import { environmentOfApp } from "./environment.ts";
+import { taskLabelsOf } from "./labels.ts";
+import { type Grant, type Launch, launch } from "./launch.ts";
+import { omitUndefined } from "./omit-undefined.ts";
+import { APP_CONTAINER, taskIdOf } from "./task-id.ts";
+
+const NS_PER_SECOND = 1_000_000_000;
+
+export function launchApp(app: AppDefinition, grant: Grant): Launch {
+  const { offer, request, hostPorts, secretOf } = grant;
+  const ports = portsOfApp(app);
+  const id = taskIdOf(request.instance, APP_CONTAINER);
+  const published = { ports, hostPorts };
+  const container = containerOfApp(app, id, published, secretOf);
+  const context = { taskId: id, host: offer.hostname, ...published, random: request.random, secretOf };
+  const command = commandOfApp(app, environmentOfApp(app, context));
+  const [taskResources = [], executorResources = []] = grant.resources;
+  const task: TaskInfo = {
+    name: hostNameOf(app.id),
+    task_id: { value: id },
+    agent_id: offer.agent_id,
+    resources: [...taskResources, ...grant.ports, ...grant.volumes],
+    ...(hasCustomExecutor(app)
+      ? { executor: executorOf(app, id, command, container, executorResources) }
+      : { command, ...omitUndefined({ container }) }),
+    discovery: discoveryOf(app.id, app.networks, ports, hostPorts),
+    ...taskLabelsOf(request.spec, app.labels),
+    ...killPolicyOf(app.taskKillGracePeriodSeconds),
+    ...limitsOf(app.resourceLimits),
+    ...omitUndefined({
+      health_check: healthCheckOfApp(app.healthChecks, published),
+      check: app.check === undefined ? undefined : checkOfApp(app.check, published),
+    }),
+  };
+  return { operation: launch(task), tasks: { [APP_CONTAINER]: { id, hostPorts } } };
+}
+
+/** Builds a custom executor: a program in the sandbox that receives the command as its arguments. */
+function executorOf(
+  { executor, cmd, args = [] }: AppDefinition,
+  taskId: string,
+  command: CommandInfo,
+  container: TaskInfo["container"],
+  resources: readonly Resource[],
+): ExecutorInfo {
+  const path = `'${executor.replaceAll("'", "'\\''")}'`;
+  const { arguments: _, ...rest } = command;
+  const value = `chmod ug+rx ${path} && exec ${path} ${cmd ?? args.join(" ")}`;
+  return {
+    type: "CUSTOM",
+    executor_id: { value: `marathon-${taskId}` },
+    command: { ...rest, shell: true, value },
+    ...omitUndefined({ container }),
+    ...(resources.length === 0 ? {} : { resources }),
+  };
+}
+
+export function killPolicyOf(seconds: number | undefined): Pick<TaskInfo, "kill_policy"> {
+  if (seconds === undefined) return {};
+  return { kill_policy: { grace_period: { nanoseconds: BigInt(Math.round(seconds * NS_PER_SECOND)) } } };
+}
+
+export function limitsOf({ cpus, mem }: ResourceLimits = {}): Pick<TaskInfo, "limits"> {
+  const limits = Object.entries(omitUndefined({ cpus, mem })).map(
+    ([name, limit]) => [name, { value: limit === "unlimited" ? Number.POSITIVE_INFINITY : limit }] as const,
+  );
+  return limits.length === 0 ? {} : { limits: Object.fromEntries(limits) };
+}

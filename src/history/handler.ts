@@ -1,0 +1,359 @@
+// Handles requests to the history API: routes each path to a view of the cluster at a point in time.
+
+import { parseResources, type Resources } from "../allocator/index.ts";
+import { reportLines } from "../frameworks/diagnosis/format.ts";
+import type { Millis } from "../kernel/ids.ts";
+import type { Event } from "../state/events.ts";
+import type { ClusterState, Task } from "../state/model.ts";
+import { type Reader, ReadFilter } from "../state/read-filter.ts";
+import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../state/why.ts";
+import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts";
+import { EVENTS_PER_RESPONSE_MAX, MARKS_PER_RESPONSE_MAX, WHATIF_EVENTS_MAX } from "./limits.ts";
+import type { Mark } from "./marks.ts";
+import { agentDetail, agentRows } from "./views/agents.ts";
+import { diagnoseByName } from "./views/diagnoses.ts";
+import { frameworkDetail, frameworkRows } from "./views/frameworks.ts";
+import { jobDetail, jobRows } from "./views/jobs.ts";
+import { maintenanceView } from "./views/maintenance.ts";
+import { offerRows } from "./views/offers.ts";
+import { overview } from "./views/overview.ts";
+import { type ListQuery, paginate } from "./views/paginate.ts";
+import {
+  BUILT_IN_FRAMEWORKS,
+  findPendingWorkload,
+  formatResourceRequest,
+  pendingView,
+} from "./views/pending.ts";
+import { roleRows } from "./views/roles.ts";
+import { searchObjects } from "./views/search.ts";
+import { serviceDetail, serviceRows } from "./views/services.ts";
+import type { Inflate } from "./views/store-records.ts";
+import { taskDetail, taskList } from "./views/tasks.ts";
+import { parseRolePolicies, whatifView } from "./views/whatif.ts";
+import { type AgentVerdictFormatter, whyBrief } from "./views/why-brief.ts";
+
+export interface HistoryRequest {
+  /** `tasks`, or `tasks/FRAMEWORK/TASK`. */
+  readonly path: string;
+  readonly query: Readonly<Record<string, string>>;
+  /** The user's read permissions. Absent if the user may see everything. */
+  readonly reader?: Reader;
+}
+
+/** The methods of the history reader that the views use. */
+type HistorySource = Pick<HistoryReader, "readState" | "span" | "marks" | "newestMarks" | "events" | "slice">;
+
+function withReadFilter(historyReader: HistoryReader, filter: ReadFilter): HistorySource {
+  const visibleMarks = (all: readonly Mark[]): readonly Mark[] => all.filter((mark) => filter.seesMark(mark));
+  return {
+    readState: (at, look) =>
+      historyReader.readState(at, (view) => look({ ...view, state: filter.state(view.state) })),
+    span: () => historyReader.span(),
+    marks: async (from, to, count) => visibleMarks(await historyReader.marks(from, to, count)),
+    newestMarks: async (to, count) => visibleMarks(await historyReader.newestMarks(to, count)),
+    events: (query) =>
+      historyReader.events({
+        ...query,
+        isVisible: (event) => filter.seesEvent(event, historyReader.now().state),
+      }),
+    slice: (from, eventsMax) => historyReader.slice(from, eventsMax),
+  };
+}
+
+export interface HistoryResponse {
+  /** The HTTP status code. */
+  readonly status: number;
+  /** The response body. A string is an error message. */
+  readonly value: object | string;
+}
+
+/** Injected functions for parsing, formatting and I/O, which belong to other layers. */
+export interface HistoryDependencies {
+  /** Returns milliseconds since the epoch, or NaN if the text is not a time. */
+  readonly parseTime: (text: string) => number;
+  /** Matches tasks by name or ID. */
+  readonly matchTaskName: (name: string) => (task: Task) => boolean;
+  /** Formats a report as lines of text. */
+  readonly formatWhy: (report: Readable<WhyReport>) => readonly string[];
+  readonly formatAgentVerdict: AgentVerdictFormatter;
+  readonly inflate: Inflate;
+  /** Yields to the event loop. */
+  readonly yieldToEventLoop: () => Promise<void>;
+}
+
+const VIEWS: Readonly<Record<string, (state: ClusterState, query: ListQuery, inflate: Inflate) => object>> = {
+  overview,
+  agents: (state, query) => paginate(agentRows(state), query),
+  frameworks: (state, query) => paginate(frameworkRows(state), query),
+  tasks: taskList,
+  roles: (state, query) => paginate(roleRows(state), query),
+  offers: (state, query) => paginate(offerRows(state), query),
+  services: (state, query, inflate) => paginate(serviceRows(state, inflate), query),
+  jobs: (state, query, inflate) => paginate(jobRows(state, inflate), query),
+  diagnoses: (state, { search = "" }, inflate) => ({ diagnoses: diagnoseByName(state, search, inflate) }),
+  maintenance: maintenanceView,
+  waiting: (state, _query, inflate) => pendingView(state, inflate),
+  find: (state, { search = "" }, inflate) => ({ found: searchObjects(state, search, inflate) }),
+};
+/** Views of a single object, by ID. */
+const DETAILS: Readonly<
+  Record<string, (state: ClusterState, id: string, inflate: Inflate) => object | null>
+> = {
+  waiting: findPendingWorkload,
+  agents: agentDetail,
+  frameworks: frameworkDetail,
+  services: serviceDetail,
+  jobs: jobDetail,
+};
+const POINT_IN_TIME_SYNTAX = "a log index or a time such as 2026-12-21T03:12:00Z";
+
+export async function handleHistoryRequest(
+  unfiltered: HistoryReader,
+  { path, query, reader }: HistoryRequest,
+  dependencies: HistoryDependencies,
+): Promise<HistoryResponse> {
+  const filter = reader === undefined ? null : new ReadFilter(reader);
+  const historyReader = filter === null ? unfiltered : withReadFilter(unfiltered, filter);
+  const at = parsePointInTime(query.at, dependencies.parseTime);
+  if (at === null) return { status: 400, value: `"at" must be ${POINT_IN_TIME_SYNTAX}` };
+  const parts = splitPath(path);
+  if (parts === null) return { status: 400, value: `Invalid percent-encoding in path "${path}"` };
+  const [view = "", ...ids] = parts;
+  if (view === "span") return { status: 200, value: span(historyReader) };
+  if (view === "marks") return { status: 200, value: await marks(historyReader, query, dependencies) };
+  if (view === "events") return await events(historyReader, query, dependencies);
+  if (view === "why") return await explainAt(historyReader, at, query, dependencies);
+  if (view === "whatif" && filter?.seesAllWork === false)
+    return { status: 403, value: "whatif replays the whole cluster, and you may not view all of its tasks" };
+  if (view === "whatif") return await whatifSince(historyReader, query, dependencies);
+  if (view === "tasks" && ids.length === 2)
+    return await renderAt(historyReader, at, ({ state }) => taskDetail(state, ids[0] ?? "", ids[1] ?? ""));
+  const detail = ids.length === 1 && Object.hasOwn(DETAILS, view) ? DETAILS[view] : undefined;
+  if (detail !== undefined)
+    return await renderAt(historyReader, at, ({ state }) =>
+      detail(state, ids[0] ?? "", dependencies.inflate),
+    );
+  const render = ids.length === 0 && Object.hasOwn(VIEWS, view) ? VIEWS[view] : undefined;
+  if (render === undefined)
+    return {
+      status: 404,
+      value: `Unknown view. Available views: ${[...Object.keys(VIEWS), "events", "marks", "span", "whatif", "why"].join(", ")}`,
+    };
+  return await renderAt(historyReader, at, ({ state }) =>
+    render(state, parseListQuery(query), dependencies.inflate),
+  );
+}
+
+/** Returns null if the percent-encoding is invalid. */
+function splitPath(path: string): readonly string[] | null {
+  try {
+    return path.split("/").map(decodeURIComponent);
+  } catch {
+    return null;
+  }
+}
+
+async function renderAt(
+  historyReader: HistorySource,
+  at: PointInTime,
+  render: (view: StateView) => object | null,
+): Promise<HistoryResponse> {
+  const result = await historyReader.readState(at, (view) => {
+    const rendered = render(view);
+    return rendered === null ? "none" : { ...positionFields(view), ...rendered };
+  });
+  if (result === null)
+    return { status: 404, value: "The requested time is before the start of the retained log" };
+  return result === "none"
+    ? { status: 404, value: "Not found at this point in time" }
+    : { status: 200, value: result };
+}
+
+function positionFields({ state, index, isNow }: StateView) {
+  return { index, time: state.wall, live: isNow };
+}
+
+/** Undefined or an empty string means now. Returns null for invalid input. */
+export function parsePointInTime(
+  text: string | undefined,
+  parseTime: HistoryDependencies["parseTime"],
+): PointInTime | null {
+  if (text === undefined || text === "" || text === "now") return { kind: "now" };
+  if (/^\d{1,12}$/.test(text)) return { kind: "index", index: Number(text) };
+  const ms = /^\d{13}$/.test(text) ? Number(text) : parseTime(text);
+  return Number.isNaN(ms) ? null : { kind: "wall", ms };
+}
+
+const LIST_PARAMS: ReadonlySet<string> = new Set(["at", "search", "sort", "desc", "offset", "limit"]);
+
+/** Every other parameter is a filter on the field with that name. */
+function parseListQuery(query: Readonly<Record<string, string>>): ListQuery {
+  const only = Object.fromEntries(Object.entries(query).filter(([name]) => !LIST_PARAMS.has(name)));
+  return {
+    only,
+    isDescending: query.desc === "true",
+    offset: parseCount(query.offset, 0),
+    ...(query.search === undefined ? {} : { search: query.search }),
+    ...(query.sort === undefined ? {} : { sort: query.sort }),
+    ...(query.limit === undefined ? {} : { limit: parseCount(query.limit, 0) }),
+  };
+}
+
+function parseCount(text: string | undefined, fallback: number): number {
+  return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : fallback;
+}
+
+function span(historyReader: HistorySource): object {
+  const { first, last } = historyReader.span();
+  return {
+    first: { index: first.first, time: first.wallMin },
+    last: { index: last.index, time: last.state.wall },
+  };
+}
+
+async function marks(
+  historyReader: HistorySource,
+  { from, to, limit, newest }: HistoryRequest["query"],
+  { parseTime }: HistoryDependencies,
+): Promise<object> {
+  const wall = (text: string | undefined, fallback: number): number => {
+    const point = parsePointInTime(text, parseTime);
+    return point?.kind === "wall" ? point.ms : fallback;
+  };
+  const count = parseCount(limit, MARKS_PER_RESPONSE_MAX);
+  const until = wall(to, Number.MAX_SAFE_INTEGER);
+  const isSampled = newest !== "true";
+  return {
+    marks: await (isSampled
+      ? historyReader.marks(wall(from, 0), until, count)
+      : historyReader.newestMarks(until, count)),
+  };
+}
+
+/** Events about unused offers. They make up most of a busy cluster's log. */
+const UNUSED_OFFER_EVENTS: ReadonlySet<Event["kind"]> = new Set([
+  "OffersMade",
+  "OffersDeclined",
+  "OffersDiscarded",
+  "OffersRescinded",
+  "FiltersExpired",
+] as const);
+const NONE: typeof UNUSED_OFFER_EVENTS = new Set();
+
+async function events(
+  historyReader: HistorySource,
+  query: HistoryRequest["query"],
+  { parseTime }: HistoryDependencies,
+): Promise<HistoryResponse> {
+  const [from, to] = [parsePointInTime(query.from, parseTime), parsePointInTime(query.to, parseTime)];
+  if (from === null || to === null)
+    return { status: 400, value: `"from" and "to" must be ${POINT_IN_TIME_SYNTAX}` };
+  const start: PointInTime = from.kind === "now" ? { kind: "index", index: 0 } : from;
+  const limit = parseCount(query.limit, EVENTS_PER_RESPONSE_MAX);
+  const about = query.about?.trim() || null;
+  const without = query.offers === "false" ? UNUSED_OFFER_EVENTS : NONE;
+  const result = await historyReader.events({ from: start, to, about, without, limit });
+  return { status: 200, value: result };
+}
+
+/** The number of reports in a brief response, if several objects have the same name. */
+const BRIEF_SUBJECTS_MAX = 5;
+
+async function explainAt(
+  historyReader: HistorySource,
+  at: PointInTime,
+  { subject = "", needs, brief }: HistoryRequest["query"],
+  dependencies: HistoryDependencies,
+): Promise<HistoryResponse> {
+  const requested = needs === undefined ? null : parseResources(needs);
+  if (subject === "")
+    return { status: 400, value: "Missing parameter: subject must name a framework, task or role" };
+  if (requested?.ok === false) return { status: 400, value: `Invalid 'needs': ${requested.error}` };
+  const result = await historyReader.readState(at, ({ state }) => {
+    const elapsedMs = at.kind === "wall" ? Math.max(0, at.ms - state.wall) : 0;
+    const now = (state.time + elapsedMs) as Millis;
+    const resources = requested?.value ?? null;
+    if (brief === "true") return briefReports(state, now, subject, resources, dependencies);
+    const subjects = findSubjects(state, subject, dependencies.matchTaskName(subject));
+    const diagnoses = diagnoseByName(state, subject, dependencies.inflate);
+    // A service or a job that has never had a task is reported with its scheduler.
+    const scheduler =
+      subjects.length === 0 && diagnoses[0] !== undefined ? BUILT_IN_FRAMEWORKS[diagnoses[0].kind] : null;
+    const reported = scheduler === null ? subjects : findSubjects(state, scheduler, () => false);
+    const reports = reported.flatMap((each) => why(state, now, each, resources) ?? []);
+    const rendered = reports.map((report) => {
+      const readable = JSON.parse(whyJson(report)) as Readable<WhyReport>;
+      return { ...readable, text: dependencies.formatWhy(readable) };
+    });
+    return withDiagnoses(rendered, diagnoses);
+  });
+  if (result === null)
+    return { status: 404, value: "The requested time is before the start of the retained log" };
+  return result.length === 0
+    ? { status: 404, value: `No framework, task or role named '${subject}' at this point in time` }
+    : { status: 200, value: result };
+}
+
+/** For a service or job, the diagnosis replaces the text of its task reports. Their other fields are unchanged. */
+function withDiagnoses(
+  reports: readonly Readable<WhyReport>[],
+  diagnoses: ReturnType<typeof diagnoseByName>,
+) {
+  if (diagnoses.length === 0) return reports;
+  const isBuiltIn = ({ framework }: Readable<WhyReport>) =>
+    Object.values<string>(BUILT_IN_FRAMEWORKS).includes(framework.name);
+  const [first, ...own] = reports.filter(isBuiltIn);
+  return [
+    { ...first, diagnoses, text: diagnoses.flatMap(reportLines) },
+    ...own.map((report) => ({ ...report, text: [] })),
+    ...reports.filter((report) => !isBuiltIn(report)),
+  ];
+}
+
+/** For a pending service or job, reports on its scheduler framework and sets `of` to the workload's name. */
+function briefReports(
+  state: ClusterState,
+  now: Millis,
+  name: string,
+  requested: Resources | null,
+  dependencies: HistoryDependencies,
+): readonly object[] {
+  const briefs = (subject: string, needs: Resources | null) =>
+    findSubjects(state, subject, dependencies.matchTaskName(subject))
+      .slice(0, BRIEF_SUBJECTS_MAX)
+      .flatMap((each) => whyBrief(state, now, each, needs, dependencies.formatAgentVerdict) ?? []);
+  const workload = findPendingWorkload(state, name, dependencies.inflate);
+  if (workload === null) return briefs(name, requested);
+  const own = parseResources(formatResourceRequest(workload.needs));
+  return briefs(workload.frameworkId, requested ?? (own.ok ? own.value : null)).map((each) => ({
+    ...each,
+    of: name,
+  }));
+}
+
+/** The default length of the simulated period. */
+const WHATIF_MS = 3_600_000;
+
+async function whatifSince(
+  historyReader: HistorySource,
+  { from, weights, quotas }: HistoryRequest["query"],
+  { parseTime, yieldToEventLoop }: HistoryDependencies,
+): Promise<HistoryResponse> {
+  const policy = parseRolePolicies(weights, quotas);
+  if (!policy.ok) return { status: 400, value: policy.error };
+  const requestedStart = parsePointInTime(from, parseTime);
+  if (requestedStart === null) return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };
+  const start = requestedStart.kind === "now" ? hourAgo(historyReader) : requestedStart;
+  const part = await historyReader.slice(start, WHATIF_EVENTS_MAX);
+  if (part === null)
+    return { status: 404, value: "The requested time is before the start of the retained log" };
+  const view = await whatifView(part, policy.value, yieldToEventLoop);
+  return view.ok ? { status: 200, value: view.value } : { status: 400, value: view.error };
+}
+
+/** Returns one hour ago, or the start of the log if that is later. */
+function hourAgo(historyReader: HistorySource): PointInTime {
+  const { first, last } = historyReader.span();
+  const ms = last.state.wall - WHATIF_MS;
+  return ms > first.wallMin ? { kind: "wall", ms } : { kind: "index", index: first.first };
+}

@@ -1,0 +1,115 @@
+// The what-if view: simulates the most recent part of the log with other weights and quotas, and returns the series
+// that the web UI plots.
+import { parseMillis, WEIGHT_MILLIS_MAX } from "../../allocator/index.ts";
+import { type StatsRow, type WhatifReport, whatif } from "../../debugger/index.ts";
+import { asId } from "../../kernel/ids.ts";
+import { err, ok, type Result } from "../../kernel/result.ts";
+import type { QuotaAmounts, RoleQuota, RoleWeight } from "../../state/events.ts";
+import type { LogSlice } from "../history-reader.ts";
+
+/** Weights and quotas by role. A null quota removes the role's quota. */
+export interface RolePolicies {
+  readonly weights: readonly RoleWeight[];
+  readonly quotas: readonly RoleQuota[];
+}
+
+/** The number of points per series, enough for a full-width chart. */
+const POINTS = 100;
+
+/** @param rest yields to the event loop */
+export async function whatifView(
+  slice: LogSlice,
+  policies: RolePolicies,
+  yieldToEventLoop: () => Promise<void>,
+): Promise<Result<object, string>> {
+  const work = whatif(slice.snapshot, slice.entries, { plain: false, settings: {}, ...policies });
+  for (;;) {
+    const next = work.next();
+    if (next.done === true) return next.value.ok ? ok(toView(next.value.value)) : next.value;
+    await yieldToEventLoop();
+  }
+}
+
+function toView({ from, until, baseline, other }: WhatifReport): object {
+  const isRole = ({ frameworkId }: StatsRow): boolean => frameworkId === null;
+  const before = baseline.rows.filter(isRole);
+  const after = new Map(other.rows.filter(isRole).map((row) => [row.role, row]));
+  return {
+    from,
+    until,
+    roles: before.map((row) => ({
+      role: row.role,
+      before: toSeries(row),
+      after: toSeries(after.get(row.role) ?? row),
+    })),
+  };
+}
+
+function toSeries({ started, waiting, meanWaitMs, meanShare, shares, waitingTasks }: StatsRow) {
+  return {
+    started,
+    waiting,
+    meanWaitMs,
+    meanShare,
+    shares: downsample(shares),
+    waitingTasks: downsample(waitingTasks),
+  };
+}
+
+function downsample(values: readonly number[]): readonly number[] {
+  const step = Math.max(1, values.length / POINTS);
+  return values.filter((_, i) => Math.floor(i / step) !== Math.floor((i - 1) / step));
+}
+
+/**
+ * Parses `weights=eng:2,ops:1` and `quotas=eng cpus:2/8,ops none`. `2/8` is the guarantee and the limit; either can be
+ * omitted.
+ */
+export function parseRolePolicies(weights = "", quotas = ""): Result<RolePolicies, string> {
+  const policies = { weights: [] as RoleWeight[], quotas: [] as RoleQuota[] };
+  for (const text of splitList(weights)) {
+    const [, role = "", amount = ""] = /^(.+):([\d.]+)$/.exec(text) ?? [];
+    const millis = parseMillis(amount);
+    if (!millis.ok || millis.value < 1 || millis.value > WEIGHT_MILLIS_MAX)
+      return err(`Invalid weight "${text}": expected the form role:2`);
+    policies.weights.push({ role: asId(role), weightMillis: millis.value });
+  }
+  for (const text of splitList(quotas)) {
+    const quota = parseQuota(text);
+    if (quota === null)
+      return err(`Invalid quota "${text}": expected the form "role cpus:2/8" or "role none"`);
+    policies.quotas.push(quota);
+  }
+  return policies.weights.length + policies.quotas.length === 0
+    ? err("Specify at least one weight or quota")
+    : ok(policies);
+}
+
+function splitList(text: string): readonly string[] {
+  return text
+    .split(",")
+    .map((item) => item.trim())
+    .filter((item) => item !== "");
+}
+
+function parseQuota(text: string): RoleQuota | null {
+  const [role = "", ...amounts] = text.split(/\s+/);
+  if (amounts.length === 1 && amounts[0] === "none") return { role: asId(role), quota: null };
+  const guarantees: [string, number][] = [];
+  const limits: [string, number][] = [];
+  for (const amount of amounts) {
+    const [, name = "", guaranteeText = "", limitText = ""] =
+      /^([a-z]+):([\d.]*)(?:\/([\d.]*))?$/.exec(amount) ?? [];
+    const [guarantee, limit] = [parseMillis(guaranteeText), parseMillis(limitText)];
+    if (name === "" || !(guarantee.ok || limit.ok)) return null;
+    if (guarantee.ok) guarantees.push([name, guarantee.value]);
+    if (limit.ok) limits.push([name, limit.value]);
+    if (guarantee.ok && limit.ok && guarantee.value > limit.value) return null;
+  }
+  const quota: QuotaAmounts = { guarantees: guarantees.sort(byName), limits: limits.sort(byName) };
+  return amounts.length === 0 ? null : { role: asId(role), quota };
+}
+
+function byName([a]: readonly [string, number], [b]: readonly [string, number]): number {
+  return a < b ? -1 : 1;
+}

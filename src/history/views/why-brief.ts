@@ -1,0 +1,117 @@
+// A short scheduling report for the web UI: the request, whether it fits on any agent, the allocation order, and the
+// few agents that come closest.
+import { type AgentVerdict, parseResources, type Resources, scalarOf } from "../../allocator/index.ts";
+import { asId, type Millis } from "../../kernel/ids.ts";
+import type { ClusterState } from "../../state/model.ts";
+import {
+  type AgentView,
+  type Readable,
+  type WhyReport,
+  type WhySubject,
+  why,
+  whyJson,
+} from "../../state/why.ts";
+import { checkFit, type ResourceRequest, toResourceRequest } from "./pending.ts";
+
+/** Formats the allocator's verdict on one agent. */
+export type AgentVerdictFormatter = (agent: Readable<AgentView>, report: Readable<WhyReport>) => string;
+
+const AGENTS_SHOWN_MAX = 8;
+const MILLIS = 1_000;
+
+export function whyBrief(
+  state: ClusterState,
+  now: Millis,
+  subject: WhySubject,
+  requested: Resources | null,
+  formatVerdict: AgentVerdictFormatter,
+): object | null {
+  const framework = state.frameworks.get(subject.frameworkId);
+  const declared =
+    "taskId" in subject ? null : toResources(toResourceRequest(framework?.spec.minimums?.[0]?.minimum));
+  const report = why(state, now, subject, requested ?? declared);
+  if (report === null) return null;
+  const needs = amountsOf(report.wanted);
+  const counts: Partial<Record<AgentVerdict["verdict"]["kind"], number>> = {};
+  for (const { verdict } of report.agents) counts[verdict.kind] = (counts[verdict.kind] ?? 0) + 1;
+  const closest = closestAgents(state, report.agents, needs);
+  const readable = JSON.parse(whyJson({ ...report, agents: closest })) as Readable<WhyReport>;
+  const { framework: reportFramework, task, roles, machinesDown, orders = [] } = readable;
+  return {
+    framework: {
+      id: reportFramework.id,
+      name: reportFramework.name,
+      state: reportFramework.connection.kind,
+      offers: reportFramework.offers,
+    },
+    task,
+    needs,
+    room: task !== null && task.state !== "TASK_STAGING" ? null : checkFit(state, needs),
+    roles:
+      roles?.map((role) => ({
+        ...role,
+        levels: role.levels.map((level) => withFrameworkNames(state, level)),
+      })) ?? null,
+    counts,
+    machinesDown,
+    orders,
+    agents: readable.agents.map((agent) => agentRow(state, agent, formatVerdict(agent, readable))),
+  };
+}
+
+type Level = NonNullable<Readable<WhyReport>["roles"]>[number]["levels"][number];
+
+/** Replaces framework IDs with framework names. */
+function withFrameworkNames({ frameworks }: ClusterState, level: Level): Level {
+  const nameOf = (name: string): string => frameworks.get(asId(name))?.spec.name ?? name;
+  const withName = <Part extends { readonly name: string }>(part: Part): Part => ({
+    ...part,
+    name: nameOf(part.name),
+  });
+  return { ...withName(level), own: withName(level.own), ahead: level.ahead.map(withName) };
+}
+
+function agentRow(
+  { allocator, agents }: ClusterState,
+  { agentId, hostname, verdict }: Readable<AgentView>,
+  text: string,
+) {
+  const entry = allocator.agents.get(asId(agentId));
+  return {
+    id: agentId,
+    /** Includes the port, because several agents can run on one host. */
+    host: `${hostname}:${agents.get(asId(agentId))?.spec.port}`,
+    verdict: verdict.kind,
+    text,
+    free: amountsOf(entry?.free ?? []),
+    total: amountsOf(entry?.total ?? []),
+  };
+}
+
+/** Sorts the agents that would be offered first, then by capacity of the request's dominant resource. */
+function closestAgents(
+  { allocator }: ClusterState,
+  agents: readonly AgentView[],
+  needs: ResourceRequest,
+): readonly AgentView[] {
+  const clusterTotal = (name: string): number => allocator.totals.get(name) ?? 0;
+  const part = ([name, amount]: readonly [string, number]): number =>
+    amount / Math.max(1, clusterTotal(name));
+  const [dominant = ["cpus", 0] as const] = Object.entries(needs).sort((a, b) => part(b) - part(a));
+  const size = ({ agentId }: AgentView): number =>
+    scalarOf(allocator.agents.get(asId(agentId))?.total ?? [], dominant[0]);
+  const rank = ({ verdict }: AgentView): number => (verdict.kind === "offered" ? 1 : 0);
+  return agents.toSorted((a, b) => rank(b) - rank(a) || size(b) - size(a)).slice(0, AGENTS_SHOWN_MAX);
+}
+
+function amountsOf(resources: Resources): ResourceRequest {
+  const scalars = resources.filter(({ value }) => value.kind === "scalar");
+  return Object.fromEntries(scalars.map(({ name }) => [name, scalarOf(resources, name) / MILLIS]));
+}
+
+/** Returns null for an empty request. */
+function toResources(needs: ResourceRequest): Resources | null {
+  const amounts = Object.entries(needs).map(([name, amount]) => `${name}:${amount}`);
+  const resources = parseResources(amounts.join(";"));
+  return amounts.length > 0 && resources.ok ? resources.value : null;
+}

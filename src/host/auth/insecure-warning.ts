@@ -1,0 +1,37 @@
+// Warns if a master or agent accepts unauthenticated requests from the network.
+import { isIP } from "node:net";
+import type { Logger } from "../../kernel/ports.ts";
+
+export interface Exposure {
+  readonly daemon: "master" | "agent";
+  readonly listenHost: string;
+  /** Which kinds of client must authenticate. */
+  readonly asks: Readonly<Record<string, boolean>>;
+  /** The flag that enables authentication. */
+  readonly authFlag: string;
+}
+
+/** Returns null if all clients must authenticate or the server listens only on loopback. */
+export function insecureWarning({ daemon, listenHost, asks, authFlag }: Exposure): string | null {
+  const unauthenticated = Object.keys(asks).filter((clientKind) => asks[clientKind] === false);
+  if (unauthenticated.length === 0 || isLoopback(listenHost)) return null;
+  const all = unauthenticated.length === Object.keys(asks).length;
+  return (
+    `this ${daemon} is not secured: anyone who can reach it may ${all ? "do everything" : `call it without authentication (${unauthenticated.join(", ")})`}. ` +
+    `Start it with ${authFlag} FILE to enable authentication (tepui ${daemon} --help)`
+  );
+}
+
+export function warnIfInsecure(exposure: Exposure, logger: Logger): void {
+  const reason = insecureWarning(exposure);
+  if (reason !== null) logger.warn("unauthenticated access is allowed", { reason });
+}
+
+function isLoopback(host: string): boolean {
+  return (
+    host === "localhost" ||
+    host === "::1" ||
+    host === "[::1]" ||
+    (isIP(host) === 4 && host.startsWith("127."))
+  );
+}

@@ -1,0 +1,38 @@
+// Checks client certificates on a master. New certificates are recorded in the cluster state. Revoked ones are
+// rejected, and their open connections are closed.
+import type { CertificateCredential } from "../../access/authenticator.ts";
+import { asWallMillis } from "../../kernel/ids.ts";
+import type { Master } from "../../master/types.ts";
+import { CERTIFICATES_SINCE } from "../../state/format.ts";
+import type { RevocableTlsPort } from "../tls/port.ts";
+
+/** How often open connections are checked. Milliseconds. */
+const CHECK_INTERVAL_MS = 1_000;
+
+/** @returns a function that checks that a certificate is not revoked */
+export function createCertificateCheck(master: Master): (certificate: CertificateCredential) => boolean {
+  const submitted = new Set<string>();
+  return ({ kind: _kind, ...info }) => {
+    const { certificates, revokedCertificates, format } = master.state();
+    const { id } = info;
+    if (revokedCertificates.has(id)) return false;
+    if (certificates.has(id) || submitted.has(id)) return true;
+    // Only the leader records certificates, and only if all masters support that.
+    if (format < CERTIFICATES_SINCE || !master.status().ready) return true;
+    submitted.add(id);
+    const certificate = { ...info, expiresAt: asWallMillis(info.expiresAt) };
+    // If this master has lost leadership, the next leader records it on the client's next request.
+    void master.submit({ kind: "note-certificate", certificate }).then(() => submitted.delete(id));
+    return true;
+  };
+}
+
+/** @returns a function that stops the checks */
+export function closeRevokedConnections(master: Master, port: RevocableTlsPort): () => void {
+  const timer = setInterval(() => {
+    const { revokedCertificates } = master.state();
+    if (revokedCertificates.size > 0) port.closeRevoked((id) => revokedCertificates.has(id));
+  }, CHECK_INTERVAL_MS);
+  timer.unref();
+  return () => clearInterval(timer);
+}

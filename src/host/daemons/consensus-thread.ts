@@ -1,0 +1,58 @@
+// The consensus thread handles a master's heartbeats, votes and log, independently of the load on the main thread.
+// consensus-link.ts starts it, and it exits with the process.
+import { parentPort, workerData } from "node:worker_threads";
+import { assert } from "../../kernel/assert.ts";
+import type { Channel } from "../../master/consensus/channel.ts";
+import { openMember } from "../../master/consensus/member.ts";
+import type { ToDecider, ToMember } from "../../master/consensus/messages.ts";
+import { serializeError } from "../../master/consensus/serialized-error.ts";
+import { createLogger } from "../logging/pino-logger.ts";
+import { raftNetwork } from "../net/raft-network.ts";
+import { nodeClock } from "../node/clock.ts";
+import { compressors } from "../node/compression.ts";
+import { createNodeDisk } from "../node/disk.ts";
+import { startLagMonitor } from "../node/event-loop-lag.ts";
+import { nodeRandom } from "../node/random.ts";
+import type { ConsensusConfig, StartupResult } from "./consensus-link.ts";
+
+assert(parentPort !== null, "this module must run in a worker thread");
+const port = parentPort;
+
+const channel: Channel<ToDecider, ToMember> = {
+  post: (message, transfer = []) => port.postMessage(message, [...transfer]),
+  listen: (onMessage) => void port.on("message", onMessage),
+};
+
+async function open(config: ConsensusConfig): Promise<StartupResult> {
+  const { self, members, joining, clusterName, dataDirectory, archive } = config;
+  const logger = await createLogger(config.logging);
+  const own = members.find(({ id }) => id === self);
+  assert(own !== undefined, "the member list must include this master", { self });
+  const { raftAddress } = own;
+  const raft = await raftNetwork({ ...config.raft, self, raftAddress, logger });
+  const { snapshotIndex, status } = await openMember(
+    {
+      self,
+      members,
+      joining,
+      clusterName,
+      clock: nodeClock,
+      random: nodeRandom(),
+      network: raft.network,
+      disk: createNodeDisk(dataDirectory),
+      directory: "log",
+      archive: { ...archive, compressor: compressors()[0], clock: nodeClock },
+      raftListenAddress: raft.listenAddress,
+      lag: startLagMonitor().lag,
+      logger,
+      tuning: { snapshotIntervalEntries: config.snapshotIntervalEntries },
+    },
+    channel,
+  );
+  return { kind: "opened", opened: { snapshotIndex, status } };
+}
+
+const opening = await open(workerData as ConsensusConfig).catch(
+  (error: unknown): StartupResult => ({ kind: "failed", note: serializeError(error) }),
+);
+port.postMessage(opening);

@@ -1,0 +1,329 @@
+// Runs an agent process: wires the supervisor to the real clock, disk, network and container runtime, and starts the
+// HTTP server.
+import { chmod, mkdir } from "node:fs/promises";
+import type { IncomingMessage } from "node:http";
+import { join, resolve } from "node:path";
+import { type Agent, createAgent } from "../../agents/agent.ts";
+import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
+import type { MachineIdentity } from "../../agents/checkpoints/records.ts";
+import { networkProbes } from "../../agents/checks/network-probes.ts";
+import { type DetectedMachine, detectMachine } from "../../agents/detect-machine.ts";
+import { createFetcher } from "../../agents/fetcher/fetcher.ts";
+import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
+import { HostResolver } from "../../agents/networks/host-resolver.ts";
+import { createNetworks, type NetworkSettings } from "../../agents/networks/networks.ts";
+import type { DnsServers } from "../../agents/ports.ts";
+import type { Runtime } from "../../agents/runtime.ts";
+import { createCompositeRuntime } from "../../agents/runtimes/composite-runtime.ts";
+import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths.ts";
+import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
+import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
+import { createHostSandboxes } from "../../agents/sandboxes/host-sandboxes.ts";
+import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
+import type { Attribute } from "../../contract/types.ts";
+import type { AllowedHost } from "../../http/origin-guard.ts";
+import type { Verbosity } from "../../http/verbosity.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import type { FaultDomain } from "../../state/model.ts";
+import { type AgentAccessConfig, type OpenedAgentAccess, openAgentAccess } from "../auth/agent-access.ts";
+import { certificateFiles, watchExpiries } from "../auth/expiries.ts";
+import { warnIfInsecure } from "../auth/insecure-warning.ts";
+import { agentResources } from "../config/agent-resources.ts";
+import { domainInfo } from "../config/domain.ts";
+import { type ImageGcOptions, startImageCollector } from "../containers/image-collector.ts";
+import { openContainerDnsRelay } from "../dns/container-relay.ts";
+import { EXIT } from "../exit-codes.ts";
+import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
+import { createUpgradeDialer } from "../net/upgrade-dialer.ts";
+import { nodeClock } from "../node/clock.ts";
+import { createNodeDisk } from "../node/disk.ts";
+import { readMachineIdentity } from "../node/machine-identity.ts";
+import { nodeRandom } from "../node/random.ts";
+import { openSteadyClock } from "../node/steady-clock.ts";
+import { type ApiTls, type OpenTls, openApiTls } from "../tls/api-tls.ts";
+import { packageVersion } from "../version.ts";
+import { findRestartConflict } from "./restart-check.ts";
+
+export {
+  DEFAULT_CONTAINERD_ADDRESS,
+  DEFAULT_HOSTS_DIR,
+} from "../../agents/runtimes/containerd/default-paths.ts";
+
+export interface AgentConfig {
+  /** `host:port` of the masters. */
+  readonly masters: readonly string[];
+  /** Address to listen on. */
+  readonly listenHost: string;
+  readonly port: number;
+  /** The address advertised to tasks, executors and frameworks; detected if null. */
+  readonly ip: string | null;
+  readonly hostname: string | null;
+  readonly workDirectory: string;
+  readonly runtime: RuntimeConfig;
+  /** If false, tasks without an image run as the agent's user. */
+  readonly switchUser: boolean;
+  readonly networks: NetworkSettings;
+  /** The fetcher cache's absolute path and size limit. Defaults to a directory in the work directory. */
+  readonly fetcherCache?: { readonly dir: string; readonly bytesMax: number };
+  /** Text of `--resources`; detected when null. */
+  readonly resources: string | null;
+  readonly attributes: readonly Attribute[];
+  /** How often the containers' disk usage is checked; null if disk limits are not enforced. */
+  readonly diskWatchMs?: number | null;
+  /** The machine's fault domain, if any. */
+  readonly domain?: FaultDomain | null;
+  readonly tls: ApiTls;
+  /** See `--allowed-hosts`. */
+  readonly allowedHosts?: readonly AllowedHost[];
+  /** Authentication and authorization; disabled if omitted. */
+  readonly access?: AgentAccessConfig;
+  readonly logger: Logger;
+  /** The log file, if clients may read it. */
+  readonly logFile?: string | null;
+  /** The settings by name, without secrets, as served by `/flags`. */
+  readonly flags?: Readonly<Record<string, string>>;
+  readonly verbosity?: Verbosity;
+}
+
+export type RuntimeConfig =
+  | { readonly kind: "process" }
+  | {
+      readonly kind: "containerd";
+      readonly address: string;
+      readonly namespace: string;
+      readonly snapshotter: string | null;
+      /** The directory of containerd's hosts.toml files. */
+      readonly registryHosts: string;
+      /** The path or content of Docker's config.json; null for Docker's default path. */
+      readonly dockerConfig: string | null;
+      readonly isolation?: Isolation;
+      /** Null disables image garbage collection. */
+      readonly collection?: ImageGcOptions | null;
+    };
+
+export interface RunningAgent {
+  /** Tasks keep running. */
+  stop(): Promise<void>;
+  /** Kills the tasks and leaves the cluster permanently. */
+  shutdown(): Promise<void>;
+}
+
+const EXECUTOR_PATH = /^(\/slave\(1\))?\/api\/v1\/executor(?:[/?]|$)/;
+/** Where the sandbox is mounted in a container with an image. */
+const SANDBOX_MOUNT = "/mnt/mesos/sandbox";
+
+/** @throws AgentRejected, DirInUse, RuntimeFailure if the runtime is unusable, or Error if a port is in use */
+export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
+  const workDirectory = resolve(config.workDirectory);
+  const tls = await openApiTls(config.tls, config.logger, isExecutorRequest);
+  const meta = join(workDirectory, "meta");
+  await mkdir(meta, { recursive: true });
+  // The checkpoints contain the tasks' secrets.
+  await chmod(meta, 0o700);
+  const lock = await lockDir(workDirectory);
+  warnIfNoFlock(lock, workDirectory, config.logger);
+  const gpus = await findGpus(config);
+  const offersGpus = config.runtime.kind === "containerd" && config.runtime.isolation?.cdiDirs !== undefined;
+  const machine = { ...(await detectMachine(workDirectory)), gpus: offersGpus ? gpus.length : 0 };
+  const runtime = await buildRuntime(config, join(workDirectory, "runtime"));
+  const identity = await readMachineIdentity();
+  const steadyMs = await openSteadyClock(workDirectory, identity.bootId);
+  const access = await openAccess(config, workDirectory, tls, () => agent.status());
+  const network = createUpgradeDialer({
+    authorization: access.authorization,
+    tls: tls?.files ?? null,
+    isRevoked: access.isRevoked,
+  });
+  const { tokenOf } = access;
+  const dnsRelay = await openContainerDnsRelay(join(workDirectory, "names.json"), config.logger);
+  const hostResolver = new HostResolver(join(workDirectory, "resolv.conf"), dnsRelay);
+  await hostResolver.resume();
+  const agent = buildAgent(config, {
+    ...{ machine, gpus, workDirectory, runtime, place: identity, steadyMs, network, tokenOf },
+    nameServers: dnsRelay,
+    hostResolver,
+    onDnsContact: (contact) => dnsRelay.configure(contact),
+    onRevoked: access.onRevoked,
+  });
+  const http = await startAgentHttp({
+    agent,
+    version: packageVersion(),
+    logger: config.logger,
+    host: config.listenHost,
+    port: config.port,
+    workDirectory,
+    ownNames: [machine.hostname, config.hostname ?? "", config.ip ?? "", ...config.masters].filter(Boolean),
+    allowedHosts: config.allowedHosts ?? [],
+    ...(access.access === null ? {} : { access: access.access }),
+    ...(tls === null ? {} : { tls: tls.port }),
+    ...(config.logFile == null ? {} : { logFile: resolve(config.logFile) }),
+    ...(config.flags === undefined ? {} : { flags: config.flags }),
+    ...(config.verbosity === undefined ? {} : { verbosity: config.verbosity }),
+  });
+  try {
+    await agent.start();
+  } catch (error) {
+    await http.close();
+    await lock.release();
+    throw error;
+  }
+  const collection = config.runtime.kind === "containerd" ? (config.runtime.collection ?? null) : null;
+  const stopImageCollector =
+    collection === null ? () => undefined : startImageCollector(collection, agent, nodeClock, config.logger);
+  const expiries = await watchExpiries(certificateFiles(config.tls.paths, "tls"), () => [], config.logger);
+  config.logger.info("agent started", { port: http.port, runtime: config.runtime.kind });
+  return {
+    async stop() {
+      stopImageCollector();
+      expiries.stop();
+      dnsRelay.close();
+      access.stop();
+      await stop(agent, http);
+      await lock.release();
+    },
+    shutdown: () => shutdown(agent, http).then(lock.release),
+  };
+}
+
+const NO_AUTHENTICATION = { readonly: false, readwrite: false, executor: false };
+
+async function openAccess(
+  { access, masters, logger, listenHost }: AgentConfig,
+  workDirectory: string,
+  tls: OpenTls | null,
+  status: () => AgentStatus,
+): Promise<OpenedAgentAccess> {
+  const asks = access?.asks ?? NO_AUTHENTICATION;
+  warnIfInsecure({ daemon: "agent", listenHost, asks, authFlag: "--credential" }, logger);
+  return await openAgentAccess(
+    { paths: {}, ...access, asks },
+    {
+      addresses: masters,
+      agentId: () => status().agentId,
+      leader: () => (status().link.registered ? status().link.master : null),
+      trust: () => tls?.files.current() ?? null,
+    },
+    workDirectory,
+    logger,
+    (isRevoked) => tls?.port.closeRevoked(isRevoked),
+  );
+}
+
+interface AgentParts
+  extends Pick<AgentOptions, "runtime" | "network" | "tokenOf" | "onDnsContact" | "onRevoked"> {
+  readonly nameServers: DnsServers;
+  readonly hostResolver: HostResolver;
+  readonly machine: DetectedMachine;
+  readonly gpus: readonly string[];
+  readonly workDirectory: string;
+  readonly place: MachineIdentity;
+  readonly steadyMs: () => number;
+}
+
+function buildAgent(
+  config: AgentConfig,
+  {
+    machine,
+    gpus,
+    workDirectory,
+    place: identity,
+    steadyMs,
+    nameServers,
+    hostResolver,
+    ...parts
+  }: AgentParts,
+): Agent {
+  const resources = agentResources(machine, config.resources);
+  return createAgent({
+    clock: nodeClock,
+    steadyMs,
+    random: nodeRandom(),
+    ...parts,
+    disk: createNodeDisk(join(workDirectory, "meta")),
+    sandboxes: createHostSandboxes(workDirectory),
+    volumes: createHostVolumes(workDirectory),
+    fetcher: createFetcher({
+      cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),
+      ...(config.fetcherCache === undefined ? {} : { cacheBytesMax: config.fetcherCache.bytesMax }),
+    }),
+    networks: createNetworks({
+      dir: join(workDirectory, "networks"),
+      settings: config.networks,
+      nameServers,
+      hostResolver,
+      logger: config.logger,
+    }),
+    probes: networkProbes,
+    logger: config.logger,
+    masters: config.masters,
+    version: packageVersion(),
+    settings: {
+      info: {
+        hostname: config.hostname ?? machine.hostname,
+        port: config.port,
+        resources,
+        ...(config.attributes.length === 0 ? {} : { attributes: config.attributes }),
+        ...(config.domain == null ? {} : { domain: domainInfo(config.domain) }),
+      },
+      ip: config.ip ?? machine.ip,
+      port: config.port,
+      place: identity,
+      sandboxMount: SANDBOX_MOUNT,
+      gpus,
+      ...(config.diskWatchMs == null ? {} : { diskWatchMs: config.diskWatchMs }),
+    },
+    findIncompatibility: (work) => findRestartConflict(work, { resources, port: config.port }),
+    onExit: ({ reason, failed, refused }) => {
+      if (refused === true) config.logger.error("agent rejected by the master", { reason });
+      else config.logger.info("agent stopped", { reason });
+      process.exit(failed ? EXIT.diskFailed : refused === true ? EXIT.failed : EXIT.done);
+    },
+  });
+}
+
+/** Mesos executors use plain HTTP, from the same machine. */
+function isExecutorRequest({ url = "" }: IncomingMessage): boolean {
+  return EXECUTOR_PATH.test(url);
+}
+
+/** Returns the names of the GPUs that containers can use. */
+async function findGpus({ runtime, logger }: AgentConfig): Promise<readonly string[]> {
+  if (runtime.kind === "process") return [];
+  const { cdiGpus } = await import("../../agents/runtimes/containerd/devices/cdi.ts");
+  const { gpus, errors: faults } = await cdiGpus(runtime.isolation?.cdiDirs ?? DEFAULT_CDI_DIRS);
+  for (const fault of faults) logger.warn("runtime.cdi-file-unreadable", { fault });
+  return gpus;
+}
+
+async function buildRuntime(config: AgentConfig, directory: string): Promise<Runtime> {
+  const { runtime, logger, switchUser } = config;
+  const plain = createProcessRuntime({
+    directory: join(directory, "process"),
+    logger,
+    clock: nodeClock,
+    switchUser,
+  });
+  if (runtime.kind === "process") return plain;
+  const { createContainerdRuntime } = await import("../../agents/runtimes/containerd/containerd-runtime.ts");
+  const images = createContainerdRuntime({
+    address: runtime.address,
+    namespace: runtime.namespace,
+    ...(runtime.snapshotter === null ? {} : { snapshotter: runtime.snapshotter }),
+    ...(runtime.isolation === undefined ? {} : { isolation: runtime.isolation }),
+    registries: { hostsDir: runtime.registryHosts, dockerConfig: runtime.dockerConfig },
+    directory: join(directory, "containerd"),
+    logger,
+    clock: nodeClock,
+  });
+  return createCompositeRuntime(images, plain);
+}
+
+async function stop(agent: Agent, http: AgentHttp): Promise<void> {
+  await agent.stop();
+  await http.close();
+}
+
+async function shutdown(agent: Agent, http: AgentHttp): Promise<void> {
+  await agent.shutdown();
+  await http.close();
+}

@@ -1,0 +1,343 @@
+// Runs a master process: wires the master to the real clock, disk and network, and starts the HTTP API.
+import { randomUUID } from "node:crypto";
+import { RateLimiter } from "../../access/rate-limits.ts";
+import { credentialExpiries } from "../../api/auth/expiries.ts";
+import {
+  type Advertised,
+  type Api,
+  type CertificateSigner,
+  createAccessGate,
+  createApi,
+  type SecretBox,
+  warmUp,
+  withRateLimits,
+} from "../../api/index.ts";
+import type { Trust } from "../../http/client.ts";
+import type { AllowedHost } from "../../http/origin-guard.ts";
+import type { Verbosity } from "../../http/verbosity.ts";
+import type { MemberId } from "../../kernel/ids.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import { createDecider, type FatalCause, type MasterMember } from "../../master/master.ts";
+import type { Master } from "../../master/types.ts";
+import type { Settings } from "../../state/commands.ts";
+import type { Policy } from "../../state/policy.ts";
+import type { AccessFiles } from "../auth/access-files.ts";
+import { certificateFiles, type ExpiryWatch, watchExpiries } from "../auth/expiries.ts";
+import { insecureWarning, warnIfInsecure } from "../auth/insecure-warning.ts";
+import { closeRevokedConnections } from "../auth/known-certificates.ts";
+import {
+  createMasterAuthenticator,
+  type MasterAccessConfig,
+  NO_AUTHENTICATION,
+  openMasterAccess,
+} from "../auth/master-access.ts";
+import { openStoreKey } from "../auth/store-key.ts";
+import { type Whitelist, watchWhitelist } from "../config/whitelist.ts";
+import { addressesToListenOn, type DnsConfig, dnsContact, type RunningDns, startDns } from "../dns/dns.ts";
+import { EXIT } from "../exit-codes.ts";
+import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
+import type { LoggingOptions } from "../logging/pino-logger.ts";
+import { resolveHostIp } from "../net/host-ip.ts";
+import { parseAddress } from "../net/tcp-network.ts";
+import { nodeClock } from "../node/clock.ts";
+import { type LagMonitor, startLagMonitor } from "../node/event-loop-lag.ts";
+import { nodeHash } from "../node/hash.ts";
+import { nodeRandom } from "../node/random.ts";
+import { createReadReplica, type ReadReplica } from "../read-replica/read-replica.ts";
+import { type ApiTls, type OpenTls, openApiTls } from "../tls/api-tls.ts";
+import type { TlsPaths } from "../tls/files.ts";
+import { rejectRevokedServers } from "../tls/revoked-servers.ts";
+import { openSigner } from "../tls/signer.ts";
+import { uiFiles } from "../ui-files.ts";
+import { packageVersion } from "../version.ts";
+import { type ConsensusLink, startConsensus } from "./consensus-link.ts";
+import { openFailureCounts, recordFailure } from "./failure-counts.ts";
+import type { RedisExport } from "./redis-export.ts";
+
+export interface MasterConfig {
+  readonly self: MemberId;
+  /** The initial members, including this one. A joining master uses only its own entry. */
+  readonly members: readonly MasterMember[];
+  readonly joining: boolean;
+  readonly clusterName: string;
+  readonly dataDirectory: string;
+  /** The address on which the API and Raft listen. The ports come from this master's member entry. */
+  readonly listenHost: string;
+  /** The certificate, key and CA for Raft connections; empty for plain TCP on loopback. */
+  readonly raftTls: Partial<TlsPaths>;
+  /** Allow plain TCP on non-loopback addresses. */
+  readonly insecureRaft: boolean;
+  readonly apiTls: ApiTls;
+  /** The file of the CA key that signs agent certificates, or null. */
+  readonly signingKey: string | null;
+  readonly settings: Settings;
+  /** The offer policy, except for the whitelist. */
+  readonly policy: Policy;
+  /** A file of hosts, or null: see whitelist.ts. */
+  readonly whitelistPath?: string | null;
+  readonly snapshotIntervalEntries: number;
+  /** Retention limits of the log archive. A `bytesMax` of 0 disables the archive. */
+  readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
+  /** A redis:// URL, or null. */
+  readonly exportRedis: string | null;
+  /** DNS is disabled if omitted. */
+  readonly names?: DnsConfig | null;
+  /** See `--allowed-hosts` and `--allow-jsonp`. */
+  readonly allowedHosts?: readonly AllowedHost[];
+  readonly allowJsonp?: boolean;
+  /** Authentication and authorization; disabled if omitted. */
+  readonly access?: MasterAccessConfig;
+  /** The file of the key that encrypts secrets in stores, or null. */
+  readonly storeKey?: string | null;
+  /** The log file, or null. */
+  readonly logFile?: string | null;
+  /** If omitted, the log level cannot be changed at run time. */
+  readonly verbosity?: Verbosity;
+  readonly flags: Readonly<Record<string, string>>;
+  readonly logger: Logger;
+  /** The logging options for worker threads. */
+  readonly logging: LoggingOptions;
+}
+
+export interface RunningMaster {
+  stop(): Promise<void>;
+}
+
+/**
+ * @throws DirInUse, LogCorruptionError, or Error if a port is in use, `self` is not a member, or the Raft port would be exposed
+ * without authentication
+ */
+export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
+  const own = config.members.find(({ id }) => id === config.self);
+  if (own === undefined)
+    throw new Error(`--id ${config.self} is not among the members: give it with --member`);
+  const access = await openMasterAccess(config.access ?? NO_AUTHENTICATION, config.logger);
+  const whitelist = await watchWhitelist(config.whitelistPath ?? null, config.logger);
+  const ip = resolveHostIp(parseAddress(own.apiAddress).host);
+  const tls = await openApiTls(config.apiTls, config.logger);
+  const signer = await openCertificateSigner(config, tls, () => master);
+  const secrets = config.storeKey == null ? null : await openStoreKey(config.storeKey);
+  const lock = await lockDir(config.dataDirectory);
+  warnIfNoFlock(lock, config.dataDirectory, config.logger);
+  const member = await startMember(config, own).catch(async (error: unknown) => {
+    access.stop();
+    whitelist.stop();
+    await lock.release();
+    throw error;
+  });
+  const master = buildMaster(config, own, policySource(config.policy, whitelist), member);
+  const { host, port } = parseAddress(own.apiAddress);
+  const lagMonitor = startLagMonitor();
+  const address = { host, port, ...(await ip) };
+  const { dataDirectory, logging, logger } = config;
+  const history = createReadReplica({ dataDirectory, logging }, master, logger);
+  const expiries = await startExpiryWatch(config, master);
+  const api = buildApi(config, {
+    master,
+    access,
+    address,
+    lagMonitor,
+    tls,
+    signer,
+    secrets,
+    history,
+    expiries,
+  });
+  master.attach(api);
+  try {
+    await api.listen(config.listenHost, port);
+    await master.start();
+  } catch (error) {
+    access.stop();
+    whitelist.stop();
+    await master.stop();
+    await member.end();
+    await api.close();
+    await lock.release();
+    throw error;
+  }
+  warmUp(nodeClock);
+  const stopRevocationChecks = tls === null ? () => undefined : closeRevokedConnections(master, tls.port);
+  const redisExport = await startExportIfEnabled(config, master);
+  const dns = await startDnsIfEnabled(config, master);
+  config.logger.info("master started", { id: config.self, api: own.apiAddress, raft: own.raftAddress });
+  return {
+    async stop() {
+      stopRevocationChecks();
+      expiries.stop();
+      access.stop();
+      whitelist.stop();
+      lagMonitor.stop();
+      redisExport?.close();
+      // Awaited last: its thread cannot end during a host name lookup, and the leadership transfer must not wait for that.
+      const dnsStopped = dns?.stop();
+      await history.stop();
+      await master.stop();
+      await member.end();
+      await api.close();
+      await lock.release();
+      await dnsStopped;
+    },
+  };
+}
+
+function startMember(config: MasterConfig, own: MasterMember): Promise<ConsensusLink> {
+  const { self, joining, clusterName, dataDirectory, archive, snapshotIntervalEntries, logging } = config;
+  const members = config.joining ? [own] : config.members;
+  const raft = { listenHost: config.listenHost, tls: config.raftTls, insecure: config.insecureRaft };
+  return startConsensus(
+    { self, members, joining, clusterName, dataDirectory, raft, archive, snapshotIntervalEntries, logging },
+    (reason) => exitOnFatalError(config, reason, "bug"),
+  );
+}
+
+function buildMaster(
+  config: MasterConfig,
+  own: MasterMember,
+  policy: () => Policy,
+  { channel, opened }: ConsensusLink,
+): Master {
+  const { self, joining, settings, logger, snapshotIntervalEntries } = config;
+  return createDecider(
+    {
+      self,
+      members: joining ? [own] : config.members,
+      joining,
+      settings,
+      policy,
+      clock: nodeClock,
+      random: nodeRandom(),
+      logger,
+      newHash: nodeHash,
+      onFatal: (reason, cause) => exitOnFatalError(config, reason, cause),
+      tuning: { snapshotIntervalEntries },
+    },
+    channel,
+    opened,
+  );
+}
+
+/** Returns the same object until the whitelist changes. */
+function policySource(flags: Policy, whitelist: Whitelist): () => Policy {
+  let policy = { ...flags, whitelist: whitelist.hosts() };
+  return () => {
+    const hosts = whitelist.hosts();
+    if (hosts !== policy.whitelist) policy = { ...flags, whitelist: hosts };
+    return policy;
+  };
+}
+
+async function openCertificateSigner(
+  { signingKey }: MasterConfig,
+  tls: OpenTls | null,
+  master: () => Master,
+): Promise<CertificateSigner | null> {
+  if (signingKey === null) return null;
+  if (tls === null) throw new Error("--tls-ca-key requires --tls-cert, --tls-key and --tls-ca");
+  const hosts = () =>
+    master()
+      .members()
+      .flatMap(({ apiAddress }) => (apiAddress ? [parseAddress(apiAddress).host] : []));
+  return await openSigner(signingKey, tls.files, hosts);
+}
+
+interface ApiParts {
+  readonly master: Master;
+  readonly access: AccessFiles;
+  readonly address: Pick<Advertised, "host" | "port" | "ip">;
+  readonly lagMonitor: LagMonitor;
+  readonly tls: OpenTls | null;
+  readonly signer: CertificateSigner | null;
+  readonly secrets: SecretBox | null;
+  readonly history: ReadReplica;
+  readonly expiries: ExpiryWatch;
+}
+
+/** Only the leader reports the expiries of client credentials. */
+function startExpiryWatch({ apiTls, raftTls, logger }: MasterConfig, master: Master): Promise<ExpiryWatch> {
+  const files = { ...certificateFiles(apiTls.paths, "tls"), ...certificateFiles(raftTls, "raft") };
+  const clientExpiries = () =>
+    master.status().ready ? credentialExpiries(master.state(), master.now(), Date.now()) : [];
+  return watchExpiries(files, clientExpiries, logger);
+}
+
+function buildApi(config: MasterConfig, parts: ApiParts): Api {
+  const { master, access, address, lagMonitor, tls, signer, secrets, history, expiries } = parts;
+  const { asks, signIn } = config.access ?? NO_AUTHENTICATION;
+  const { names: dns } = config;
+  const exposure = {
+    daemon: "master",
+    listenHost: config.listenHost,
+    asks,
+    authFlag: "--credentials",
+  } as const;
+  warnIfInsecure(exposure, config.logger);
+  const gate = createAccessGate({
+    authenticator: createMasterAuthenticator(access, master, signIn, config.logger),
+    acls: access.acls,
+    requiresAuthentication: asks,
+  });
+  const isRateLimited = config.access?.paths.rateLimits !== undefined;
+  return createApi({
+    gate: isRateLimited ? withRateLimits(gate, new RateLimiter(access.rateLimits), nodeClock) : gate,
+    openness: insecureWarning(exposure),
+    expiries: expiries.soon,
+    master,
+    clock: nodeClock,
+    random: nodeRandom(),
+    logger: config.logger,
+    advertised: {
+      id: randomUUID(),
+      ...address,
+      version: packageVersion(),
+      ...(config.settings.domain === undefined ? {} : { domain: config.settings.domain }),
+      ...(dns == null ? {} : { names: () => dnsContact(dns, master, address.host) }),
+    },
+    memberApiAddress: (id) => master.members().find((member) => member.id === id)?.apiAddress || null,
+    flags: config.flags,
+    allowedHosts: config.allowedHosts ?? [],
+    allowJsonp: config.allowJsonp === true,
+    watched: lagMonitor,
+    dataDir: config.dataDirectory,
+    logFile: config.logFile ?? null,
+    ...(config.verbosity === undefined ? {} : { verbosity: config.verbosity }),
+    ...(tls === null ? {} : { tls: tls.port, trust: () => clusterTrust(tls, master) }),
+    ...(signer === null ? {} : { signer }),
+    ...(secrets === null ? {} : { secrets }),
+    ...(signIn === undefined ? {} : { signIn }),
+    history,
+    lists: history,
+    ui: uiFiles(),
+    failures: openFailureCounts(config.dataDirectory),
+  });
+}
+
+/** Trusts the cluster's CA, without presenting this master's certificate. */
+function clusterTrust({ files }: OpenTls, master: Master): Trust {
+  const isRevoked = (id: string) => master.state().revokedCertificates.has(id);
+  return { ca: files.current().ca, checkServerIdentity: rejectRevokedServers(isRevoked) };
+}
+
+async function startExportIfEnabled(config: MasterConfig, master: Master): Promise<RedisExport | null> {
+  const { exportRedis: url, clusterName, self, logger } = config;
+  if (url === null) return null;
+  const { startRedisExport } = await import("./redis-export.ts");
+  return startRedisExport({ url, clusterName, self, master, logger });
+}
+
+async function startDnsIfEnabled(config: MasterConfig, master: Master): Promise<RunningDns | null> {
+  const { names: dns, listenHost, allowedHosts = [], logging, logger } = config;
+  if (dns == null) return null;
+  const hosts = await addressesToListenOn(listenHost);
+  const settings = { ...dns, hosts, allowedHosts, version: packageVersion() };
+  return startDns({ settings, logging }, master, logger);
+}
+
+/** Exits without cleanup, because the failure may have left any state behind. The log's crash recovery handles that. */
+function exitOnFatalError({ dataDirectory }: MasterConfig, reason: string, cause: FatalCause): void {
+  recordFailure(dataDirectory, cause);
+  process.stderr.write(`tepui: this master must stop: ${reason}\n`);
+  process.exit(FATAL_EXIT_CODES[cause]);
+}
+
+const FATAL_EXIT_CODES = { disk: EXIT.diskFailed, diverged: EXIT.diverged, bug: EXIT.bug } as const;

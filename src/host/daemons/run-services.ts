@@ -1,0 +1,147 @@
+// Runs the services process: wires the services and jobs frameworks to the real clock, network and certificates, and
+// starts their REST API.
+import { randomUUID } from "node:crypto";
+import { hostname } from "node:os";
+import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
+import { jobsFramework } from "../../frameworks/jobs/framework.ts";
+import { fetchPrincipal, resolvesSecrets } from "../../frameworks/runtime/master-queries.ts";
+import { probe } from "../../frameworks/runtime/probe.ts";
+import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
+import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
+import { Store } from "../../frameworks/sdk/index.ts";
+import { createMasterAuthorizer } from "../../frameworks/services/api/auth/master-authorizer.ts";
+import { createServicesApi, type ServicesApi } from "../../frameworks/services/api/server.ts";
+import { createProber } from "../../frameworks/services/checks/prober.ts";
+import type { DefinitionSettings } from "../../frameworks/services/definitions/index.ts";
+import { servicesFramework } from "../../frameworks/services/framework.ts";
+import type { Leadership } from "../../frameworks/services/interfaces.ts";
+import { newPlacement } from "../../frameworks/services/placement/place-instance.ts";
+import { SERVICES_STORE } from "../../frameworks/services/placement/secrets.ts";
+import { SecretCache } from "../../frameworks/services/store/secret-cache.ts";
+import { type Trust, trustFromEnvironment } from "../../http/client.ts";
+import type { AllowedHost } from "../../http/origin-guard.ts";
+import type { Verbosity } from "../../http/verbosity.ts";
+import { formatAddress } from "../../kernel/address.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import { nodeClock } from "../node/clock.ts";
+import { nodeRandom } from "../node/random.ts";
+import { type ApiTls, openApiTls } from "../tls/api-tls.ts";
+import { packageVersion } from "../version.ts";
+
+const JOBS_STORE_NAME = "jobs";
+
+export interface ServicesConfig {
+  /** `host:port` of any or all masters. */
+  readonly masters: readonly string[];
+  /** The allowed features and the defaults of service definitions. */
+  readonly definitions: DefinitionSettings;
+  readonly listenHost: string;
+  readonly port: number;
+  /** The host name advertised to other processes and in the web UI. Derived from `listenHost` if omitted. */
+  readonly advertisedHost?: string;
+  readonly apiTls: ApiTls;
+  readonly allowedHosts: readonly AllowedHost[];
+  readonly verbosity: Verbosity;
+  readonly logger: Logger;
+}
+
+export interface RunningServices {
+  /** `host:port` of the API. */
+  readonly address: string;
+  /** Apps and pods keep running. */
+  stop(): Promise<void>;
+}
+
+/** @throws Error if the port is in use */
+export async function runServices(config: ServicesConfig): Promise<RunningServices> {
+  const { masters, logger, definitions } = config;
+  const trust = trustFromEnvironment();
+  const tls = await openApiTls(config.apiTls, logger);
+  let leadership: Leadership = { now: () => ({}), abdicate: () => undefined };
+  let jobs: { readonly core: RunningJobs | undefined } | undefined;
+  const outside = resolvePlatform();
+  const store = new Store({ masters, name: SERVICES_STORE });
+  const api = createServicesApi({
+    secretStore: store,
+    leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
+    settings: definitions,
+    serverInfo: { version: packageVersion(), masters },
+    clock: nodeClock,
+    logger,
+    authorizer: createMasterAuthorizer(outside, masters),
+    trust: tls === null ? null : caOnly(trust),
+    ...(tls === null ? {} : { tls: tls.port }),
+    allowedHosts: config.allowedHosts,
+    verbosity: config.verbosity,
+    jobs: () => jobs?.core,
+  });
+  const address = await listen(api, config);
+  const scheme = tls === null ? "http" : "https";
+  const secrets = new SecretCache({
+    store,
+    clock: nodeClock,
+    logger,
+    resolvesReferences: () => resolvesSecrets(masters, outside),
+  });
+  const scheduler = {
+    masters,
+    gpus: definitions.features.has("gpu_resources"),
+    info: { webui_url: `${scheme}://${address}` },
+  };
+  const services = servicesFramework({
+    store,
+    scheduler: { ...scheduler, regionAware: true },
+    logger: logger,
+    secrets,
+    place: newPlacement(),
+    probeTask: createProber(),
+    fetchPrincipal: () => fetchPrincipal(masters, outside),
+  });
+  const runtime = new FrameworkRuntime(services, {
+    clock: nodeClock,
+    random: nodeRandom(),
+    logger: logger,
+    address,
+    newId: randomUUID,
+    probe: (other) => probe(other, tls === null ? null : caOnly(trust)),
+  });
+  jobs = runtime.add(
+    jobsFramework({ store: new Store({ masters, name: JOBS_STORE_NAME }), scheduler, secrets }),
+  );
+  leadership = {
+    now: () => ({ services: runtime.core, address: runtime.leader }),
+    abdicate: () => runtime.abdicate(),
+  };
+  runtime.start();
+  logger.info("services started", { api: address });
+  return {
+    address,
+    async stop() {
+      secrets.stop();
+      await runtime.stop();
+      await api.close();
+    },
+  };
+}
+
+async function listen(
+  api: ServicesApi,
+  { listenHost, port, advertisedHost }: ServicesConfig,
+): Promise<string> {
+  try {
+    const bound = await api.listen(listenHost, port);
+    return formatAddress({ host: advertisedHost ?? reachableHost(listenHost), port: bound.port });
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EADDRINUSE") throw error;
+    throw new Error(`port ${port} for the services API is in use; choose another with --port`);
+  }
+}
+
+function reachableHost(listenHost: string): string {
+  return ["0.0.0.0", "::"].includes(listenHost) ? hostname().toLowerCase() : listenHost;
+}
+
+/** Omits the client certificate, so that proxied requests are not authorized as this process. */
+function caOnly(trust: Trust | null): Trust {
+  return trust?.ca === undefined ? {} : { ca: trust.ca };
+}

@@ -1,0 +1,123 @@
+// Starts a master's DNS thread and feeds it the cluster state. A failure of that thread does not affect the master.
+import { lookup } from "node:dns/promises";
+import { networkInterfaces } from "node:os";
+import { Worker } from "node:worker_threads";
+import type { DnsContact } from "../../contract/agent-protocol.ts";
+import type { ZoneChange } from "../../dns/changes.ts";
+import type { DnsSettings } from "../../dns/server.ts";
+import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import type { Master } from "../../master/types.ts";
+import type { LoggingOptions } from "../logging/pino-logger.ts";
+import { parseAddress } from "../net/tcp-network.ts";
+import { startDnsFeed } from "./feed.ts";
+
+/** Plain data, because it is cloned into the thread. */
+export interface DnsThreadData {
+  readonly settings: DnsSettings;
+  readonly logging: LoggingOptions;
+}
+
+/** The thread's first message. */
+export interface DnsThreadStarted {
+  readonly dns: readonly Address[];
+}
+
+export type DnsConfig = Omit<DnsSettings, "hosts" | "version" | "allowedHosts">;
+
+const THREAD = new URL("./thread.ts", import.meta.url);
+/**
+ * DNS starts late, so that it does not slow down the master's startup. The other masters respond meanwhile.
+ * Milliseconds.
+ */
+const START_DELAY_MS = 2_000;
+/** The delay before a crashed thread is restarted. Milliseconds. */
+const RESTART_MS = 5_000;
+/** The name prefix of the agents' bridge interfaces, on which the agent serves DNS. */
+const AGENT_BRIDGE_PREFIX = "tepui-";
+
+export interface RunningDns {
+  stop(): Promise<void>;
+}
+
+export function startDns(data: DnsThreadData, master: Master, logger: Logger): RunningDns {
+  let isStopped = false;
+  let stopThread: () => Promise<unknown> = async () => undefined;
+  const start = (): void => {
+    if (isStopped) return;
+    stopThread = startThread(data, master, logger, (reason) => {
+      if (isStopped) return;
+      logger.error("dns.thread-exited", { reason });
+      setTimeout(start, RESTART_MS).unref();
+    });
+  };
+  const startTimer = setTimeout(start, START_DELAY_MS);
+  return {
+    async stop() {
+      isStopped = true;
+      clearTimeout(startTimer);
+      await stopThread();
+    },
+  };
+}
+
+/** @returns a function that stops the thread */
+function startThread(
+  data: DnsThreadData,
+  master: Master,
+  logger: Logger,
+  onExit: (reason: string) => void,
+): () => Promise<unknown> {
+  const worker = new Worker(THREAD, { workerData: data, name: "dns" });
+  let onApplied: () => void = () => undefined;
+  let stopFeed: () => void = () => undefined;
+  const send = (changes: readonly ZoneChange[]): Promise<void> => {
+    worker.postMessage(changes);
+    return new Promise((resolve) => {
+      onApplied = resolve;
+    });
+  };
+  worker.once("message", ({ dns }: DnsThreadStarted) => {
+    worker.on("message", () => onApplied());
+    stopFeed = startDnsFeed(master, send).stop;
+    if (dns.length > 0) logger.info("dns server started", { dns: dns.map(formatAddress).join(" ") });
+  });
+  let reason = "";
+  worker.once("error", (error) => {
+    reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  });
+  worker.once("exit", (code) => {
+    stopFeed();
+    onExit(reason || `code ${code}`);
+  });
+  return () => {
+    stopFeed();
+    return worker.terminate();
+  };
+}
+
+/**
+ * Expands a wildcard address to the individual addresses. A wildcard socket would conflict with the stub resolver that
+ * many machines run on loopback, and could respond from a different address than the one that was queried.
+ */
+export async function addressesToListenOn(host: string): Promise<readonly string[]> {
+  if (host !== "0.0.0.0" && host !== "::")
+    return [ipVersionOf(host) === null ? (await lookup(host)).address : host];
+  return Object.entries(networkInterfaces())
+    .filter(([device]) => !device.startsWith(AGENT_BRIDGE_PREFIX))
+    .flatMap(([, addresses = []]) => addresses)
+    .filter(({ family, scopeid }) => (host === "::" || family === "IPv4") && !scopeid)
+    .map(({ address }) => address);
+}
+
+/**
+ * The DNS servers that are advertised to agents. It assumes that masters on other machines use the same port. Of
+ * several masters on one machine, only this one is listed.
+ */
+export function dnsContact({ domain, port }: DnsConfig, master: Master, ownHost: string): DnsContact {
+  const hosts = master
+    .members()
+    .flatMap(({ apiAddress }) => (apiAddress === "" ? [] : [parseAddress(apiAddress).host]));
+  const servers = [...new Set([ownHost, ...hosts])].map((host) => formatAddress({ host, port }));
+  return { domain, servers };
+}

@@ -1,0 +1,267 @@
+// Feeds the cluster state to the DNS server: a full sync first, then changes. The main thread only records which
+// objects an event touched and sends them still encoded; the DNS thread does the rest.
+import { setImmediate as nextTurn } from "node:timers/promises";
+import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from "../../dns/changes.ts";
+import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
+import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import type { Master } from "../../master/types.ts";
+import type { Event } from "../../state/events.ts";
+import type { ClusterState, Framework, Task, TaskStatus } from "../../state/model.ts";
+import { parseAddress } from "../net/tcp-network.ts";
+import { HealthFeed } from "./health-feed.ts";
+
+/** How long changes are batched. Milliseconds. */
+const BATCH_MS = 50;
+/** How often to check whether the state was replaced or the masters changed. Milliseconds. */
+const POLL_MS = 500;
+/** About one millisecond of work on the main thread. */
+const CHANGES_PER_MESSAGE_MAX = 100;
+
+export interface DnsFeed {
+  stop(): void;
+}
+
+/** @param send resolves when the changes have been applied, which provides backpressure */
+export function startDnsFeed(
+  master: Master,
+  send: (changes: readonly ZoneChange[]) => Promise<void>,
+): DnsFeed {
+  const feed = new Feed(master, send);
+  return { stop: () => feed.stop() };
+}
+
+class Feed {
+  readonly #master: Master;
+  readonly #send: (changes: readonly ZoneChange[]) => Promise<void>;
+  readonly #pollTimer: NodeJS.Timeout;
+  #batchTimer: NodeJS.Timeout | null = null;
+  #state: ClusterState | null = null;
+  #unwatch: () => void = () => undefined;
+  #touched = new Touched();
+  #health = new HealthFeed();
+  /** The changes being sent; null while idle. */
+  #sending: Iterator<ZoneChange | null> | null = null;
+  #masters = "";
+  #isStopped = false;
+
+  constructor(master: Master, send: (changes: readonly ZoneChange[]) => Promise<void>) {
+    this.#master = master;
+    this.#send = send;
+    this.#pollTimer = setInterval(() => this.#poll(), POLL_MS).unref();
+    this.#poll();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    clearInterval(this.#pollTimer);
+    if (this.#batchTimer !== null) clearTimeout(this.#batchTimer);
+    this.#unwatch();
+  }
+
+  #poll(): void {
+    const state = this.#master.state();
+    if (state !== this.#state) {
+      this.#unwatch();
+      this.#state = state;
+      this.#touched = new Touched();
+      this.#health = new HealthFeed();
+      this.#unwatch = this.#master.watch((event) => {
+        const hasChanges = "store" in event ? this.#health.apply(event, state) : this.#touched.add(event);
+        if (hasChanges) this.#scheduleBatch();
+      });
+      this.#sending = null;
+      this.#masters = "";
+      this.#startSending(fullSync(state, this.#mastersChange(), this.#health));
+    } else if (this.#mastersText() !== this.#masters) this.#scheduleBatch();
+  }
+
+  #scheduleBatch(): void {
+    this.#batchTimer ??= setTimeout(() => {
+      this.#batchTimer = null;
+      if (this.#sending === null) this.#startSending(this.#pendingChanges());
+    }, BATCH_MS).unref();
+  }
+
+  #pendingChanges(): Iterator<ZoneChange | null> {
+    const touched = this.#touched;
+    this.#touched = new Touched();
+    const mastersChanged = this.#mastersText() !== this.#masters;
+    const others = [...(mastersChanged ? [this.#mastersChange()] : []), ...this.#health.takeChanges()];
+    return this.#state === null ? [].values() : changesFor(this.#state, touched, others);
+  }
+
+  #startSending(changes: Iterator<ZoneChange | null>): void {
+    this.#sending = changes;
+    void this.#sendAll(changes);
+  }
+
+  async #sendAll(changes: Iterator<ZoneChange | null>): Promise<void> {
+    // The iterator is replaced when the state is replaced.
+    while (this.#sending === changes && !this.#isStopped) {
+      const { batch, isDone } = nextBatch(changes, CHANGES_PER_MESSAGE_MAX);
+      // Yield to the event loop even if the batch is empty.
+      await (batch.length > 0 ? this.#send(batch) : nextTurn());
+      if (!isDone || this.#sending !== changes) continue;
+      this.#sending = null;
+      if (!this.#touched.isEmpty() || this.#health.hasChanges()) this.#scheduleBatch();
+      return;
+    }
+  }
+
+  #mastersChange(): ZoneChange {
+    this.#masters = this.#mastersText();
+    return { kind: "masters", masters: this.#masterAddresses() };
+  }
+
+  #mastersText(): string {
+    return JSON.stringify(this.#masterAddresses());
+  }
+
+  /** Sorted by id. */
+  #masterAddresses(): readonly MasterAddress[] {
+    const { leader } = this.#master.status();
+    return this.#master
+      .members()
+      .filter(({ apiAddress }) => apiAddress !== "")
+      .map(({ id, apiAddress }) => ({ ...parseAddress(apiAddress), leads: id === leader }));
+  }
+}
+
+interface Batch {
+  readonly batch: readonly ZoneChange[];
+  readonly isDone: boolean;
+}
+
+/** @param steps how often to advance the iterator, including steps that yield null */
+function nextBatch(changes: Iterator<ZoneChange | null>, steps: number): Batch {
+  const batch: ZoneChange[] = [];
+  for (let i = 0; i < steps; i++) {
+    const next = changes.next();
+    if (next.done === true) return { batch, isDone: true };
+    if (next.value !== null) batch.push(next.value);
+  }
+  return { batch, isDone: false };
+}
+
+/** The objects that events have touched since their state was last sent. */
+class Touched {
+  readonly agents = new Set<AgentId>();
+  readonly frameworks = new Set<FrameworkId>();
+  readonly tasks = new Map<FrameworkId, Set<TaskId>>();
+
+  isEmpty(): boolean {
+    return this.agents.size + this.frameworks.size + this.tasks.size === 0;
+  }
+
+  /** @returns whether the event affects DNS */
+  add(event: Event): boolean {
+    switch (event.kind) {
+      case "TaskStatusUpdated":
+      case "TaskUnreachable":
+      case "TaskRecovered":
+      case "TaskKillRequested":
+        this.#addTask(event.frameworkId, event.taskId);
+        return true;
+      case "AgentRegistered":
+      case "AgentReregistered":
+      case "AgentUnreachable":
+      case "AgentRemoved":
+        this.agents.add(event.agentId);
+        return true;
+      case "FrameworkSubscribed":
+      case "FrameworkUpdated":
+      case "FrameworkRemoved":
+        this.frameworks.add(event.frameworkId);
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  #addTask(frameworkId: FrameworkId, taskId: TaskId): void {
+    const tasks = this.tasks.get(frameworkId);
+    if (tasks === undefined) this.tasks.set(frameworkId, new Set([taskId]));
+    else tasks.add(taskId);
+  }
+}
+
+/** The maps may change during iteration. Changed objects are sent again afterwards. */
+function* fullSync(
+  state: ClusterState,
+  masters: ZoneChange,
+  health: HealthFeed,
+): Generator<ZoneChange | null> {
+  yield { kind: "begin" };
+  yield masters;
+  for (const id of state.agents.keys()) yield agentChange(state, id);
+  for (const framework of state.frameworks.values()) {
+    yield frameworkChange(state, framework.id);
+    for (const task of framework.tasks.values())
+      if (hasDnsRecords(task)) yield taskChange(framework, task.id);
+  }
+  yield* health.fullSync(state);
+  yield { kind: "complete" };
+}
+
+function* changesFor(
+  state: ClusterState,
+  touched: Touched,
+  others: readonly ZoneChange[],
+): Generator<ZoneChange> {
+  yield* others;
+  for (const id of touched.agents) yield agentChange(state, id);
+  for (const id of touched.frameworks) yield frameworkChange(state, id);
+  for (const [frameworkId, tasks] of touched.tasks) {
+    const framework = state.frameworks.get(frameworkId);
+    if (framework !== undefined) for (const id of tasks) yield taskChange(framework, id);
+  }
+}
+
+/** A disconnected agent keeps its records, because it may reconnect and its tasks keep running. */
+function agentChange(state: ClusterState, id: AgentId): ZoneChange {
+  const agent = state.agents.get(id);
+  if (agent === undefined || agent.connection.kind === "unreachable")
+    return { kind: "agent", id, place: null };
+  const { ip, hostname, port } = agent.spec;
+  return { kind: "agent", id, place: { host: ip ?? hostname, port } };
+}
+
+function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {
+  const framework = state.frameworks.get(id);
+  return { kind: "framework", id, info: framework === undefined ? null : frameworkAddress(framework) };
+}
+
+/** The address of the framework's web UI, or else its hostname. */
+function frameworkAddress({ spec }: Framework): FrameworkAddress {
+  const { webui_url: webUiUrl, hostname } = spec.wire;
+  const url = typeof webUiUrl === "string" && URL.canParse(webUiUrl) ? new URL(webUiUrl) : null;
+  const host = url === null || url.hostname === "" ? hostname : url.hostname.replace(/^\[|\]$/g, "");
+  const port = url === null || url.port === "" ? null : Number(url.port);
+  return {
+    name: spec.name,
+    owner: spec.principal ?? "",
+    host: typeof host === "string" && host !== "" ? host : null,
+    port,
+  };
+}
+
+function taskChange(framework: Framework, id: TaskId): ZoneChange {
+  const task = framework.tasks.get(id);
+  const isListed = task !== undefined && hasDnsRecords(task);
+  return { kind: "task", frameworkId: framework.id, id, task: isListed ? runningTask(task) : null };
+}
+
+/** A task that is being killed should get no new clients. */
+function hasDnsRecords({ state, kill }: Task): boolean {
+  return state === "TASK_RUNNING" && kill === null;
+}
+
+function runningTask({ agentId, wire, unacknowledged, statuses }: Task): RunningTask {
+  const status = unacknowledged ?? statuses.at(-1);
+  return { agentId, info: wire, status: status === undefined ? null : encodedStatus(status) };
+}
+
+/** Copies the bytes, because a view would clone its whole backing buffer to the other thread. */
+function encodedStatus({ wire }: TaskStatus): EncodedMessage | object {
+  return wire instanceof Uint8Array ? toEncodedMessage(wire) : (wire as EncodedMessage | object);
+}

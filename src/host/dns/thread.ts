@@ -1,0 +1,23 @@
+// The master's DNS thread, which keeps high query rates off the main thread. dns.ts starts it.
+import { parentPort, workerData } from "node:worker_threads";
+import type { ZoneChange } from "../../dns/changes.ts";
+import { startDnsServer } from "../../dns/server.ts";
+import { assert } from "../../kernel/assert.ts";
+import { createLogger } from "../logging/pino-logger.ts";
+import type { DnsThreadData, DnsThreadStarted } from "./dns.ts";
+
+assert(parentPort !== null, "this module must run in a worker thread");
+const port = parentPort;
+const { settings, logging } = workerData as DnsThreadData;
+const logger = await createLogger(logging);
+
+const server = await startDnsServer(
+  settings,
+  (address, reason) => logger.warn("dns.port-in-use", { address, reason }),
+  (upstream) => logger.warn("dns.forwarding-loop", { upstream }),
+);
+port.on("message", (changes: readonly ZoneChange[]) => {
+  server.apply(changes);
+  port.postMessage("taken");
+});
+port.postMessage({ dns: server.dns } satisfies DnsThreadStarted);

@@ -1,0 +1,70 @@
+// Exports a range of a log: the state before it, and its entries. Replaying it gives byte-identical states. No master
+// can become leader with it, because its only voter is a placeholder.
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { asId, asIndex } from "../../kernel/ids.ts";
+import { type LogEntry, openLog } from "../../log/index.ts";
+import { LogStorage } from "../../master/storage/log-storage.ts";
+import { createNodeDisk } from "../node/disk.ts";
+import { exportLog, type LogExportSummary } from "./export-import.ts";
+import { entriesFrom, LOG_DIR } from "./log-dir.ts";
+
+export interface Slice {
+  /** The first and last entry index. */
+  readonly first: number;
+  readonly last: number;
+  /** The encoded state before the first entry; null at the start of the log. */
+  readonly state: Uint8Array | null;
+}
+
+const BATCH_ENTRIES = 1_000;
+const MEMBERSHIP = { voters: [asId<never>("a-slice-of-a-log")], outgoing: [], learners: [], contacts: {} };
+
+/** @throws Error if entries are missing or the file already exists */
+export async function exportSlice(
+  dataDirectory: string,
+  file: string,
+  slice: Slice,
+): Promise<LogExportSummary> {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-slice-"));
+  try {
+    const disk = createNodeDisk(dir);
+    const storage = await LogStorage.open(await openLog({ disk, directory: LOG_DIR }));
+    await fill(storage, entriesOf(dataDirectory, slice), slice);
+    await storage.close();
+    return await exportLog(dir, file);
+  } finally {
+    await rm(dir, { recursive: true, force: true });
+  }
+}
+
+async function fill(
+  storage: LogStorage,
+  all: AsyncIterable<LogEntry>,
+  { first, state }: Slice,
+): Promise<void> {
+  let batch: LogEntry[] = [];
+  for await (const entry of all) {
+    if (entry.index === first && state !== null) {
+      const meta = { index: asIndex(first - 1), term: entry.term, membership: MEMBERSHIP };
+      await storage.writeSnapshot(meta, [state]);
+      await storage.resetTo(meta);
+    }
+    batch.push(entry);
+    if (batch.length < BATCH_ENTRIES) continue;
+    await storage.append({ entries: batch });
+    batch = [];
+  }
+  await storage.append({ entries: batch });
+}
+
+async function* entriesOf(dataDirectory: string, { first, last }: Slice): AsyncGenerator<LogEntry> {
+  let next = first;
+  for await (const entry of entriesFrom(dataDirectory, first)) {
+    if (entry.index > next) break;
+    yield entry;
+    if (next++ === last) return;
+  }
+  throw new Error(`entry ${next} is no longer retained or does not exist yet`);
+}

@@ -1,0 +1,154 @@
+// Read-only access to a master's log directory and archive, for tools: the effective entries, and the state at any
+// index. The master may be running.
+
+import { stat } from "node:fs/promises";
+import { join } from "node:path";
+import { applyEntry, decodeLogEntry, stateFromSnapshot } from "../../debugger/index.ts";
+import {
+  LogCorruptionError,
+  type LogEntry,
+  type LogPoint,
+  type LogRecord,
+  openSnapshot,
+  type ReadOptions,
+  readLog,
+} from "../../log/index.ts";
+import { decodeMembership } from "../../master/storage/membership-header.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { compressors } from "../node/compression.ts";
+import { createReadOnlyNodeDisk } from "../node/disk.ts";
+
+export { decodeLogEntry };
+
+export const LOG_DIR = "log";
+
+/**
+ * Yields the records in disk order, skipping segments that end before entry `from`.
+ * @throws Error if there is no log
+ */
+export async function* logRecords(dataDirectory: string, from = 0): AsyncGenerator<LogRecord> {
+  const directory = join(dataDirectory, LOG_DIR);
+  const found = await stat(directory).catch(() => undefined);
+  if (found?.isDirectory() !== true) {
+    throw new Error(`${directory} is not a log directory; specify a master's data directory`);
+  }
+  yield* readLog({ ...readOptions(dataDirectory), from });
+}
+
+/** The options for the readers in src/log. */
+export function readOptions(dataDirectory: string): ReadOptions {
+  return { disk: createReadOnlyNodeDisk(dataDirectory), directory: LOG_DIR, compressors: compressors() };
+}
+
+export type EffectiveRecord =
+  | Extract<LogRecord, { kind: "damage" }>
+  | { readonly kind: "entry"; readonly entry: LogEntry };
+
+/**
+ * Yields the entries that were not overwritten by a later leader, in ascending order. It reads the directory twice and
+ * omits entries appended in between.
+ * @param from where to start reading; some earlier entries may be included
+ */
+export async function* effectiveEntries(dataDirectory: string, from = 0): AsyncGenerator<EffectiveRecord> {
+  const positions = new Set(await effectivePositions(dataDirectory, from));
+  let position = 0;
+  for await (const record of logRecords(dataDirectory, from)) {
+    if (record.kind === "damage") yield record;
+    if (record.kind === "entry" && positions.has(position++)) yield record;
+  }
+}
+
+/** Yields the entries from `first` on, skipping corrupt ones. */
+export async function* entriesFrom(dataDirectory: string, first: number): AsyncGenerator<LogEntry> {
+  for await (const record of effectiveEntries(dataDirectory, first))
+    if (record.kind === "entry" && record.entry.index >= first) yield record.entry;
+}
+
+/**
+ * Returns the positions of the effective entries among those on disk. A reset discards the entries that no snapshot
+ * confirms. An entry with a snapshot's index and term is confirmed, as are all before it (Raft paper, Log Matching
+ * Property).
+ */
+async function effectivePositions(dataDirectory: string, from: number): Promise<number[]> {
+  const effective: { readonly index: number; readonly term: number; readonly position: number }[] = [];
+  const snapshots: LogPoint[] = [];
+  const isConfirmed = ({ index, term }: { index: number; term: number }): boolean =>
+    snapshots.some((point) => point.index === index && point.term === term);
+  let position = 0;
+  for await (const record of logRecords(dataDirectory, from)) {
+    if (record.kind === "snapshot") snapshots.push(record.point);
+    if (record.kind === "reset") effective.length = effective.findLastIndex(isConfirmed) + 1;
+    if (record.kind !== "entry") continue;
+    while ((effective.at(-1)?.index ?? 0) >= record.entry.index) effective.pop();
+    effective.push({ index: record.entry.index, term: record.entry.term, position: position++ });
+  }
+  return effective.map((each) => each.position);
+}
+
+/**
+ * Returns the state after entry `index - 1`.
+ * @throws Error if the log does not reach back far enough
+ */
+export async function stateBefore(dataDirectory: string, index: number): Promise<ClusterState> {
+  const { snapshot, state } = await newestStateBefore(dataDirectory, index);
+  if (!state.ok) throw new Error(state.error.message);
+  let next = (snapshot?.index ?? 0) + 1;
+  for await (const entry of entriesFrom(dataDirectory, next)) {
+    if (next >= index) break;
+    if (entry.index > next) throw new Error(`entries ${next} to ${entry.index - 1} are no longer retained`);
+    next++;
+    const content = decodeLogEntry(entry);
+    if (content !== null) applyEntry(state.value, content);
+  }
+  if (next < index) throw new Error(`the log ends before entry ${index}`);
+  return state.value;
+}
+
+/**
+ * Returns the lowest index whose state can be reconstructed; 0 if the whole history is retained.
+ * @param from ignore the entries before this one
+ * @throws Error if there is no log
+ */
+export async function oldestKnownState(dataDirectory: string, from = 0): Promise<number> {
+  const snapshots: number[] = [];
+  for await (const record of logRecords(dataDirectory)) {
+    if (record.kind === "snapshot") snapshots.push(record.point.index);
+    if (record.kind !== "entry" || record.entry.index < from) continue;
+    const before = record.entry.index - 1;
+    const [first = before] = snapshots.filter((index) => index >= before).sort((a, b) => a - b);
+    return before === 0 ? 0 : first;
+  }
+  return 0;
+}
+
+/** Loads the newest intact snapshot. An older one gives the same state if the entries in between are retained. */
+async function newestStateBefore(dataDirectory: string, index: number) {
+  const snapshots: LogPoint[] = [];
+  for await (const record of logRecords(dataDirectory)) {
+    if (record.kind !== "snapshot") break;
+    if (record.point.index < index) snapshots.push(record.point);
+  }
+  for (const snapshot of snapshots.sort((a, b) => b.index - a.index)) {
+    try {
+      return { snapshot, state: stateFromSnapshot(await snapshotContent(dataDirectory, snapshot)) };
+    } catch (error) {
+      if (!(error instanceof LogCorruptionError)) throw error;
+    }
+  }
+  return { snapshot: null, state: stateFromSnapshot(undefined) };
+}
+
+/**
+ * Returns the encoded state in a snapshot of the log or its archive.
+ * @throws LogCorruptionError
+ */
+export async function snapshotContent(dataDirectory: string, point: LogPoint): Promise<Uint8Array> {
+  const reader = await openSnapshot(readOptions(dataDirectory), point);
+  if (reader === undefined) throw new Error(`the snapshot at entry ${point.index} was deleted; try again`);
+  try {
+    const bytes = await reader.read(0, reader.meta.bytes);
+    return bytes.subarray(decodeMembership(bytes).end);
+  } finally {
+    await reader.close();
+  }
+}

@@ -1,0 +1,61 @@
+// Reads the input of `tepui whatif` from a master's log: the encoded state at an index, and the entries after it.
+import { stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import type { Entry } from "../../state/codec.ts";
+import { encodeSnapshot } from "../../state/snapshot.ts";
+import { decodeLogEntry, effectiveEntries, LOG_DIR, stateBefore } from "./log-dir.ts";
+
+export interface LogRange {
+  readonly snapshot: Uint8Array;
+  readonly entries: readonly Entry[];
+}
+
+/**
+ * @param directory a master's data directory, or its log directory
+ * @param from the index of the initial state
+ * @param to the last entry to read
+ * @throws Error if the range is invalid or not retained
+ */
+export async function readLogRange(directory: string, from: number, to: number): Promise<LogRange> {
+  const dataDirectory = await findDataDir(directory);
+  const entries: Entry[] = [];
+  let last = 0;
+  for await (const record of effectiveEntries(dataDirectory)) {
+    if (record.kind === "damage") continue;
+    last = record.entry.index;
+    if (last <= from) continue;
+    if (last > to) break;
+    const content = decodeLogEntry(record.entry);
+    if (content !== null) entries.push(content);
+  }
+  if (from >= last)
+    throw new Error(`--from ${from} is outside the log, which ends at entry ${last}; use an earlier index`);
+  if (entries.length === 0)
+    throw new Error(`there are no framework or agent events after entry ${from}; use an earlier --from`);
+  return { snapshot: encodeSnapshot(await stateAfter(dataDirectory, from)), entries };
+}
+
+async function stateAfter(dataDirectory: string, index: number) {
+  try {
+    return await stateBefore(dataDirectory, index + 1);
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new Error(
+      `the state at entry ${index} cannot be rebuilt: ${reason}; "tepui log ls ${dataDirectory}" shows what is retained`,
+    );
+  }
+}
+
+/**
+ * @param directory a data directory, or its log directory
+ * @throws Error if there is no log
+ */
+export async function findDataDir(directory: string): Promise<string> {
+  for (const each of [directory, dirname(directory)]) {
+    const found = await stat(join(each, LOG_DIR)).catch(() => undefined);
+    if (found?.isDirectory() === true && (each === directory || basename(directory) === LOG_DIR)) return each;
+  }
+  throw new Error(
+    `--log ${directory}: no log found; specify the data directory of a master (its --data-dir)`,
+  );
+}

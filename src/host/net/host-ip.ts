@@ -1,0 +1,48 @@
+// Resolves a host name to the IP address that a master or agent advertises.
+import { lookup } from "node:dns/promises";
+import { ipVersionOf } from "../../kernel/address.ts";
+
+const ANY_ADDRESS: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
+/** If the lookup takes longer, the master starts without an IP address. Milliseconds. */
+const LOOKUP_TIMEOUT_MS = 1_000;
+
+export function isLoopback(host: string): boolean {
+  return host === "localhost" || host === "::1" || /^127(\.\d{1,3}){3}$/.test(host);
+}
+
+/**
+ * Returns the IP address that an agent advertises to tasks, executors and frameworks.
+ * @param configured the operator's choice, if any
+ * @returns null if the address must be detected, because none is configured and the agent listens on all interfaces
+ * @throws Error if the name cannot be resolved
+ */
+export async function advertisedIp(
+  configured: string | undefined,
+  listenHost: string,
+): Promise<string | null> {
+  const host = configured ?? listenHost;
+  if (ANY_ADDRESS.has(host)) return null;
+  if (ipVersionOf(host) !== null) return host;
+  try {
+    const { address } = await lookup(host);
+    return configured !== undefined && isLoopbackAlias(host, address) ? null : address;
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new Error(
+      `cannot resolve "${host}" to an address to advertise to tasks (${reason}): set one with --ip`,
+    );
+  }
+}
+
+/** Returns the IP address that a master advertises with its host name. Empty if the lookup fails or times out. */
+export async function resolveHostIp(host: string): Promise<{ readonly ip?: string }> {
+  if (ipVersionOf(host) !== null) return { ip: host };
+  const timeout = new Promise<null>((resolve) => setTimeout(resolve, LOOKUP_TIMEOUT_MS, null).unref());
+  const found = await Promise.race([lookup(host).catch(() => null), timeout]);
+  return found === null || isLoopbackAlias(host, found.address) ? {} : { ip: found.address };
+}
+
+/** Debian maps a machine's own name to 127.0.1.1 in /etc/hosts, which other machines cannot use. */
+function isLoopbackAlias(host: string, address: string): boolean {
+  return isLoopback(address) && !isLoopback(host);
+}

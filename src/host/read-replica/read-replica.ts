@@ -1,0 +1,262 @@
+// Manages a master's read replica: a thread that follows the log and serves large lists, operator events and history
+// queries. In a small cluster it starts on the first request and stops when idle. In a large cluster it always runs.
+import { Worker } from "node:worker_threads";
+import { PageReceiver, type TransferredResponse } from "../../api/lists/page-transfer.ts";
+import { hasAtLeastObjects } from "../../api/lists/reads.ts";
+import type { Feed, HistoryResponse, HistoryService, ListReader, ListRequest } from "../../api/types.ts";
+import type { Chunks } from "../../contract/codec/composer.ts";
+import type { ChangeNotification, HistoryRequest, LoggedEntry } from "../../history/index.ts";
+import type { DeflatedChunk } from "../../http/gzip-chunks.ts";
+import { asIndex } from "../../kernel/ids.ts";
+import type { Logger } from "../../kernel/ports.ts";
+import type { Master } from "../../master/types.ts";
+import type { LoggingOptions } from "../logging/pino-logger.ts";
+
+/** Plain data, because it is cloned into the thread. */
+export interface ReplicaThreadData {
+  readonly dataDirectory: string;
+  readonly logging: LoggingOptions;
+}
+
+export type ToThread =
+  | { readonly kind: "question"; readonly id: number; readonly question: HistoryRequest }
+  /** Cancels a query. */
+  | { readonly kind: "abandon"; readonly id: number }
+  | {
+      readonly kind: "list";
+      readonly id: number;
+      readonly asked: ListRequest;
+      /** Send operator events after the response, until "unfeed". */
+      readonly isFed: boolean;
+    }
+  | { readonly kind: "unfeed"; readonly id: number }
+  | { readonly kind: "entries"; readonly entries: readonly LoggedEntry[]; readonly commit: number }
+  /** Turns change notifications on or off. */
+  | { readonly kind: "follow"; readonly isFollowed: boolean };
+
+export type FromThread =
+  | { readonly kind: "answer"; readonly id: number; readonly answer: HistoryResponse }
+  /** Requests the committed entries from this index on, as far as the master has them. */
+  | { readonly kind: "want"; readonly from: number }
+  | { readonly kind: "news"; readonly news: ChangeNotification }
+  /** The replica has loaded its state and can serve lists. */
+  | { readonly kind: "ready" }
+  /** One response for several identical requests. Null if the replica cannot serve them. */
+  | {
+      readonly kind: "list";
+      readonly ids: readonly number[];
+      readonly series: string | null;
+      readonly answer: TransferredResponse | null;
+    }
+  /** RecordIO records in HTTP chunks, for subscribers that receive identical events. */
+  | { readonly kind: "events"; readonly ids: readonly number[]; readonly chunks: Uint8Array }
+  | { readonly kind: "forget"; readonly series: string };
+
+export type PostMessage = (message: FromThread, transfer?: readonly ArrayBuffer[]) => void;
+
+const THREAD = new URL("./thread.ts", import.meta.url);
+/** The thread stops after this long without a request. Milliseconds. */
+const IDLE_MS = 10 * 60_000;
+/** After the thread crashes, the main thread serves lists for this long instead of restarting it. Milliseconds. */
+const RESTART_BACKOFF_MS = 60_000;
+/** With this many agents and tasks, loading the state takes seconds, so the thread is started in advance. */
+const PRELOAD_OBJECTS_MIN = 5_000;
+const PRELOAD_CHECK_MS = 5_000;
+
+const PRELOAD_QUERY: HistoryRequest = { path: "overview", query: {} };
+
+export interface ReadReplica extends ListReader, HistoryService {
+  /**
+   * Calls `listener` at most ten times a second, until the returned function is called.
+   * @param onEnd called if the thread exits unexpectedly
+   */
+  follow(listener: (news: ChangeNotification) => void, onEnd: () => void): () => void;
+  stop(): Promise<void>;
+}
+
+/** Maps each change listener to its exit callback. */
+type Listeners = Map<(news: ChangeNotification) => void, () => void>;
+
+export function createReadReplica(data: ReplicaThreadData, master: Master, logger: Logger): ReadReplica {
+  let thread: ReplicaThread | null = null;
+  let exitedAt = Number.NEGATIVE_INFINITY;
+  const listeners: Listeners = new Map();
+  const isLarge = (): boolean => hasAtLeastObjects(master.state(), PRELOAD_OBJECTS_MIN);
+  const isBackingOff = (): boolean => thread === null && performance.now() - exitedAt < RESTART_BACKOFF_MS;
+  const idle = setTimeout(() => {
+    if (listeners.size > 0 || thread?.hasSubscribers === true || isLarge()) {
+      idle.refresh();
+      return;
+    }
+    void thread?.stop();
+    thread = null;
+  }, IDLE_MS).unref();
+  const ensureThread = (): ReplicaThread => {
+    idle.refresh();
+    if (thread !== null) return thread;
+    thread = new ReplicaThread(data, master, listeners, (reason) => {
+      thread = null;
+      exitedAt = performance.now();
+      logger.error("read-replica.exited", { reason });
+      for (const end of [...listeners.values()]) end();
+    });
+    if (listeners.size > 0) thread.follow(true);
+    return thread;
+  };
+  const preloadTimer = setInterval(() => {
+    if (thread === null && !isBackingOff() && isLarge()) void ensureThread().ask(PRELOAD_QUERY);
+  }, PRELOAD_CHECK_MS).unref();
+  return {
+    query: (query, signal) => ensureThread().ask(query, signal),
+    // The replica may learn of a commit before the main thread does.
+    asOf: () => Math.max(master.status().commitIndex, thread?.notifiedIndex ?? 0),
+    follow(listener, onEnd) {
+      listeners.set(listener, onEnd);
+      ensureThread().follow(true);
+      return () => {
+        listeners.delete(listener);
+        if (listeners.size === 0) thread?.follow(false);
+      };
+    },
+    compressed: (chunk) => thread?.packed(chunk),
+    async list(request, feed) {
+      if (isBackingOff()) return null;
+      return await ensureThread().list(request, feed);
+    },
+    async stop() {
+      clearTimeout(idle);
+      clearInterval(preloadTimer);
+      await thread?.stop();
+    },
+  };
+}
+
+class ReplicaThread {
+  readonly #worker: Worker;
+  readonly #waiting = new Map<number, (answer: HistoryResponse) => void>();
+  readonly #listsWaiting = new Map<number, (chunks: Chunks | null) => void>();
+  readonly #feeds = new Map<number, Feed>();
+  readonly #receiver = new PageReceiver();
+  readonly #listeners: Listeners;
+  /** The index of the latest change notification. */
+  notifiedIndex = 0;
+  #lastId = 0;
+  #isReady = false;
+  #isStopped = false;
+
+  constructor(
+    data: ReplicaThreadData,
+    master: Master,
+    listeners: Listeners,
+    onEnd: (reason: string) => void,
+  ) {
+    this.#listeners = listeners;
+    this.#worker = new Worker(THREAD, { workerData: data, name: "history" });
+    let reason = "";
+    this.#worker.on("message", (message: FromThread) => this.#onMessage(master, message));
+    this.#worker.once("error", (error) => {
+      reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    });
+    this.#worker.once("exit", (code) => {
+      for (const id of [...this.#waiting.keys()])
+        this.#resolveQuery(id, { status: 503, body: "The history reader has stopped; try again" });
+      this.#resolveLists([...this.#listsWaiting.keys()], null);
+      for (const feed of [...this.#feeds.values()]) feed.end();
+      if (!this.#isStopped) onEnd(reason || `code ${code}`);
+    });
+  }
+
+  get hasSubscribers(): boolean {
+    return this.#feeds.size > 0;
+  }
+
+  ask(query: HistoryRequest, signal?: AbortSignal): Promise<HistoryResponse> {
+    const id = ++this.#lastId;
+    signal?.addEventListener("abort", () => this.#post({ kind: "abandon", id }));
+    return new Promise((resolve) => {
+      this.#waiting.set(id, resolve);
+      this.#post({ kind: "question", id, question: query });
+    });
+  }
+
+  follow(isFollowed: boolean): void {
+    this.#post({ kind: "follow", isFollowed });
+  }
+
+  packed(chunk: Uint8Array): DeflatedChunk | undefined {
+    return this.#receiver.compressed(chunk);
+  }
+
+  async list(request: ListRequest, feed?: Feed): Promise<Chunks | null> {
+    const canWait = request.leader !== null || feed?.survivesFailover === true;
+    if ((!this.#isReady && !canWait) || feed?.signal.aborted === true) return null;
+    const id = ++this.#lastId;
+    if (feed !== undefined) this.#feeds.set(id, feed);
+    feed?.signal.addEventListener("abort", () => this.#unsubscribe(id));
+    return await new Promise((resolve) => {
+      this.#listsWaiting.set(id, resolve);
+      this.#post({ kind: "list", id, asked: request, isFed: feed !== undefined });
+    });
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await this.#worker.terminate();
+  }
+
+  #onMessage(master: Master, message: FromThread): void {
+    switch (message.kind) {
+      case "want":
+        void this.#sendEntries(master, message.from);
+        break;
+      case "answer":
+        this.#resolveQuery(message.id, message.answer);
+        break;
+      case "news":
+        this.notifiedIndex = message.news.index;
+        for (const listener of this.#listeners.keys()) listener(message.news);
+        break;
+      case "ready":
+        this.#isReady = true;
+        break;
+      case "list": {
+        const { ids, series, answer } = message;
+        this.#resolveLists(ids, answer === null ? null : this.#receiver.unpack(series, answer));
+        break;
+      }
+      case "events":
+        for (const id of message.ids) this.#feeds.get(id)?.send(message.chunks);
+        break;
+      case "forget":
+        this.#receiver.forget(message.series);
+        break;
+    }
+  }
+
+  #resolveQuery(id: number, answer: HistoryResponse): void {
+    this.#waiting.get(id)?.(answer);
+    this.#waiting.delete(id);
+  }
+
+  #resolveLists(ids: readonly number[], chunks: Chunks | null): void {
+    for (const id of ids) {
+      this.#listsWaiting.get(id)?.(chunks);
+      this.#listsWaiting.delete(id);
+      if (chunks === null) this.#unsubscribe(id);
+    }
+  }
+
+  #unsubscribe(id: number): void {
+    if (this.#feeds.delete(id)) this.#post({ kind: "unfeed", id });
+  }
+
+  async #sendEntries(master: Master, from: number): Promise<void> {
+    const page = await master.committedFrom(asIndex(from)).catch(() => ({ entries: [], commit: 0 }));
+    const entries = page.entries.map(({ index, payload }) => ({ index, payload }));
+    this.#post({ kind: "entries", entries, commit: page.commit });
+  }
+
+  #post(message: ToThread): void {
+    this.#worker.postMessage(message);
+  }
+}

@@ -1,0 +1,110 @@
+// Response helpers for the agent's HTTP endpoints: media types, and responses with Mesos' texts and header order.
+import type { ServerResponse } from "node:http";
+import { encodeJson, encodeProtobuf } from "../contract/codec/codec.ts";
+import type { MessageType } from "../contract/codec/schema.ts";
+import { gzipChunks, shouldGzip } from "./gzip.ts";
+import { whenSafeToRespond } from "./request-body.ts";
+
+export type Encoding = "json" | "protobuf";
+
+export const mediaTypes: Readonly<Record<Encoding, string>> = {
+  json: "application/json",
+  protobuf: "application/x-protobuf",
+};
+
+/** A status code with a plain-text body. Also used for success. */
+export interface Rejection {
+  readonly status: number;
+  readonly text: string;
+  readonly allow?: string;
+  /** The WWW-Authenticate header of a 401. */
+  readonly challenge?: string;
+}
+
+/** A 200 without a body. */
+export const EMPTY_OK: Rejection = { status: 200, text: "" };
+/** During recovery the agent's tasks would appear to be missing. */
+export const RECOVERING: Rejection = { status: 503, text: "Agent has not finished recovery" };
+/** The 404 responses for a missing file and for an unknown endpoint. */
+export const FILE_NOT_FOUND: Rejection = { status: 404, text: "" };
+export const PATH_NOT_FOUND: Rejection = { status: 404, text: "404 Not Found." };
+
+export function sendRejection(response: ServerResponse, rejection: Rejection): void {
+  whenSafeToRespond(response.req, () => sendRejectionNow(response, rejection));
+}
+
+/** Responds without waiting for the end of the request body, which may be unbounded. */
+export function sendRejectionNow(response: ServerResponse, rejection: Rejection): void {
+  const body = Buffer.from(rejection.text);
+  writeResponseHead(response, rejection.status, {
+    ...(rejection.allow === undefined ? {} : { Allow: rejection.allow }),
+    ...(rejection.challenge === undefined ? {} : { "WWW-Authenticate": rejection.challenge }),
+    ...(body.length === 0 && rejection.status < 400 ? {} : { "Content-Type": "text/plain; charset=utf-8" }),
+    "Content-Length": body.length,
+  });
+  response.end(body);
+}
+
+/** For the legacy endpoints. */
+export function respondJson(response: ServerResponse, value: unknown): void {
+  respondBody(response, Buffer.from(JSON.stringify(value)), (length) => ({
+    "Content-Length": length,
+    "Content-Type": mediaTypes.json,
+  }));
+}
+
+export function respondMessage<Message>(
+  response: ServerResponse,
+  type: MessageType<Message>,
+  message: Message,
+  encoding: Encoding,
+): void {
+  respondBody(response, encodeMessage(type, message, encoding), (length) => ({
+    "Content-Type": mediaTypes[encoding],
+    "Content-Length": length,
+  }));
+}
+
+/** Compresses the body if the client accepts gzip and the body is large enough. */
+function respondBody(
+  response: ServerResponse,
+  body: Uint8Array,
+  headers: (length: number) => Readonly<Record<string, string | number>>,
+): void {
+  const { req: request } = response;
+  if (request.method === "HEAD" || !shouldGzip(body.length, request.headers["accept-encoding"])) {
+    writeResponseHead(response, 200, headers(body.length));
+    response.end(body);
+    return;
+  }
+  gzipChunks([body])
+    .then((pieces) => {
+      const compressed = Buffer.concat(pieces);
+      writeResponseHead(response, 200, { "Content-Encoding": "gzip", ...headers(compressed.length) });
+      response.end(compressed);
+    })
+    .catch(() => response.destroy());
+}
+
+export function encodeMessage<Message>(
+  type: MessageType<Message>,
+  message: Message,
+  encoding: Encoding,
+): Uint8Array {
+  return encoding === "json" ? Buffer.from(encodeJson(type, message)) : encodeProtobuf(type, message);
+}
+
+export function methodNotAllowed(expected: string, received: string): Rejection {
+  const text = `405 Method Not Allowed. Expecting one of { '${expected}' }, but received '${received}'.`;
+  return { status: 405, text, allow: expected };
+}
+
+/** Writes the status line and headers, with Date first. */
+export function writeResponseHead(
+  response: ServerResponse,
+  status: number,
+  headers: Readonly<Record<string, string | number>>,
+): void {
+  response.setHeader("Date", new Date().toUTCString());
+  response.writeHead(status, { ...headers });
+}

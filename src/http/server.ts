@@ -1,0 +1,215 @@
+// The HTTP server behind every port, with the limits that they share. Mesos clients keep connections open for their
+// next call and treat a closed connection as a server failure. So idle connections stay open, even before their first
+// request, and timeouts apply only once a request has started to arrive.
+import type { ServerOptions } from "node:http";
+import { Socket } from "node:net";
+import {
+  REQUEST_HEAD_BYTES_MAX,
+  REQUEST_HEAD_TIMEOUT_MS,
+  REQUEST_TIMEOUT_MS,
+  SILENT_PEER_PROBE_MS,
+} from "../contract/limits.ts";
+import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
+
+const HTTPS_ONLY =
+  "this port accepts HTTPS only: use https://, or for Tepui's own programs set TEPUI_CA to the cluster's CA certificate file\n";
+
+export interface HttpServerOptions extends Pick<ServerOptions, "shouldUpgradeCallback"> {
+  readonly connections: ConnectionLimit;
+  /** Replaces both request timeouts, for tests. Milliseconds. */
+  readonly timeoutMs?: number;
+  /** Whether the connection's current request is exempt from the request timeout. By default none is. */
+  readonly isLongLived?: (socket: Socket) => boolean;
+  /** Plain HTTP if omitted. */
+  readonly tls?: TlsPort | undefined;
+}
+
+/** Further connections get a 503 that names the limit. */
+interface ConnectionLimit {
+  readonly name: string;
+  readonly max: number;
+}
+
+/** How often requests are checked for timeouts; with Node's default a 408 would be up to 30 s late. Milliseconds. */
+const TIMEOUT_CHECK_MS = 1_000;
+/** Connections over the limit that may be receiving their 503 at once. Further ones are closed without a response. */
+const REJECTED_CONNECTIONS_MAX = 1_000;
+/** How long to keep reading from a rejected client, so that it sees the response. Milliseconds. */
+const REJECTED_LINGER_MS = 1_000;
+/** On a TLS port, the handshake timeout of a rejected connection. The handshake must precede the 503. Milliseconds. */
+const REJECTED_HANDSHAKE_MS = 10_000;
+
+export interface TlsAcceptor {
+  /** Called for each incoming connection. */
+  accept(socket: Socket): void;
+  /** Closes all connections, including those that have sent nothing. */
+  close(): void;
+}
+
+/** One port for both TLS and plain HTTP, distinguished by the first byte. */
+export interface TlsPort {
+  /** @param serve receives each connection, after the TLS handshake if there is one */
+  open(serve: (socket: Socket) => void): TlsAcceptor;
+  /** Whether an unencrypted request is served. */
+  allowsPlain(request: IncomingMessage): boolean;
+}
+
+export function createHttpServer(
+  { connections, isLongLived = () => false, tls, timeoutMs, ...options }: HttpServerOptions,
+  handle: (request: IncomingMessage, response: ServerResponse) => void,
+): Server {
+  const server = new HttpServer(
+    {
+      ...options,
+      maxHeaderSize: REQUEST_HEAD_BYTES_MAX,
+      headersTimeout: timeoutMs ?? REQUEST_HEAD_TIMEOUT_MS,
+      requestTimeout: timeoutMs ?? REQUEST_TIMEOUT_MS,
+      connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, (timeoutMs ?? REQUEST_TIMEOUT_MS) / 5),
+      noDelay: true,
+      // 0 disables the timeout.
+      keepAliveTimeout: 0,
+      // TCP keep-alive detects dead peers, since there is no idle timeout.
+      keepAlive: true,
+      keepAliveInitialDelay: SILENT_PEER_PROBE_MS,
+    },
+    handle,
+  );
+  server.maxConnections = connections.max + REJECTED_CONNECTIONS_MAX;
+  server.isLongLived = isLongLived;
+  server.limit = connections;
+  if (tls !== undefined) server.secure(tls);
+  return server;
+}
+
+/**
+ * Node times a connection's first request from the moment of connecting. This server ignores that timeout if no byte
+ * has arrived, so the connection stays open and its first request is timed from its first byte, like any other. It also
+ * enforces the connection limit and accepts TLS.
+ */
+class HttpServer extends Server {
+  isLongLived: (socket: Socket) => boolean = () => false;
+  limit: ConnectionLimit = { name: "", max: Number.POSITIVE_INFINITY };
+  readonly #rejected = new WeakSet<Socket>();
+  #open = 0;
+  #tls: { readonly port: TlsPort; readonly acceptor: TlsAcceptor; readonly overflow: TlsAcceptor } | null =
+    null;
+
+  secure(port: TlsPort): void {
+    const acceptor = port.open((socket) => void super.emit("connection", socket));
+    this.#tls = { port, acceptor, overflow: port.open((socket) => this.#rejectOverflow(socket)) };
+  }
+
+  override closeAllConnections(): void {
+    this.#tls?.acceptor.close();
+    this.#tls?.overflow.close();
+    super.closeAllConnections();
+  }
+
+  override emit(event: string | symbol, ...details: unknown[]): boolean {
+    if (event === "clientError") {
+      if (!this.#ignoresTimeout(details)) this.#reject(details);
+      return true;
+    }
+    if (event === "connection" && details[0] instanceof Socket && !this.#admit(details[0])) return true;
+    if (this.#tls !== null && this.#interceptForTls(this.#tls, event, details)) return true;
+    return super.emit(event as string, ...details);
+  }
+
+  #interceptForTls(
+    { port, acceptor }: { readonly port: TlsPort; readonly acceptor: TlsAcceptor },
+    event: string | symbol,
+    [first, second]: readonly unknown[],
+  ): boolean {
+    if (event === "connection" && first instanceof Socket) acceptor.accept(first);
+    else if (first instanceof IncomingMessage && requiresTls(port, first)) rejectPlain(second);
+    else return false;
+    return true;
+  }
+
+  #admit(socket: Socket): boolean {
+    if (this.#open < this.limit.max) {
+      this.#open += 1;
+      socket.once("close", () => {
+        this.#open -= 1;
+      });
+      return true;
+    }
+    if (this.#tls === null) this.#rejectOverflow(socket);
+    else {
+      destroyAfter(socket, REJECTED_HANDSHAKE_MS);
+      this.#tls.overflow.accept(socket);
+    }
+    return false;
+  }
+
+  #rejectOverflow(socket: Socket): void {
+    endWith(socket, 503, `Connection limit of ${this.limit.max} reached (${this.limit.name})`);
+  }
+
+  #reject([error, socket]: readonly unknown[]): void {
+    // Further data from a rejected request causes more parse errors.
+    if (!(socket instanceof Socket) || this.#rejected.has(socket)) return;
+    this.#rejected.add(socket);
+    const code = error instanceof Error && "code" in error ? error.code : undefined;
+    if (!socket.writable || isResponding(socket)) socket.destroy();
+    else if (code === "HPE_HEADER_OVERFLOW")
+      endWith(
+        socket,
+        431,
+        `Request line and headers exceed ${REQUEST_HEAD_BYTES_MAX} bytes (REQUEST_HEAD_BYTES_MAX)`,
+      );
+    else if (code === "ERR_HTTP_REQUEST_TIMEOUT") endWith(socket, 408, this.#timeoutMessage());
+    else endWith(socket, 400, "Malformed HTTP request");
+  }
+
+  #timeoutMessage(): string {
+    const [head, whole] = [this.headersTimeout / 1_000, this.requestTimeout / 1_000];
+    return `Request timed out: the limits are ${head} s for the headers (REQUEST_HEAD_TIMEOUT_MS) and ${whole} s for the whole request (REQUEST_TIMEOUT_MS)`;
+  }
+
+  #ignoresTimeout([error, socket]: readonly unknown[]): boolean {
+    const timedOut = error instanceof Error && "code" in error && error.code === "ERR_HTTP_REQUEST_TIMEOUT";
+    return timedOut && socket instanceof Socket && (socket.bytesRead === 0 || this.isLongLived(socket));
+  }
+}
+
+/** If so, an error response would be written into the middle of the current response. */
+function isResponding(socket: Socket): boolean {
+  const response = "_httpMessage" in socket ? socket._httpMessage : null;
+  return response instanceof ServerResponse && response.headersSent;
+}
+
+function endWith(socket: Socket, status: number, text: string): void {
+  const head = [
+    `HTTP/1.1 ${status} ${STATUS_CODES[status]}`,
+    "Connection: close",
+    "Content-Type: text/plain; charset=utf-8",
+    `Content-Length: ${Buffer.byteLength(text)}`,
+  ];
+  socket.on("error", () => socket.destroy());
+  socket.resume().end(`${head.join("\r\n")}\r\n\r\n${text}`);
+  destroyAfter(socket, REJECTED_LINGER_MS);
+}
+
+function destroyAfter(socket: Socket, delayMs: number): void {
+  const end = setTimeout(() => socket.destroy(), delayMs);
+  socket.once("close", () => clearTimeout(end));
+}
+
+function requiresTls(tls: TlsPort, request: IncomingMessage): boolean {
+  const isEncrypted = "encrypted" in request.socket && request.socket.encrypted === true;
+  return !isEncrypted && !tls.allowsPlain(request);
+}
+
+/** @param target the response, or the socket of an upgrade request */
+function rejectPlain(target: unknown): void {
+  if (target instanceof ServerResponse) {
+    target
+      .writeHead(400, { "Content-Type": "text/plain; charset=utf-8", Connection: "close" })
+      .end(HTTPS_ONLY);
+  } else if (target instanceof Socket) {
+    target.end(
+      `HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: ${HTTPS_ONLY.length}\r\n\r\n${HTTPS_ONLY}`,
+    );
+  }
+}

@@ -1,0 +1,29 @@
+// The events that trigger an allocation cycle immediately. All others wait for the next interval, as in Mesos.
+import type { Decision } from "../../state/decide.ts";
+import type { Event } from "../../state/events.ts";
+import { isTerminal } from "../../state/statuses.ts";
+
+const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
+  "FrameworkSubscribed",
+  "FrameworkUpdated",
+  "FrameworkRevived",
+  "AgentRegistered",
+  "AgentReregistered",
+  "ExecutorExited",
+] satisfies Event["kind"][]);
+
+/**
+ * A status update triggers a cycle only if it frees resources, and an ACCEPT only if it leaves resources unused and
+ * unfiltered.
+ */
+export function triggersAllocation(event: Event): boolean {
+  if (event.kind === "TaskStatusUpdated") return isTerminal(event.latestState);
+  if (event.kind === "OffersAccepted") return event.refuseUntil === null && event.unused.length > 0;
+  return ALLOCATION_TRIGGERS.has(event.kind);
+}
+
+/** Counts the offers in the decision for an `allocate` command. */
+export function countOffers(decision: Decision): number {
+  const [event] = decision.kind === "accepted" ? decision.events : [];
+  return event?.kind === "OffersMade" ? event.offers.length : 0;
+}

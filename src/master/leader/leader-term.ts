@@ -1,0 +1,249 @@
+// One term of leadership: the command pipeline, deadlines, allocation cycles and policy. It starts once the whole log
+// is applied and is discarded when the master steps down. Longer-lived state is in master.ts.
+import type { ConstraintCache } from "../../allocator/index.ts";
+import { SlicedCycles } from "../../allocator/index.ts";
+import {
+  asId,
+  type ClusterId,
+  type LogIndex,
+  type MemberId,
+  type Millis,
+  type Term,
+  type WallMillis,
+} from "../../kernel/ids.ts";
+import { randomUuid } from "../../kernel/random.ts";
+import { ENTRY_BYTES_MAX, UNCOMMITTED_BYTES_MAX } from "../../raft/index.ts";
+import type { Command, Context } from "../../state/commands.ts";
+import { hasExpired } from "../../state/decide/deadlines.ts";
+import { type Decision, decide } from "../../state/decide.ts";
+import type { Effect } from "../../state/effects.ts";
+import type { Event } from "../../state/events.ts";
+import { FORMAT_VERSION } from "../../state/format.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { type Policy, policyChanges } from "../../state/policy.ts";
+import { DEADLINE_CHECK_MS } from "../limits.ts";
+import type { CycleTimes } from "../metrics/cycle-times.ts";
+import type { DeciderOptions } from "../options.ts";
+import type { Replica } from "../replica.ts";
+import { TimerGroup } from "../timers.ts";
+import type { Outcome } from "../types.ts";
+import { AllocationSchedule } from "./allocation-schedule.ts";
+import { countOffers, triggersAllocation } from "./allocation-triggers.ts";
+import { Pipeline } from "./pipeline.ts";
+
+export interface LeaderTermOptions {
+  readonly master: DeciderOptions;
+  readonly term: Term;
+  readonly replica: Replica;
+  readonly constraintCache: ConstraintCache;
+  readonly cycleTimes: CycleTimes;
+  /** False while Raft does not accept proposals. */
+  acceptsProposals(): boolean;
+  /** The newest format version that every member reports it can read. */
+  commonFormat(): number;
+  /** @returns the entry's index, or null if the proposal is rejected */
+  propose(payload: Uint8Array): LogIndex | null;
+  /** Called after events were applied and proposed. */
+  onProposed(): void;
+  deliver(effect: Effect): void;
+  /** Called once the `LeaderElected` event is committed and commands are accepted. */
+  onLeading(): void;
+  onFailure(error: unknown): void;
+}
+
+export class LeaderTerm {
+  private readonly options: LeaderTermOptions;
+  private readonly pipeline: Pipeline;
+  private readonly timers: TimerGroup;
+  private readonly allocation: AllocationSchedule;
+  private readonly cycles: SlicedCycles = new SlicedCycles();
+  private phase: "begun" | "leading" | "over" = "begun";
+  /** The last policy submitted, or null to submit it again. */
+  private policy: Policy | null = null;
+
+  constructor(options: LeaderTermOptions) {
+    this.options = options;
+    const { clock } = options.master;
+    this.timers = new TimerGroup(clock);
+    this.allocation = new AllocationSchedule(
+      clock,
+      () => this.state().policy.allocationIntervalMs,
+      () => this.allocate(),
+    );
+    this.pipeline = this.createPipeline();
+  }
+
+  /** Commits the `LeaderElected` event, then starts accepting commands. */
+  start(): void {
+    this.pipeline.submit(this.leadCommand(), (outcome) => {
+      if (outcome.kind === "done" && this.phase === "begun") this.startLeading();
+    });
+  }
+
+  get isLeading(): boolean {
+    return this.phase === "leading";
+  }
+
+  submit(command: Command, done: (outcome: Outcome) => void): void {
+    this.pipeline.submit(command, done);
+  }
+
+  /** Submits an internal command. */
+  submitInternal(command: Command): void {
+    this.pipeline.submit(command, ({ kind }) => {
+      if (kind === "overloaded")
+        this.options.master.logger.warn("internal command dropped: the master is overloaded", {
+          command: command.kind,
+        });
+    });
+  }
+
+  /** Resolves to true if all events applied so far commit in this term. */
+  settled(): Promise<boolean> {
+    return new Promise((resolve) => this.pipeline.whenSettled(resolve));
+  }
+
+  load(): ReturnType<Pipeline["load"]> {
+    return this.pipeline.load();
+  }
+
+  onCommitted(index: LogIndex): void {
+    this.pipeline.onCommitted(index);
+  }
+
+  /** Ends the term and fails all pending commands. */
+  abandon(leader: MemberId | null): void {
+    this.phase = "over";
+    this.allocation.stop();
+    this.options.cycleTimes.abandon();
+    this.timers.cancelAll();
+    this.pipeline.abandon({ kind: "not-leader", leader });
+  }
+
+  private createPipeline(): Pipeline {
+    const { master, replica, acceptsProposals: accepts, propose, deliver, onFailure } = this.options;
+    return new Pipeline({
+      replica,
+      clock: master.clock,
+      entryBytesMax: ENTRY_BYTES_MAX,
+      bytesInFlightMax: (master.tuning?.raft?.uncommittedBytesMax ?? UNCOMMITTED_BYTES_MAX) / 2,
+      context: (now, wall) => this.context(now, wall),
+      decide: (state, command, context) => this.decide(state, command, context),
+      acceptsProposals: accepts,
+      propose,
+      onProposed: (_index, events) => this.onProposed(events),
+      deliver,
+      onFailure,
+    });
+  }
+
+  private state(): ClusterState {
+    return this.options.replica.state();
+  }
+
+  private leadCommand(): Command {
+    const { master, term } = this.options;
+    const lead = { kind: "lead", memberId: master.self, term } as const;
+    this.policy = master.policy?.() ?? null;
+    if (this.policy === null) return lead;
+    this.logPolicyChanges(this.policy);
+    return { ...lead, policy: this.policy };
+  }
+
+  /**
+   * Warns if the previous leader had a different policy: masters with different flags would change it at every
+   * failover.
+   */
+  private logPolicyChanges(policy: Policy): void {
+    const { self, logger } = this.options.master;
+    const { leader, policy: before } = this.state();
+    const settings = Object.keys(policyChanges(before, policy));
+    if (leader === null || settings.length === 0) return;
+    if (leader.memberId === self) logger.info("policy changes", { settings });
+    else logger.warn("policy differs from the last leader's", { settings, leader: leader.memberId });
+  }
+
+  private syncPolicy(): void {
+    const policy = this.options.master.policy?.() ?? null;
+    if (policy === null || policy === this.policy) return;
+    this.pipeline.submit({ kind: "set-policy", policy }, ({ kind }) => {
+      if (kind === "overloaded") this.policy = null;
+    });
+    this.policy = policy;
+  }
+
+  /** Upgrades the format version once every member supports it. */
+  private raiseFormat(): void {
+    const { format } = this.state();
+    if (format === FORMAT_VERSION) return;
+    const readable = this.options.commonFormat();
+    if (readable > format) this.submitInternal({ kind: "raise-format", format: readable });
+  }
+
+  private startLeading(): void {
+    this.phase = "leading";
+    this.options.onLeading();
+    this.raiseFormat();
+    this.recordDigest();
+    this.timers.every(DEADLINE_CHECK_MS, () => {
+      this.syncPolicy();
+      this.raiseFormat();
+      this.expire();
+    });
+    this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
+  }
+
+  /** Records the digest of a checkpoint that finished while there was no leader, so that it is still compared. */
+  private recordDigest(): void {
+    const own = this.options.replica.unrecordedDigest();
+    if (own !== null) this.submitInternal({ kind: "record-digest", ...own });
+  }
+
+  private onProposed(events: readonly Event[]): void {
+    this.options.onProposed();
+    if (events.some(triggersAllocation)) this.requestCycle();
+  }
+
+  private requestCycle(): void {
+    const { cycleTimes, master } = this.options;
+    cycleTimes.recordRequest(master.clock.monotonicMs());
+    this.allocation.request();
+  }
+
+  private allocate(): void {
+    this.pipeline.submit({ kind: "allocate" }, ({ kind }) => {
+      if (kind === "overloaded") this.allocation.onSliceRejected();
+    });
+  }
+
+  private decide(state: ClusterState, command: Command, context: Context): Decision {
+    if (command.kind !== "allocate") return decide(state, command, context);
+    const { clock } = this.options.master;
+    const started = clock.monotonicMs();
+    const decision = decide(state, command, context);
+    const ended = clock.monotonicMs();
+    const { isInProgress: isUnderWay } = this.cycles;
+    this.options.cycleTimes.recordSlice(started, ended, isUnderWay);
+    this.allocation.onSliceDone({ tookMs: ended - started, offers: countOffers(decision), isUnderWay });
+    return decision;
+  }
+
+  private context(now: Millis, wall: WallMillis): Context {
+    const { constraintCache, master } = this.options;
+    const { settings, random } = master;
+    return {
+      now,
+      wall,
+      settings,
+      constraintCache,
+      cycles: this.cycles,
+      get newClusterId() {
+        return asId<ClusterId>(randomUuid(random));
+      },
+    };
+  }
+
+  private expire(): void {
+    if (hasExpired(this.state(), this.options.replica.now())) this.submitInternal({ kind: "expire" });
+  }
+}

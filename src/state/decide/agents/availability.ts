@@ -1,0 +1,132 @@
+// Operator calls that deactivate, reactivate or drain an agent, or mark it gone. Error messages follow Mesos.
+import type { AgentId, WallMillis } from "../../../kernel/ids.ts";
+import { pushAll } from "../../../kernel/lists.ts";
+import type { Command, Context, MarkAgentGone } from "../../commands.ts";
+import type { Event } from "../../events.ts";
+import { TASKS_AT_ONCE_MAX } from "../../limits.ts";
+import { agentOf } from "../../lookups.ts";
+import { findMaintenance, machineText } from "../../machines.ts";
+import type { Agent, ClusterState, DrainConfig } from "../../model.ts";
+import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "../decision.ts";
+import { disconnectionEvents, planAgentRemoval, type RemovalNotice, rescissionEvents } from "./removal.ts";
+
+type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
+
+const GONE: RemovalNotice = { cause: "gone", message: "Agent has been marked gone" };
+
+/** Also succeeds for an agent that is disconnected or already deactivated. */
+export function decideDeactivate(state: ClusterState, agentId: AgentId): Decision {
+  const agent = state.agents.get(agentId);
+  if (agent === undefined) return rejected("agent-unknown", "Unknown agent");
+  if (agent.deactivation !== undefined) return dropped();
+  return accepted([
+    ...rescissionEvents(state, agent, "agent-deactivated"),
+    { kind: "AgentDeactivated", agentId },
+  ]);
+}
+
+export function decideReactivate(state: ClusterState, agentId: AgentId): Decision {
+  const deactivation = state.agents.get(agentId)?.deactivation;
+  if (deactivation === undefined) return rejected("agent-state-conflict", "Agent is not deactivated");
+  if (deactivation.drain?.state === "draining") {
+    return rejected("agent-state-conflict", "Agent is still in the DRAINING state");
+  }
+  return accepted([{ kind: "AgentReactivated", agentId }]);
+}
+
+/**
+ * A repeated call replaces the previous drain, even a finished one. An unreachable agent's capabilities are not
+ * checked; it receives the drain when it reregisters.
+ */
+export function decideDrain(
+  state: ClusterState,
+  { agentId, config }: CommandOf<"drain-agent">,
+  { wall }: Context,
+): Decision {
+  const agent = state.agents.get(agentId);
+  if (agent === undefined) return rejected("agent-unknown", "Unknown agent");
+  const error = validateDrain(state, agent);
+  if (error !== null) return rejected("agent-state-conflict", error);
+  return accepted([
+    ...rescissionEvents(state, agent, "agent-deactivated"),
+    { kind: "AgentDrainStarted", agentId, config },
+    ...(isDrained(state, agent) ? finishDrain(state, agent, config, wall) : []),
+  ]);
+}
+
+function validateDrain(state: ClusterState, { id, spec, connection }: Agent): string | null {
+  if (connection.kind === "unreachable") return null;
+  const machine = findMaintenance(state, spec);
+  if (machine !== undefined) {
+    return `Agent ${id} is part of a maintenance schedule under Machine ${machineText(machine.id)}`;
+  }
+  return spec.drains === true ? null : `Agent ${id} is not capable of draining`;
+}
+
+/**
+ * Returns the events for drains that have finished. An unreachable agent never counts as drained, because it may have
+ * unknown tasks.
+ */
+export function drainedEvents(state: ClusterState, wall: WallMillis, maxEvents: number): readonly Event[] {
+  const events: Event[] = [];
+  for (const agentId of state.draining.keys()) {
+    const agent = agentOf(state, agentId);
+    if (!isDrained(state, agent)) continue;
+    if (events.length >= maxEvents) break;
+    const drain = agent.deactivation?.drain ?? null;
+    if (drain !== null) pushAll(events, finishDrain(state, agent, drain, wall));
+  }
+  return events;
+}
+
+/** The agent's offers have already been rescinded. */
+function finishDrain(
+  state: ClusterState,
+  agent: Agent,
+  { markGone }: DrainConfig,
+  wall: WallMillis,
+): readonly Event[] {
+  if (!markGone) return [{ kind: "AgentDrained", agentId: agent.id }];
+  const { events } = planAgentRemoval(state, agent, GONE, connectionIdOf(agent), 0, wall);
+  return events.filter(({ kind }) => kind !== "OffersRescinded" && kind !== "InverseOffersRescinded");
+}
+
+export function hasDrained(state: ClusterState): boolean {
+  for (const agentId of state.draining.keys()) {
+    const agent = state.agents.get(agentId);
+    if (agent !== undefined && isDrained(state, agent)) return true;
+  }
+  return false;
+}
+
+/** An agent is drained when it has no tasks and no unacknowledged operations. */
+function isDrained({ operations }: ClusterState, { id, tasks, connection }: Agent): boolean {
+  if (tasks.size > 0 || connection.kind === "unreachable") return false;
+  for (const { agentId } of operations.values()) if (agentId === id) return false;
+  return true;
+}
+
+/** Sends status updates for all of the agent's tasks, including unreachable ones, and shuts it down for good. */
+export function decideMarkGone(state: ClusterState, command: MarkAgentGone, context: Context): Decision {
+  const { agentId, begun } = command;
+  if (state.goneAgents.get(agentId)?.cause === "gone") return dropped();
+  const agent = state.agents.get(agentId);
+  if (agent === undefined) return rejected("agent-not-found", `Agent '${agentId}' not found`);
+  const connectionId = begun === undefined ? connectionIdOf(agent) : begun.connectionId;
+  const { events, isComplete: isWhole } = planAgentRemoval(
+    state,
+    agent,
+    GONE,
+    connectionId,
+    TASKS_AT_ONCE_MAX,
+    context.wall,
+  );
+  if (isWhole) return accepted(events);
+  const disconnection = disconnectionEvents(state, agent, connectionId ?? "", "agent-removed", context);
+  return partiallyAccepted([...disconnection, ...events], { ...command, begun: { connectionId } });
+}
+
+/** Returns null if the agent is not connected. */
+export function connectionIdOf(agent: Agent): string | null {
+  return agent.connection.kind === "connected" ? agent.connection.connectionId : null;
+}

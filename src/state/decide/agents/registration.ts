@@ -1,0 +1,263 @@
+// Agent registration, disconnection, unregistration and timeouts.
+import { canAddToTotals, equal, formatResources } from "../../../allocator/index.ts";
+import type { AgentId, FrameworkId, TaskId } from "../../../kernel/ids.ts";
+import { agentTotalWith } from "../../agent-resources.ts";
+import type { Command, Context, RegisterAgent } from "../../commands.ts";
+import type { Event } from "../../events.ts";
+import { AGENTS_MAX, ID_CHARACTERS_MAX, TASKS_AT_ONCE_MAX, UNREACHABLE_AGENT_MS_MAX } from "../../limits.ts";
+import { after, frameworkOf, taskOf } from "../../lookups.ts";
+import { isDown } from "../../machines.ts";
+import type { Agent, AgentSpec, ClusterState } from "../../model.ts";
+import { pairsOf, setPair } from "../../pairs.ts";
+import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../../statuses.ts";
+import { subtractUses, usesOf } from "../../usage.ts";
+import { claimEvents, validateHolder } from "../certificates.ts";
+import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "../decision.ts";
+import { connectionIdOf } from "./availability.ts";
+import { acceptWithCorrections, splitCorrections } from "./corrections.ts";
+import { reconcileAgent } from "./reconcile.ts";
+import {
+  countTasksAndExecutors,
+  disconnectionEvents,
+  planAgentRemoval,
+  pruneHistoryEvent,
+  rescissionEvents,
+} from "./removal.ts";
+
+type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
+
+/** As in Mesos, an unknown agent id is accepted unless the agent was removed. */
+export function decideRegister(state: ClusterState, command: RegisterAgent, context: Context): Decision {
+  const { agentId } = command;
+  if (agentId !== null && state.goneAgents.has(agentId)) {
+    return rejected("agent-gone", `Agent ${agentId} has been removed and cannot register again`);
+  }
+  if (isDown(state, command.spec)) return rejected("machine-down", "Machine is `DOWN`");
+  const error = validateDomain(state, command, context);
+  if (error !== null) return rejected("agent-not-admitted", error);
+  const known = agentId === null ? undefined : state.agents.get(agentId);
+  const holderError = known === undefined ? null : validateHolder(known, command);
+  if (holderError !== null) return rejected("agent-not-admitted", holderError);
+  if (known !== undefined && command.moved === true && known.connection.kind !== "unreachable") {
+    const where = `Agent ${known.id} was registered on another machine (${known.spec.hostname}) and may still be running there`;
+    return rejected(
+      "agent-not-admitted",
+      `${where}: it can register from this machine once it is marked unreachable`,
+    );
+  }
+  if (known !== undefined) return reregister(state, command, known, context);
+  const foreignError = checkForeignTasks(state, command);
+  if (foreignError !== null) return rejected("agent-not-admitted", foreignError);
+  const id = agentId ?? (`${state.clusterId}-S${state.minted.agents}` as AgentId);
+  const rejection = validateAdmission(state, id, command);
+  if (rejection !== null) return rejected("agent-refused", rejection);
+  const { first, rest } = splitCorrections(reconcileAgent(state, null, command, context.wall));
+  const { spec, connectionId } = command;
+  const { corrections } = first;
+  const minted = agentId === null;
+  const event: Event = { kind: "AgentRegistered", agentId: id, minted, spec, connectionId, corrections };
+  return acceptWithCorrections(
+    [event, ...claimEvents(state, id, undefined, command)],
+    id,
+    connectionId,
+    rest,
+  );
+}
+
+/** A leader without a fault domain cannot tell whether an agent with one is in a remote region. */
+function validateDomain(
+  { leader }: ClusterState,
+  { spec: { hostname, facts } }: RegisterAgent,
+  { settings }: Context,
+): string | null {
+  const region = facts?.region ?? null;
+  if (region !== null && leader?.domain === undefined)
+    return `Agent at ${hostname} has a domain (region ${region}), but the leading master has none: start every master with --domain`;
+  if (region === null && settings.requireAgentDomain === true)
+    return `Agent at ${hostname} has no domain, but the masters require one (--require-agent-domain): start it with --domain`;
+  return null;
+}
+
+/** Guards against a wrong master address: this cluster knows none of the agent's tasks and would kill them. */
+function checkForeignTasks({ clusterId, frameworks }: ClusterState, command: RegisterAgent): string | null {
+  const { agentId, tasks, executors } = command;
+  const originCluster = /^(.+)-S\d+$/.exec(agentId ?? "")?.[1];
+  if (originCluster === undefined || originCluster === clusterId) return null;
+  const live = [...tasks.filter(({ state: name }) => !isTerminal(name)), ...executors];
+  if (!live.some(({ frameworkId }) => !frameworks.has(frameworkId))) return null;
+  return (
+    `Agent ${agentId} runs tasks of another cluster, ${originCluster}, which this cluster (${clusterId}) would kill. To move the agent ` +
+    "to this cluster, stop its tasks first by sending it SIGUSR1"
+  );
+}
+
+/** Agents match on the first words of these messages, and of those in `validateResourceChange`. Keep them. */
+function validateAdmission(state: ClusterState, id: AgentId, { spec }: RegisterAgent): string | null {
+  if (id.length === 0 || id.length > ID_CHARACTERS_MAX)
+    return `An agent id must have 1 to ${ID_CHARACTERS_MAX} characters`;
+  if (state.agents.size >= AGENTS_MAX)
+    return `The cluster has ${AGENTS_MAX} agents, which is the limit (AGENTS_MAX)`;
+  return canAddToTotals(state.allocator, spec.resources)
+    ? null
+    : "The cluster cannot count that many resources: the total would exceed the supported maximum";
+}
+
+/**
+ * An agent with very many tasks is reregistered over several entries. It counts as disconnected until the last one, so
+ * if leadership is lost midway, its reconnect deadline cleans up.
+ */
+function reregister(state: ClusterState, command: RegisterAgent, agent: Agent, context: Context): Decision {
+  const { spec, connectionId } = command;
+  if (!equal(spec.resources, agent.spec.resources)) {
+    const error = validateResourceChange(state, agent, command);
+    if (error !== null) return rejected("agent-refused", error);
+  }
+  const { events, ...allCorrections } = reconcileAgent(state, agent, command, context.wall);
+  const { connection } = agent;
+  const { wasUnreachable, replacedConnectionId } = command.begun ?? {
+    wasUnreachable: connection.kind === "unreachable",
+    replacedConnectionId: connection.kind === "connected" ? connection.connectionId : null,
+  };
+  if (events.length > TASKS_AT_ONCE_MAX) {
+    return partiallyAccepted(
+      [
+        ...disconnectionEvents(state, agent, connectionId, "agent-changed", context),
+        ...events.slice(0, TASKS_AT_ONCE_MAX),
+      ],
+      { ...command, begun: { wasUnreachable, replacedConnectionId } },
+    );
+  }
+  const { first, rest } = splitCorrections(allCorrections);
+  const reregistered: Event = {
+    kind: "AgentReregistered",
+    agentId: agent.id,
+    spec,
+    connectionId,
+    replacedConnectionId: replacedConnectionId === connectionId ? null : replacedConnectionId,
+    wasUnreachable,
+    ...(hasSameAttributes(agent.spec, spec) ? {} : { attributesChanged: true }),
+    ...first,
+  };
+  return acceptWithCorrections(
+    [
+      ...rescissionEvents(state, agent, "agent-changed"),
+      reregistered,
+      ...claimEvents(state, agent.id, agent, command),
+      ...events,
+    ],
+    agent.id,
+    connectionId,
+    rest,
+  );
+}
+
+function hasSameAttributes(before: AgentSpec, after: AgentSpec): boolean {
+  const names = Object.keys(before.attributes);
+  if (names.length !== Object.keys(after.attributes).length) return false;
+  return names.every((name) => before.attributes[name] === after.attributes[name]);
+}
+
+/** An agent may reregister with different resources if they still cover its tasks and reservations. */
+function validateResourceChange(
+  state: ClusterState,
+  agent: Agent,
+  { spec: { resources }, tasks }: RegisterAgent,
+): string | null {
+  const total = agentTotalWith(agent, resources);
+  if (total === null) {
+    return `Agent ${agent.id} came back with ${formatResources(resources)}, which is less than its reserved resources`;
+  }
+  const running = new Map<FrameworkId, Map<TaskId, true>>();
+  for (const { frameworkId, taskId, state: name } of tasks) {
+    if (!isTerminal(name)) setPair(running, frameworkId, taskId, true);
+  }
+  const runs = (frameworkId: FrameworkId, taskId: TaskId) => running.get(frameworkId)?.has(taskId) === true;
+  if (subtractUses(total, usesOf(state, agent, runs)) === null) {
+    return `Agent ${agent.id} came back with ${formatResources(resources)}, which is less than its tasks use`;
+  }
+  return canAddToTotals(state.allocator, total)
+    ? null
+    : "The cluster cannot count that many resources: the total would exceed the supported maximum";
+}
+
+export function decideDisconnectAgent(
+  state: ClusterState,
+  { agentId, connectionId }: CommandOf<"disconnect-agent">,
+  { now, settings }: Context,
+): Decision {
+  const agent = state.agents.get(agentId);
+  if (agent?.connection.kind !== "connected" || agent.connection.connectionId !== connectionId)
+    return dropped();
+  const deadline = after(now, settings.agentReconnectMs);
+  return accepted([
+    ...rescissionEvents(state, agent, "agent-disconnected"),
+    { kind: "AgentDisconnected", agentId, connectionId, deadline },
+  ]);
+}
+
+/** Offers are rescinded after the task updates, unless the removal takes several entries. */
+export function decideUnregister(
+  state: ClusterState,
+  command: CommandOf<"unregister-agent">,
+  context: Context,
+): Decision {
+  const agent = state.agents.get(command.agentId);
+  if (agent === undefined) return dropped();
+  const message = `Agent ${agent.spec.hostname} removed: the agent unregistered`;
+  const notice = { cause: "unregistered", message } as const;
+  const { events, isComplete: isWhole } = planAgentRemoval(
+    state,
+    agent,
+    notice,
+    null,
+    TASKS_AT_ONCE_MAX,
+    context.wall,
+  );
+  if (isWhole) return accepted(events);
+  const connectionId = connectionIdOf(agent) ?? "";
+  return partiallyAccepted(
+    [...disconnectionEvents(state, agent, connectionId, "agent-removed", context), ...events],
+    command,
+  );
+}
+
+/**
+ * Handles an expired agent deadline: a disconnected agent becomes unreachable, and an unreachable one is removed. If
+ * its tasks do not fit in one entry, the agent keeps its status and the next `expire` continues, even under a new
+ * leader.
+ * @param maxEvents the limit on events, and on the tasks and executors that one event removes
+ */
+export function agentExpiryEvents(
+  state: ClusterState,
+  agent: Agent,
+  removedFrameworks: ReadonlySet<FrameworkId>,
+  { now, wall }: Context,
+  maxEvents: number,
+): readonly Event[] {
+  if (agent.connection.kind === "unreachable") {
+    return countTasksAndExecutors(agent) <= maxEvents
+      ? [{ kind: "AgentRemoved", agentId: agent.id, cause: "expired" }]
+      : [pruneHistoryEvent(agent, maxEvents)];
+  }
+  const events: Event[] = [];
+  for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
+    if (removedFrameworks.has(frameworkId)) continue;
+    const framework = frameworkOf(state, frameworkId);
+    const task = taskOf(state, frameworkId, taskId);
+    if (framework.unreachableTasks.has(taskId) || isTerminal(sentState(task))) continue;
+    if (events.length >= maxEvents) return events;
+    const parts = {
+      state: orLost(framework, "TASK_UNREACHABLE"),
+      reason: "AGENT_REMOVED",
+      message: `Agent ${agent.spec.hostname} is unreachable: health check timed out`,
+      unreachableSince: wall,
+    } as const;
+    events.push({
+      kind: "TaskUnreachable",
+      ...taskRef(framework, task),
+      status: statusOfTask(task, parts, wall),
+    });
+  }
+  events.push({ kind: "AgentUnreachable", agentId: agent.id, expiry: after(now, UNREACHABLE_AGENT_MS_MAX) });
+  return events;
+}

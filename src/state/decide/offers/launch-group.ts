@@ -1,0 +1,86 @@
+// Validates a task group against the remaining offered resources. All of its tasks are launched, or none.
+import { sum } from "../../../allocator/index.ts";
+import type { TaskId } from "../../../kernel/ids.ts";
+import type { LaunchGroup } from "../../commands.ts";
+import { EVENT_KINDS } from "../../event-kinds/index.ts";
+import type { TaskGroupLaunched } from "../../events.ts";
+import { agentOf, findExecutor } from "../../lookups.ts";
+import { filledExecutor } from "../../opaque.ts";
+import { withKnownVolumes } from "../../volumes.ts";
+import {
+  consumeResources,
+  formatAllocated,
+  type LaunchContext,
+  resolveExecutor,
+  validateTaskInState,
+} from "./launch.ts";
+
+/** Subtracts the group's resources from the remaining ones, or returns an error message. */
+export function launchGroup(launch: LaunchContext, group: LaunchGroup): TaskGroupLaunched | string {
+  if (group.operationId !== null) return "A LAUNCH_GROUP operation must not have an id";
+  if (group.invalid !== null) return group.invalid;
+  const taken: TaskId[] = [];
+  const outcome = reserveTaskIds(launch, group, taken) ?? launchReserved(launch, group);
+  if (typeof outcome === "string") for (const taskId of taken) launch.taskIds.delete(taskId);
+  return outcome;
+}
+
+/** @param taken collects the task ids added to the context, so that the caller can roll them back */
+function reserveTaskIds(launch: LaunchContext, { tasks }: LaunchGroup, taken: TaskId[]): string | null {
+  for (const task of tasks) {
+    const error = validateTaskInState(launch, task);
+    if (error !== null) return `Task '${task.taskId}' is invalid: ${error}`;
+    launch.taskIds.add(task.taskId);
+    taken.push(task.taskId);
+  }
+  return null;
+}
+
+function launchReserved(launch: LaunchContext, { executor, tasks }: LaunchGroup): TaskGroupLaunched | string {
+  const { framework, agentId, role, remaining: left } = launch;
+  const { executorId, limitsEachTask } = executor;
+  const wire = filledExecutor(executor.wire, framework.id, role);
+  const starts = resolveExecutor(launch, executor, wire);
+  if (typeof starts === "string") return starts;
+  const running = launch.executors.get(executorId) ?? findExecutor(framework, agentId, executorId);
+  if (running !== undefined && (running.limitsEachTask === true) !== limitsEachTask) {
+    return "If set, the value of 'share_cgroups' must be the same for all tasks in each task group and under a single executor";
+  }
+  const all = tasks.map(({ resources }) => withKnownVolumes(resources, left));
+  const needed = starts === null ? all : [...all, starts.resources];
+  const error =
+    validateGroupSupport(launch) ??
+    consumeResources(launch, needed, () => insufficientResourcesMessage(launch, needed));
+  if (error !== null) return error;
+  const limits = limitsEachTask ? { limitsEachTask } : {};
+  if (starts !== null) launch.executors.set(executorId, { ...starts, ...limits });
+  return {
+    kind: "TaskGroupLaunched",
+    ...{ frameworkId: framework.id, agentId, role },
+    executor: {
+      executorId,
+      wire,
+      starts: starts === null ? null : { resources: starts.resources, ...limits },
+    },
+    tasks: tasks.map(({ taskId, wire: info }, at) => ({ taskId, resources: all[at] ?? [], wire: info })),
+  };
+}
+
+/** Older masters and agents do not support task groups. */
+function validateGroupSupport({ state, agentId }: LaunchContext): string | null {
+  if (state.format < EVENT_KINDS.TaskGroupLaunched.since) {
+    return "The cluster has a master of an older version: upgrade all masters to launch task groups";
+  }
+  const { spec } = agentOf(state, agentId);
+  return spec.takesGroups === true
+    ? null
+    : `Agent ${agentId} (${spec.hostname}, version ${spec.version}) does not support task groups`;
+}
+
+function insufficientResourcesMessage(
+  { remaining: left, role }: LaunchContext,
+  needed: Parameters<typeof sum>[0],
+): string {
+  const [total, available] = [sum(needed), left].map((each) => formatAllocated(each, role));
+  return `Total resources ${total} required by task group and its executor are more than available ${available}`;
+}

@@ -1,0 +1,85 @@
+// Runs a test once in a fresh cluster, from bootstrap until the test returns.
+import { randomUuid } from "../kernel/random.ts";
+import { expandAgentSpecs } from "./agent-specs.ts";
+import { type InjectedFault, SimulatedCluster, TEST } from "./cluster.ts";
+import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
+import { ClusterWorld } from "./world.ts";
+
+export type Test = (cluster: Cluster) => unknown;
+
+export interface AttemptOptions {
+  readonly seed: string;
+  readonly options: SimulationOptions;
+  readonly test: Test;
+  /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
+  readonly shouldInject: (run: number, number: number) => boolean;
+}
+
+export interface Attempt {
+  readonly report: SimulationReport;
+  /** The error thrown by the test, or an uncaught error of a scheduler. Undefined if the test passed. */
+  readonly failure: { readonly error: unknown } | undefined;
+  readonly faults: readonly InjectedFault[];
+  /** The real (not simulated) I/O that the test used. */
+  readonly realIo: readonly string[];
+  readonly world: ClusterWorld;
+}
+
+const BOOTSTRAP_TIMEOUT_MS = 300_000;
+/** In virtual time. A test that runs longer is assumed to hang. */
+const TEST_TIMEOUT_MS = 30 * 86_400_000;
+
+export async function attempt({ seed, options, test, shouldInject }: AttemptOptions): Promise<Attempt> {
+  const { masters = 3, agents = 3, tasks = () => undefined, signal } = options;
+  let failure: Attempt["failure"];
+  const failed = (error: unknown): void => {
+    failure ??= { error };
+    world.loop.stop();
+  };
+  const world = new ClusterWorld(
+    { seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks },
+    failed,
+  );
+  const onAbort = (): void => failed(signal?.reason);
+  if (signal?.aborted === true) onAbort();
+  signal?.addEventListener("abort", onAbort);
+  world.start();
+  await bootstrap(world, () => failure !== undefined);
+  const cluster = new SimulatedCluster({ world, seed, shouldInject });
+  const process = world.startProcess(TEST);
+  if (failure === undefined) {
+    world.loop.schedule(0, process.life, () => {
+      process
+        .enter(async () => test(cluster))
+        .then(() => world.loop.stop())
+        .catch(failed);
+    });
+    await world.run(world.loop.now + TEST_TIMEOUT_MS * 1_000);
+    if (failure === undefined && world.loop.now >= TEST_TIMEOUT_MS * 1_000)
+      failed(new Error("the test did not finish within 30 days of virtual time"));
+  }
+  signal?.removeEventListener("abort", onAbort);
+  for (const each of world.processes.values()) each.detach();
+  return {
+    report: { seed, hash: world.trace.hash(), virtualMs: cluster.now() },
+    ...{ failure, world, faults: cluster.faults, realIo: [...world.realIo.used] },
+  };
+}
+
+/** Runs until a leader is elected and every agent has registered. */
+async function bootstrap(world: ClusterWorld, hasFailed: () => boolean): Promise<void> {
+  const isReady = (): boolean => {
+    const agents = world.leader()?.master?.state().agents;
+    return agents !== undefined && agents.size === world.agents.length;
+  };
+  while (!hasFailed() && !isReady()) {
+    if (world.loop.now >= BOOTSTRAP_TIMEOUT_MS * 1_000)
+      throw new Error("the simulated cluster failed to start");
+    await world.run(world.loop.now + 100_000);
+  }
+}
+
+export function randomSeed(): string {
+  const random = { uint32: () => Math.floor(Math.random() * 2 ** 32) };
+  return randomUuid(random).slice(0, 8);
+}

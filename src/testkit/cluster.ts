@@ -1,0 +1,198 @@
+// Implements the `Cluster` handle that a test receives.
+import type { MasterResponseGetState } from "../contract/types.ts";
+import { describeEvent } from "../debugger/index.ts";
+import type { ClusterState } from "../state/model.ts";
+import { durationToMs, formatVirtualDuration } from "./durations.ts";
+import { type FaultyCluster, scheduleFault } from "./faults/injector.ts";
+import { type PlannedFault, planFaults } from "./faults/plan.ts";
+import { committedEvents } from "./master-log.ts";
+import type {
+  AgentView,
+  Cluster,
+  ContainerView,
+  Duration,
+  Fault,
+  FrameworkView,
+  OfferView,
+  RunOptions,
+  SimulatedConnection,
+  TaskView,
+  UntilOptions,
+} from "./types.ts";
+import {
+  agentViews,
+  frameworkViews,
+  matching,
+  offerViews,
+  taskViews,
+  toContainerView,
+  toGetStateResponse,
+} from "./views.ts";
+import type { ClusterWorld } from "./world.ts";
+
+/** A fault that was injected, with the position that identifies it during shrinking. */
+export interface InjectedFault extends PlannedFault {
+  /** The call of `run` or `until` that planned it, counted from 1. */
+  readonly run: number;
+  /** Position in that run's plan. */
+  readonly number: number;
+}
+
+export interface SimulatedClusterOptions {
+  readonly world: ClusterWorld;
+  readonly seed: string;
+  /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
+  readonly shouldInject: (run: number, number: number) => boolean;
+}
+
+/** Name of the process that runs the test and the schedulers that it creates directly. */
+export const TEST = "test";
+const SCHEDULER = "scheduler";
+const UNTIL_TIMEOUT_MS = 600_000;
+const POLL_INTERVAL_MS = 100;
+
+export class SimulatedCluster implements Cluster {
+  readonly seed: string;
+  /** In order of injection. */
+  readonly faults: InjectedFault[] = [];
+  readonly #world: ClusterWorld;
+  readonly #shouldInject: SimulatedClusterOptions["shouldInject"];
+  readonly #starts = new Map<string, (connection: SimulatedConnection) => unknown>();
+  readonly #startedAtUs: number;
+  #runs = 0;
+
+  constructor({ world, seed, shouldInject }: SimulatedClusterOptions) {
+    this.seed = seed;
+    this.#world = world;
+    this.#shouldInject = shouldInject;
+    this.#startedAtUs = world.loop.now;
+  }
+
+  connection(): SimulatedConnection {
+    return this.#connectionOf(TEST);
+  }
+
+  #connectionOf(name: string): SimulatedConnection {
+    const { masterAddresses: masters, processes } = this.#world;
+    const { outside } = processes.get(name) ?? this.#world.startProcess(name);
+    return { masters, platform: outside, outside };
+  }
+
+  async start(
+    start: (connection: SimulatedConnection) => unknown,
+    { name = SCHEDULER }: { readonly name?: string } = {},
+  ): Promise<void> {
+    if (this.#world.processes.has(name))
+      throw new Error(`a scheduler named "${name}" already exists: choose another name`);
+    this.#starts.set(name, start);
+    await this.#startNow(name, start);
+  }
+
+  async #startNow(name: string, start: (connection: SimulatedConnection) => unknown): Promise<void> {
+    const process = this.#world.startProcess(name);
+    const connection = this.#connectionOf(name);
+    await process.enter(async () => start(connection));
+  }
+
+  async run(duration: Duration, { faults = [] }: RunOptions = {}): Promise<void> {
+    const runMs = durationToMs(duration, "the duration of a run");
+    this.#plan(faults, runMs);
+    await this.#wait(runMs);
+  }
+
+  async until(
+    condition: () => boolean,
+    { within = UNTIL_TIMEOUT_MS, faults = [] }: UntilOptions = {},
+  ): Promise<void> {
+    const withinMs = durationToMs(within, '"within"');
+    this.#plan(faults, withinMs);
+    for (let leftMs = withinMs; !condition(); leftMs -= POLL_INTERVAL_MS) {
+      if (leftMs <= 0)
+        throw new Error(`the condition was not met within ${formatVirtualDuration(withinMs)}: ${condition}`);
+      await this.#wait(POLL_INTERVAL_MS);
+    }
+  }
+
+  now(): number {
+    return Math.round((this.#world.loop.now - this.#startedAtUs) / 1_000);
+  }
+
+  tasks(filter: Partial<TaskView> = {}): readonly TaskView[] {
+    return matching(taskViews(this.#state()), filter);
+  }
+
+  containers(filter: Partial<ContainerView> = {}): readonly ContainerView[] {
+    const running = this.#world.agents.flatMap(({ runtime }) => runtime.running());
+    const ofTasks = running.filter(({ taskId, spec }) => taskId !== "" && spec.inside === undefined);
+    return matching(ofTasks.map(toContainerView), filter);
+  }
+
+  agents(filter: Partial<AgentView> = {}): readonly AgentView[] {
+    return matching(agentViews(this.#state()), filter);
+  }
+
+  frameworks(filter: Partial<FrameworkView> = {}): readonly FrameworkView[] {
+    return matching(frameworkViews(this.#state()), filter);
+  }
+
+  offers(filter: Partial<OfferView> = {}): readonly OfferView[] {
+    return matching(offerViews(this.#state()), filter);
+  }
+
+  async events(): Promise<readonly string[]> {
+    const entries = await committedEvents(this.#world.mostUpToDate());
+    return entries.flatMap(({ wall, events }) =>
+      events.map((event) => `${new Date(wall).toISOString()} ${describeEvent(event)}`),
+    );
+  }
+
+  leader(): string | undefined {
+    return this.#world.leader()?.name;
+  }
+
+  state(): MasterResponseGetState {
+    return toGetStateResponse(this.#state());
+  }
+
+  #state(): ClusterState {
+    const state = this.#world.mostUpToDate().master?.state();
+    if (state === undefined) throw new Error("no master is running");
+    return state;
+  }
+
+  #wait(ms: number): Promise<void> {
+    const { loop } = this.#world;
+    return new Promise((resolve) => void loop.schedule(ms * 1_000, { name: TEST, alive: true }, resolve));
+  }
+
+  #plan(faults: readonly Fault[], runMs: number): void {
+    const run = ++this.#runs;
+    const seed = `${this.seed} run ${run}`;
+    const cluster: FaultyCluster = {
+      world: this.#world,
+      schedulers: () => this.#schedulers(),
+      killScheduler: (name) => this.#killScheduler(name),
+    };
+    planFaults(faults, runMs, seed).forEach((planned, number) => {
+      if (!this.#shouldInject(run, number)) return;
+      scheduleFault(cluster, planned, seed, (fault) => void this.faults.push({ ...fault, run, number }));
+    });
+  }
+
+  /** If the test has started no scheduler process, the test process counts as the scheduler. */
+  #schedulers(): readonly string[] {
+    const started = [...this.#starts.keys()];
+    return started.length > 0 ? started : [TEST];
+  }
+
+  #killScheduler(name: string): () => void {
+    const start = this.#starts.get(name);
+    if (start === undefined)
+      throw new Error('"scheduler dies" requires a scheduler that was started with cluster.start()');
+    this.#world.processes.get(name)?.end();
+    // When such faults overlap, the first one to end restarts the scheduler.
+    return () => {
+      if (this.#world.processes.get(name)?.life.alive !== true) void this.#startNow(name, start);
+    };
+  }
+}

@@ -1,0 +1,81 @@
+// Turns the faults requested for a run into a schedule. The seed determines whatever the test leaves unspecified.
+import type { Random } from "../../kernel/ports.ts";
+import { between, seededRandom } from "../../kernel/random.ts";
+import { durationToMs, formatVirtualDuration } from "../durations.ts";
+import type { Fault, FaultName, FaultSpec } from "../types.ts";
+import { type FaultKind, toFaultKind, toFaultName } from "./names.ts";
+
+export interface PlannedFault {
+  readonly name: FaultKind;
+  /** Milliseconds from the start of the run. */
+  readonly atMs: number;
+  readonly durationMs: number;
+  /** Empty if the targets are picked at injection. */
+  readonly on: readonly string[];
+}
+
+/** Random faults start only in this fraction of a run, so that cluster and scheduler can recover before it ends. */
+const FAULT_WINDOW_FRACTION = 2 / 3;
+/** A fault without `at` is injected at most once per this many milliseconds, on average. */
+const FAULT_INTERVAL_MS = 120_000;
+/** Range of each fault's default duration, in milliseconds. */
+const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
+  "leader dies": [1_000, 30_000],
+  "master dies": [1_000, 30_000],
+  partition: [1_000, 180_000],
+  "agent lost": [5_000, 120_000],
+  "agent restarts": [500, 20_000],
+  "slow disk": [5_000, 60_000],
+  "busy machine": [500, 15_000],
+  "clock jump": [5_000, 60_000],
+  "message lost": [0, 0],
+  "scheduler cut off": [1_000, 60_000],
+  "scheduler dies": [500, 20_000],
+};
+
+export const FAULT_KINDS = Object.keys(DURATIONS_MS) as readonly FaultKind[];
+export const FAULT_NAMES = FAULT_KINDS.map(toFaultName) as readonly FaultName[];
+
+/** Returns the faults ordered by start time. @throws Error if a fault is invalid */
+export function planFaults(faults: readonly Fault[], runMs: number, seed: string): readonly PlannedFault[] {
+  const planned = faults.flatMap((spec, i) => {
+    const { fault, ...rest } = typeof spec === "string" ? { fault: spec } : spec;
+    const name = toFaultKind(fault);
+    if (!FAULT_KINDS.includes(name))
+      throw new Error(`unknown fault "${name}"; expected one of: ${FAULT_NAMES.join(", ")}`);
+    return planOne({ ...rest, fault: name }, runMs, seededRandom(`${seed} ${i} ${name}`));
+  });
+  return planned.sort((a, b) => a.atMs - b.atMs);
+}
+
+function planOne(
+  spec: FaultSpec & { readonly fault: FaultKind },
+  runMs: number,
+  random: Random,
+): readonly PlannedFault[] {
+  const { fault: name, at, on = "" } = spec;
+  const intervals =
+    at === undefined ? Math.max(1, Math.floor((runMs * FAULT_WINDOW_FRACTION) / FAULT_INTERVAL_MS)) : 1;
+  const count = between(random, 1, intervals);
+  return Array.from({ length: count }, () => {
+    const lastMs = Math.floor(runMs * FAULT_WINDOW_FRACTION);
+    const atMs =
+      at === undefined ? between(random, 0, lastMs) : Math.round(durationToMs(at, `"at" of "${name}"`));
+    const [low, high] = DURATIONS_MS[name];
+    const drawnMs = Math.min(between(random, low, high), Math.max(0, lastMs + runMs / 10 - atMs));
+    const durationMs =
+      spec.for === undefined ? Math.round(drawnMs) : durationToMs(spec.for, `"for" of "${name}"`);
+    return { name, atMs, durationMs, on: on.split(/[\s,]+/).filter((word) => word !== "") };
+  });
+}
+
+/** Formats a fault as an object literal that can be pasted into a test. */
+export function formatFault({ name, atMs, durationMs, on }: PlannedFault): string {
+  const parts = [
+    `fault: "${toFaultName(name)}"`,
+    `at: "${formatVirtualDuration(atMs)}"`,
+    ...(durationMs === 0 ? [] : [`for: "${formatVirtualDuration(durationMs)}"`]),
+    ...(on.length === 0 ? [] : [`on: "${on.join(" ")}"`]),
+  ];
+  return `{ ${parts.join(", ")} }`;
+}

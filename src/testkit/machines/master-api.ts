@@ -1,0 +1,55 @@
+// The API of a simulated master, without HTTP. Agent sessions use the production code; frameworks exchange frames.
+import { AgentSessions } from "../../api/agents/sessions.ts";
+import type { BaseContext } from "../../api/base-context.ts";
+import type { MemberId } from "../../kernel/ids.ts";
+import type { EffectSink } from "../../master/types.ts";
+import type { Effect } from "../../state/effects.ts";
+import { AGENT_PORT } from "./ports.ts";
+import { SchedulerServer } from "./scheduler-server.ts";
+import { StoreServer } from "./store-server.ts";
+
+export class SimMasterApi implements EffectSink {
+  readonly agents: AgentSessions;
+  readonly frameworks: SchedulerServer;
+  readonly stores: StoreServer;
+  #leading = false;
+
+  constructor(
+    parts: Pick<BaseContext, "master" | "clock" | "random" | "logger"> & { readonly name: string },
+  ) {
+    const { name, ...ports } = parts;
+    const advertised = { id: name, host: name, port: AGENT_PORT, version: "0.0.0" };
+    const context: BaseContext = {
+      ...ports,
+      limits: { streamUnsentBytesMax: 1 << 24, requestBodyBytesMax: 1 << 23, operatorStreamsMax: 1 },
+      flags: {},
+      startedAt: parts.clock.wallMs(),
+      isLeading: () => this.#leading,
+      date: () => "",
+      advertised: () => advertised,
+      memberApiAddress: (id) => `${id}:${AGENT_PORT}`,
+    };
+    this.agents = new AgentSessions(context);
+    this.frameworks = new SchedulerServer(context);
+    this.stores = new StoreServer(context);
+  }
+
+  deliver(effect: Effect): void {
+    if (effect.to === "framework") this.frameworks.deliver(effect.frameworkId, effect.event);
+    else if (effect.to === "stream") this.frameworks.endStream(effect.streamId, effect.error);
+    else if (effect.to === "watchers") this.stores.deliver(effect.storeId, effect.change);
+    else if (effect.to === "agent") this.agents.deliverToAgent(effect.agentId, effect.message);
+    else if (effect.to === "connection") this.agents.deliverToConnection(effect.connectionId, effect.message);
+  }
+
+  onLeading(): void {
+    this.#leading = true;
+  }
+
+  onNotLeading(leader: MemberId | null): void {
+    this.#leading = false;
+    this.frameworks.endAll();
+    this.stores.endAll();
+    this.agents.redirectAll(leader);
+  }
+}

@@ -1,0 +1,137 @@
+// The key-value store API of a simulated master, over frames instead of HTTP. Parsing, applying and rendering changes
+// is shared with src/api/store; only requests and streams are replaced.
+import { pack, unpack } from "msgpackr";
+import type { BaseContext } from "../../api/base-context.ts";
+import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
+import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
+import { entryJson, matchingEntries, type StoreReader } from "../../api/store/views.ts";
+import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
+import type { MemberId } from "../../kernel/ids.ts";
+import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
+import { findStore, type RecentChange, type StoreName, storeIdOf } from "../../state/stores.ts";
+import type { ResponseFrame } from "./scheduler-server.ts";
+
+/** One request per connection. Responses use the scheduler's frames; a watch receives changes as events. */
+export type StoreFrame = readonly [method: string, path: string, body: string];
+
+export const STORES_PATH = "/tepui/v1/stores";
+
+type StoreResponse = readonly [status: number, text: string];
+
+interface Watcher {
+  readonly storeId: string;
+  readonly reader: StoreReader;
+  /** The last revision sent to the watcher. */
+  sentRevision: number;
+}
+
+export class StoreServer {
+  readonly #context: BaseContext;
+  readonly #watchers = new Map<Connection, Watcher>();
+
+  constructor(context: BaseContext) {
+    this.#context = context;
+  }
+
+  accept(connection: Connection): ConnectionHandler {
+    return {
+      onFrame: (frame) => void this.#receive(connection, unpack(frame) as StoreFrame),
+      onClose: () => void this.#watchers.delete(connection),
+    };
+  }
+
+  /** @param change null closes the store's watches, so that clients start over */
+  deliver(storeId: string, change: RecentChange | null): void {
+    for (const [connection, watcher] of [...this.#watchers]) {
+      if (watcher.storeId !== storeId) continue;
+      if (change === null) this.#end(connection);
+      else if (change.revision > watcher.sentRevision) {
+        watcher.sentRevision = change.revision;
+        const line = changeLine(change, watcher.reader);
+        if (line !== null) sendEvent(connection, line);
+      }
+    }
+  }
+
+  endAll(): void {
+    for (const connection of [...this.#watchers.keys()]) this.#end(connection);
+  }
+
+  async #receive(connection: Connection, [method, path, body]: StoreFrame): Promise<void> {
+    const { pathname, searchParams } = new URL(path, "http://master");
+    const name = parseStoreName(pathname.slice(STORES_PATH.length), "");
+    if (!name.ok || name.value === null) reply(connection, [400, "Name the store"]);
+    else if (!this.#context.isLeading()) reply(connection, this.#redirect());
+    else if (method === "POST") reply(connection, await this.#change(name.value, body));
+    else await this.#read(connection, name.value, searchParams);
+  }
+
+  async #change(store: StoreName, body: string): Promise<StoreResponse> {
+    const { master } = this.#context;
+    const change = parseStoreChange(body);
+    if (!change.ok) return [change.error.kind === "malformed" ? 400 : 413, JSON.stringify(change.error)];
+    const outcome = await master.submit({ kind: "change-store", store, adopts: false, ...change.value });
+    if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
+      return [200, JSON.stringify({ revision: outcome.reply.revision })];
+    if (outcome.kind === "not-leader") return [307, outcome.leader ?? ""];
+    if (outcome.kind !== "rejected") return [503, outcome.kind];
+    // A deposed leader may reject a change that is valid in the current state.
+    if (!(await master.confirmRead())) return this.#redirect();
+    const { code, keys, message } = outcome.rejection;
+    return code === "store-conflict"
+      ? [409, JSON.stringify({ kind: "conflict", keys, message })]
+      : [400, message];
+  }
+
+  async #read(connection: Connection, store: StoreName, query: URLSearchParams): Promise<void> {
+    const { master, isLeading } = this.#context;
+    const isConfirmed = await master.confirmRead();
+    if (!isConfirmed || !isLeading()) {
+      reply(connection, this.#redirect());
+      return;
+    }
+    const { stores, eventCount } = master.state();
+    const reader = { storeName: store.name, prefix: query.get("prefix") ?? "", secrets: null };
+    const entries = matchingEntries(findStore(stores, store)?.entries, reader).map((each) =>
+      entryJson(each, reader),
+    );
+    const listing = `"revision":${eventCount},"entries":[${entries.join(",")}]}`;
+    if (!query.has("watch")) {
+      reply(connection, [200, `{${listing}`]);
+      return;
+    }
+    this.#watchers.set(connection, { storeId: storeIdOf(store), reader, sentRevision: eventCount });
+    sendEvent(connection, Buffer.from(`{"kind":"listing",${listing}\n`));
+    this.#scheduleHeartbeat(connection);
+  }
+
+  #scheduleHeartbeat(connection: Connection): void {
+    const { clock, master } = this.#context;
+    clock.after(HEARTBEAT_INTERVAL_MS, async () => {
+      const { eventCount } = master.state();
+      if (!this.#watchers.has(connection) || !(await master.confirmRead())) return;
+      sendEvent(connection, heartbeatLine(eventCount));
+      this.#scheduleHeartbeat(connection);
+    });
+  }
+
+  #redirect(): StoreResponse {
+    const { leader, self } = this.#context.master.status();
+    return leader === null || leader === (self as MemberId) ? [503, "no leader"] : [307, leader];
+  }
+
+  #end(connection: Connection): void {
+    this.#watchers.delete(connection);
+    connection.close();
+  }
+}
+
+function reply(connection: Connection, [status, text]: StoreResponse): void {
+  const frame: ResponseFrame = ["answer", 0, status, text];
+  connection.send(pack(frame));
+}
+
+function sendEvent(connection: Connection, line: Uint8Array): void {
+  const frame: ResponseFrame = ["event", "", line];
+  connection.send(pack(frame));
+}

@@ -1,0 +1,126 @@
+// A simulated cluster whose masters listen on real local ports, for frameworks in any language. Virtual time follows
+// real time, multiplied by a speed factor.
+import { setTimeout as sleep } from "node:timers/promises";
+import { createApi } from "../api/index.ts";
+import type { UiFiles } from "../api/types.ts";
+import { formatAddress } from "../kernel/address.ts";
+import { expandAgentSpecs } from "./agent-specs.ts";
+import { randomSeed } from "./attempt.ts";
+import { scheduleFault } from "./faults/injector.ts";
+import { planFaults } from "./faults/plan.ts";
+import type { MasterListeners } from "./machines/machine.ts";
+import type { Fault, SimulationOptions } from "./types.ts";
+import { ClusterWorld } from "./world.ts";
+
+export interface ServedOptions extends Pick<SimulationOptions, "masters" | "agents" | "seed" | "tasks"> {
+  /** Port of the first master. The others use the following ports. */
+  readonly port: number;
+  /** Ratio of virtual to real time. The simulation runs slower if the host cannot keep up. */
+  readonly speed: number;
+  readonly version: string;
+  readonly ui?: UiFiles;
+  /** Called when a fault starts and when it ends. */
+  readonly onFault: (message: string) => void;
+  /** Called with uncaught errors. */
+  readonly onError: (error: unknown) => void;
+}
+
+const HOST = "127.0.0.1";
+/** Real time between two advances of virtual time. */
+const SLICE_MS = 5;
+/** The simulation does not catch up on more real time than this. */
+const CATCH_UP_MS_MAX = 200;
+/** The run length used to plan a fault that has no explicit duration. */
+const FAULT_WINDOW_MS = 600_000;
+
+export class ServedCluster {
+  readonly seed: string;
+  /** `host:port` of each master. */
+  readonly addresses: readonly string[];
+  readonly #world: ClusterWorld;
+  readonly #speed: number;
+  #isClosed = false;
+  /** Set if a master failed to listen. */
+  #listenError: Error | undefined;
+  #faults = 0;
+  #running: Promise<void> = Promise.resolve();
+
+  constructor(options: ServedOptions) {
+    const { masters = 3, agents = 3, seed = randomSeed(), tasks = () => undefined, port, speed } = options;
+    this.seed = String(seed);
+    this.#speed = speed;
+    this.addresses = Array.from({ length: masters }, (_, i) => formatAddress({ host: HOST, port: port + i }));
+    const world = { seed: this.seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks };
+    const happened = (source: string, message: string): void => {
+      if (source === "faults") options.onFault(message);
+    };
+    this.#world = new ClusterWorld(
+      { ...world, listeners: this.#listeners(options), onTrace: happened },
+      options.onError,
+    );
+    this.addresses.forEach((address, i) => void this.#world.network.aliases.set(address, `m${i + 1}:5050`));
+  }
+
+  /** Resolves when the cluster has a leader. @throws Error if a port is in use */
+  async start(): Promise<void> {
+    this.#world.start();
+    this.#running = this.#advance();
+    while (this.#world.leader() === undefined && !this.#isClosed && this.#listenError === undefined)
+      await sleep(SLICE_MS);
+    if (this.#listenError === undefined) return;
+    await this.close();
+    throw this.#listenError;
+  }
+
+  /** Injects a fault now. @throws Error if the fault is unknown */
+  inject(fault: Fault): void {
+    const spec = typeof fault === "string" ? { fault } : fault;
+    const seed = `${this.seed} ${++this.#faults}`;
+    const killScheduler = (name: string): never => {
+      throw new Error(`"${name}" does not run inside the simulation: kill its process yourself`);
+    };
+    const cluster = { world: this.#world, schedulers: () => [], killScheduler };
+    for (const planned of planFaults([{ ...spec, at: 0 }], FAULT_WINDOW_MS, seed))
+      scheduleFault(cluster, planned, seed, () => undefined);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#running;
+    for (const machine of [...this.#world.masters, ...this.#world.agents]) machine.kill();
+  }
+
+  async #advance(): Promise<void> {
+    let last = performance.now();
+    while (!this.#isClosed) {
+      await sleep(SLICE_MS);
+      const now = performance.now();
+      const passedMs = Math.min(now - last, CATCH_UP_MS_MAX) * this.#speed;
+      last = now;
+      await this.#world.run(this.#world.loop.now + passedMs * 1_000);
+    }
+  }
+
+  #listeners({ port, version, ui }: ServedOptions): MasterListeners {
+    const numberOf = (name: string): number => Number(name.slice(1)) - 1;
+    const address = (name: string): string => this.addresses[numberOf(name)] ?? "";
+    return {
+      address,
+      open: async (name, parts) => {
+        const own = port + numberOf(name);
+        const advertised = { id: name, host: HOST, port: own, version };
+        const api = createApi({
+          ...parts,
+          advertised,
+          memberApiAddress: address,
+          ...(ui === undefined ? {} : { ui }),
+        });
+        await api.listen(HOST, own).catch((error: Error) => {
+          this.#listenError ??= error;
+          throw error;
+        });
+        return api;
+      },
+    };
+  }
+}

@@ -1,0 +1,97 @@
+// Runs a test in a simulated cluster. If it fails, reruns it to find a minimal list of faults.
+import { type Attempt, attempt, randomSeed, type Test } from "./attempt.ts";
+import type { InjectedFault } from "./cluster.ts";
+import { durationToMs } from "./durations.ts";
+import { annotateError, writeLog } from "./failure.ts";
+import { withoutOtherListeners } from "./process/uncaught.ts";
+import { currentProcess } from "./process/user-process.ts";
+import { shrink } from "./shrink.ts";
+import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
+
+/** In real time. */
+const SHRINK_MS = 3_000;
+
+/**
+ * Runs a test against its own simulated cluster, in virtual time. Masters and agents run production code; machines,
+ * network, disks and clocks are simulated. Timers in the test and its schedulers take no real time. The test starts
+ * once a leader is elected and all agents have registered.
+ *
+ * If the test fails, it is rerun with fewer faults (see `shrinkFor`), so it must not keep state between runs.
+ * @param options the cluster's size and the seed
+ * @param test receives the cluster; may be async
+ * @returns the seed, the trace hash and the elapsed virtual time
+ * @throws the test's error, or a scheduler's uncaught error, with the seed and the faults appended to its message
+ */
+export async function simulate(
+  options: SimulationOptions,
+  test: (cluster: Cluster) => unknown,
+): Promise<SimulationReport> {
+  if (currentProcess() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
+  const seed = String(options.seed ?? randomSeed());
+  return withoutOtherListeners(async () => {
+    const first = await attempt({ seed, options, test, shouldInject: () => true });
+    if (first.failure === undefined) return first.report;
+    throw await new FailureAnalysis(seed, options, test, first).explain();
+  });
+}
+
+/** Shrinks and reports a failed run. */
+class FailureAnalysis {
+  readonly #seed: string;
+  readonly #options: SimulationOptions;
+  readonly #test: Test;
+  readonly #first: Attempt;
+  /** The most recent failing attempt. */
+  #failing: Attempt;
+
+  constructor(seed: string, options: SimulationOptions, test: Test, first: Attempt) {
+    this.#seed = seed;
+    this.#options = options;
+    this.#test = test;
+    this.#first = first;
+    this.#failing = first;
+  }
+
+  async explain(): Promise<Error> {
+    const { shrinkFor = SHRINK_MS, signal } = this.#options;
+    const { faults } = this.#first;
+    const shrinkMs = durationToMs(shrinkFor, '"shrinkFor"');
+    const deadline = performance.now() + shrinkMs;
+    let differs = false;
+    let isShortest = shrinkMs === 0;
+    if (performance.now() < deadline && signal?.aborted !== true) {
+      const again = await this.#try(faults);
+      differs = again.report.hash !== this.#first.report.hash;
+      isShortest = differs || (await this.#shrink(deadline));
+    }
+    const attempt = this.#failing;
+    const dir = await writeLog(attempt, this.#options.logDir ?? this.#options.logFolder);
+    return annotateError({
+      attempt,
+      isNondeterministic: differs,
+      isMinimal: isShortest,
+      faultsBefore: faults.length,
+      logDir: dir,
+    });
+  }
+
+  /** Returns false if shrinking timed out. */
+  async #shrink(deadline: number): Promise<boolean> {
+    let hadTime = true;
+    await shrink(this.#first.faults, async (subset) => {
+      hadTime = performance.now() <= deadline && this.#options.signal?.aborted !== true;
+      return hadTime ? (await this.#try(subset)).failure !== undefined : undefined;
+    });
+    return hadTime;
+  }
+
+  async #try(faults: readonly InjectedFault[]): Promise<Attempt> {
+    const selected = new Set(faults.map(({ run, number }) => `${run} ${number}`));
+    const result = await attempt({
+      ...{ seed: this.#seed, options: this.#options, test: this.#test },
+      shouldInject: (run, number) => selected.has(`${run} ${number}`),
+    });
+    if (result.failure !== undefined) this.#failing = result;
+    return result;
+  }
+}

@@ -1,0 +1,285 @@
+// The public types of `tepui/simulation`.
+import type { MasterResponseGetState, TaskState } from "../contract/types.ts";
+import type { Platform } from "../frameworks/sdk/platform.ts";
+
+/** A duration such as `"10 minutes"`, `"1m 30s"` or `"500 ms"`, or a number of milliseconds. */
+export type Duration = string | number;
+
+/** Options of `simulate`. */
+export interface SimulationOptions {
+  /** Number of masters. Default: 3. */
+  readonly masters?: number;
+  /** Number of agents, or a list of agent specs. Default: 3 agents with 4 CPUs and 8 GB of memory each. */
+  readonly agents?: number | readonly AgentSpec[];
+  /** The same seed reproduces the same run. Default: a random seed, which is reported on failure. */
+  readonly seed?: string | number;
+  /**
+   * Defines how each task behaves; commands are never executed. If this is omitted or returns undefined, simple
+   * commands such as `sleep 30; exit 1` are interpreted, and any other command runs until it is killed.
+   */
+  readonly tasks?: (task: StartingTask) => TaskBehavior | undefined;
+  /**
+   * Real time to spend rerunning a failed test to find a minimal list of faults. 0 disables shrinking. Default: 3
+   * seconds, which fits within the 5-second timeout of common test runners.
+   */
+  readonly shrinkFor?: Duration;
+  /** Directory that receives the master's log if the test fails. Default: a new temporary directory. */
+  readonly logDir?: string;
+  /** @deprecated Use `logDir`. */
+  readonly logFolder?: string;
+  /** Aborts the simulation. Pass the test runner's signal to stop when the test times out. */
+  readonly signal?: AbortSignal;
+}
+
+/** The result of a simulation that passed. */
+export interface SimulationReport {
+  /** The seed that reproduces the run. */
+  readonly seed: string;
+  /** Hash of the run's trace. Identical runs have the same hash. */
+  readonly hash: string;
+  /** Virtual time that the test took, in milliseconds. */
+  readonly virtualMs: number;
+}
+
+/** Describes a group of identical agents. */
+export interface AgentSpec {
+  /** Number of agents in the group. Default: 1. */
+  readonly count?: number;
+  /** CPUs per agent. Default: 4. */
+  readonly cpus?: number;
+  /** Memory per agent, in MB. Default: 8192. */
+  readonly mem?: number;
+  /** Disk space per agent, in MB. Default: 100000. */
+  readonly disk?: number;
+  /** GPUs per agent. Default: 0. */
+  readonly gpus?: number;
+  /** The port range to offer, inclusive. Default: 31000 to 32000. */
+  readonly ports?: readonly [first: number, last: number];
+  /** Text attributes, such as `{ rack: "r1" }`. Offer constraints can match on them. */
+  readonly attributes?: Readonly<Record<string, string>>;
+  /** Region of the fault domain. An agent with neither `region` nor `zone` has no fault domain. */
+  readonly region?: string;
+  /** Zone of the fault domain. */
+  readonly zone?: string;
+  /** Multiplier for the agent's task launch time and disk sync latency. Default: 1. */
+  readonly slowness?: number;
+}
+
+/** A task that is about to start, as passed to the `tasks` option. */
+export interface StartingTask {
+  /** Task id. */
+  readonly id: string;
+  /** Framework id. */
+  readonly framework: string;
+  /** Hostname of the agent. */
+  readonly agent: string;
+  /** The shell command, or the arguments joined with spaces. */
+  readonly command: string;
+  /** The task's environment variables. */
+  readonly environment: Readonly<Record<string, string>>;
+}
+
+/** How a simulated task behaves, as returned by the `tasks` option. */
+export interface TaskBehavior {
+  /** How long the task runs before it exits. Default: until it is killed. */
+  readonly runsFor?: Duration;
+  /** Exit code after `runsFor`. Default: 0. */
+  readonly exitCode?: number;
+  /** Time from SIGTERM until the task exits. Default: 0. */
+  readonly stopsAfter?: Duration;
+}
+
+/** The faults that a simulation can inject. */
+export type FaultName =
+  /** The leading master is killed and later restarted. */
+  | "leader dies"
+  /** A master is killed and later restarted. */
+  | "master dies"
+  /** A minority of the masters, with some agents and schedulers, is partitioned from the rest. */
+  | "partition"
+  /** An agent's machine loses power, which kills its tasks, and later reboots. */
+  | "agent lost"
+  /** An agent process is killed and later restarted. Its tasks keep running. */
+  | "agent restarts"
+  /** Each operation on a master's disk takes 20 to 400 ms. */
+  | "slow disk"
+  /** A master or agent process is paused, as by SIGSTOP, and later resumed. */
+  | "process pause"
+  /** The wall clock of a master or agent jumps by up to a day, and later jumps back. */
+  | "clock jump"
+  /** A connection is reset. Messages in flight may be lost. */
+  | "connection reset"
+  /** A scheduler is partitioned from the cluster. */
+  | "scheduler partition"
+  /** A scheduler that was started with `cluster.start` is killed and later restarted. */
+  | "scheduler dies"
+  /** @deprecated Use `"process pause"`. */
+  | "busy machine"
+  /** @deprecated Use `"connection reset"`. */
+  | "message lost"
+  /** @deprecated Use `"scheduler partition"`. */
+  | "scheduler cut off";
+
+/** A fault with an explicit start time, duration or target. The seed determines the omitted fields. */
+export interface FaultSpec {
+  /** The fault to inject. */
+  readonly fault: FaultName;
+  /** Start time, relative to the call of `run` or `until`. */
+  readonly at?: Duration;
+  /** How long the fault lasts. */
+  readonly for?: Duration;
+  /** The target machines, separated by spaces or commas: `"a7"`, `"m1 a3"`. */
+  readonly on?: string;
+}
+
+/** A fault to inject, given by name or in detail. */
+export type Fault = FaultName | FaultSpec;
+
+/** Connects a scheduler to the simulated cluster. Spread it into the SDK's `FrameworkOptions` or `StoreOptions`. */
+export interface SimulatedConnection {
+  /** `host:port` of each master. */
+  readonly masters: readonly string[];
+  /** The simulated clock, random source, transport and files that the SDK uses instead of the real ones. */
+  readonly platform: Platform;
+  /** @deprecated Use `platform`. */
+  readonly outside: Platform;
+}
+
+/** Options of `cluster.run`. */
+export interface RunOptions {
+  /** Faults to inject. A fault without `at` starts one or more times, at random, in the first two thirds of the run. */
+  readonly faults?: readonly Fault[];
+}
+
+/** Options of `cluster.until`. */
+export interface UntilOptions extends RunOptions {
+  /** Timeout, in virtual time. Default: 10 minutes. */
+  readonly within?: Duration;
+}
+
+/** The simulated cluster that a test receives. Masters are named m1, m2, … and agents a1, a2, …. */
+export interface Cluster {
+  /** The seed that reproduces this run. */
+  readonly seed: string;
+
+  /** Returns the connection options for a scheduler that runs in the test's own process. */
+  connection(): SimulatedConnection;
+
+  /**
+   * Runs a scheduler in its own simulated process. The fault `"scheduler dies"` kills that process and later calls
+   * `start` again. The SDK's `idFile` survives the restart. Resolves when the first call of `start` has finished.
+   * @param options `name` is the scheduler's hostname, by which faults can target it. Default: `scheduler`.
+   * @throws Error if the name is already in use
+   */
+  start(
+    start: (connection: SimulatedConnection) => unknown,
+    options?: { readonly name?: string },
+  ): Promise<void>;
+
+  /**
+   * Advances virtual time by `duration`.
+   * @throws Error if the duration or a fault is invalid
+   */
+  run(duration: Duration, options?: RunOptions): Promise<void>;
+
+  /**
+   * Advances virtual time until `condition` returns true. The condition is checked every 100 ms.
+   * @throws Error if the condition is not met before the timeout
+   */
+  until(condition: () => boolean, options?: UntilOptions): Promise<void>;
+
+  /** Returns the virtual time since the test started, in milliseconds. */
+  now(): number;
+
+  /** Returns the tasks known to the masters, including completed ones. Example filter: `{ state: "TASK_RUNNING" }`. */
+  tasks(filter?: Partial<TaskView>): readonly TaskView[];
+
+  /** Returns the task containers that are actually running on the agents, whether or not the masters know of them. */
+  containers(filter?: Partial<ContainerView>): readonly ContainerView[];
+
+  /** Returns the agents known to the masters that match every field of the filter. */
+  agents(filter?: Partial<AgentView>): readonly AgentView[];
+
+  /** Returns the frameworks, including completed ones, that match every field of the filter. */
+  frameworks(filter?: Partial<FrameworkView>): readonly FrameworkView[];
+
+  /** Returns the outstanding offers that match every field of the filter. */
+  offers(filter?: Partial<OfferView>): readonly OfferView[];
+
+  /** Returns the events in the masters' log, oldest first, as one line of text each. */
+  events(): Promise<readonly string[]>;
+
+  /** Returns the name of the leading master, such as `m2`, or undefined if there is no leader. */
+  leader(): string | undefined;
+
+  /** Returns the cluster state in the format of Mesos' `GET_STATE` response. */
+  state(): MasterResponseGetState;
+}
+
+/** A task, as returned by `cluster.tasks`. */
+export interface TaskView {
+  /** Task id. */
+  readonly id: string;
+  /** Task name. */
+  readonly name: string;
+  /** The latest state known to the masters. */
+  readonly state: TaskState;
+  /** Framework name. */
+  readonly framework: string;
+  /** Hostname of the agent, or its id if the agent has been removed. */
+  readonly agent: string;
+  /** Allocated CPUs. */
+  readonly cpus: number;
+  /** Allocated memory, in MB. */
+  readonly mem: number;
+}
+
+/** An agent, as returned by `cluster.agents`. */
+export interface AgentView {
+  /** Hostname, such as `a1`. */
+  readonly name: string;
+  /** Agent id. */
+  readonly id: string;
+  /** The state of the agent's connection to the leading master. */
+  readonly state: "connected" | "disconnected" | "unreachable";
+  /** Total CPUs. */
+  readonly cpus: number;
+  /** Total memory, in MB. */
+  readonly mem: number;
+}
+
+/** A framework, as returned by `cluster.frameworks`. */
+export interface FrameworkView {
+  /** Framework id. */
+  readonly id: string;
+  /** Framework name. */
+  readonly name: string;
+  /** Whether the scheduler is connected. `completed` means that the framework was removed. */
+  readonly state: "connected" | "disconnected" | "completed";
+}
+
+/** An outstanding offer, as returned by `cluster.offers`. */
+export interface OfferView {
+  /** Offer id. */
+  readonly id: string;
+  /** Name of the framework that holds the offer. */
+  readonly framework: string;
+  /** Hostname of the agent. */
+  readonly agent: string;
+  /** The role to which the resources are allocated. */
+  readonly role: string;
+  /** Offered CPUs. */
+  readonly cpus: number;
+  /** Offered memory, in MB. */
+  readonly mem: number;
+}
+
+/** A running task container, as returned by `cluster.containers`. */
+export interface ContainerView {
+  /** Task id. */
+  readonly task: string;
+  /** Framework id. */
+  readonly framework: string;
+  /** Hostname of the agent. */
+  readonly agent: string;
+}

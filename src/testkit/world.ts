@@ -1,0 +1,180 @@
+// The machines and event loop of one simulated cluster. Masters and agents run production code. A process that exits is
+// restarted, as systemd would do.
+import { seededRandom } from "../kernel/random.ts";
+import { DEFAULT_POLICY } from "../state/policy.ts";
+import type { Hardware } from "./agent-specs.ts";
+import { createAgentFakes } from "./machines/agent-fakes.ts";
+import { AgentMachine, type AgentMachineOptions } from "./machines/agent-machine.ts";
+import type { ClusterEnvironment, ClusterOptions, Machine, MasterListeners } from "./machines/machine.ts";
+import { MasterMachine, membersOf } from "./machines/master-machine.ts";
+import { RealIoTracker } from "./process/real-io.ts";
+import { UserProcess } from "./process/user-process.ts";
+import { commandBehavior, type TaskBehaviorProvider } from "./task-behavior.ts";
+import { EventLoop, type Incarnation, type LoopWatcher } from "./virtual/event-loop.ts";
+import type { Range } from "./virtual/sim-disk.ts";
+import { SimNetwork } from "./virtual/sim-network.ts";
+import { Trace } from "./virtual/trace.ts";
+
+export interface WorldOptions {
+  readonly seed: string;
+  readonly masters: number;
+  readonly agents: readonly Hardware[];
+  readonly taskBehavior: TaskBehaviorProvider;
+  /** Exposes the masters on real ports, for schedulers outside the simulation. */
+  readonly listeners?: MasterListeners;
+  /** Called for each trace line. */
+  readonly onTrace?: (source: string, message: string) => void;
+}
+
+const NETWORK = { latencyUs: { low: 100, high: 1_000 }, sendTimeoutMs: { low: 5_000, high: 15_000 } };
+/** Disk sync latency. */
+const SYNC_MS: Range = { low: 1, high: 10 };
+/** Delay before restarting a process that exited by itself. */
+const RESTART_MS = 1_000;
+/** A closed port, so that a real request to a simulated agent cannot reach a real agent on this host. */
+const CLOSED_PORT = 1;
+const LAUNCH_MS: Range = { low: 10, high: 500 };
+
+export class ClusterWorld {
+  readonly loop = new EventLoop();
+  readonly trace: Trace;
+  readonly network: SimNetwork;
+  readonly masters: readonly MasterMachine[];
+  readonly agents: readonly AgentMachine[];
+  readonly processes = new Map<string, UserProcess>();
+  readonly realIo = new RealIoTracker();
+  readonly #options: WorldOptions;
+  readonly #files = new Map<string, string>();
+  /** Slowdown factor by agent. */
+  readonly #slowness = new Map<Machine, number>();
+  /** Called with uncaught errors. */
+  readonly #failed: (error: unknown) => void;
+
+  constructor(options: WorldOptions, failed: (error: unknown) => void) {
+    const { seed, masters, agents, listeners: front } = options;
+    this.trace = new Trace(options.onTrace);
+    const { loop, trace } = this;
+    this.#options = options;
+    this.#failed = failed;
+    const random = seededRandom(`${seed} network`);
+    this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
+    const parts: ClusterEnvironment = {
+      ...{ loop, trace, network: this.network, options: clusterOptions(seed, masters) },
+      ...(front === undefined ? {} : { listeners: front }),
+      onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),
+    };
+    this.masters = Array.from({ length: masters }, (_, i) => new MasterMachine(`m${i + 1}`, parts));
+    this.agents = agents.map((hardware, i) => {
+      const name = `a${i + 1}`;
+      const machine = new AgentMachine(name, parts, this.#agentParts(name, i, hardware));
+      this.#slowness.set(machine, hardware.slowness);
+      machine.disk.setFaults({ syncLatencyMs: this.diskLatency(machine) });
+      machine.volumes.clearFailures();
+      return machine;
+    });
+  }
+
+  /** `host:port` of each master. */
+  get masterAddresses(): readonly string[] {
+    return membersOf({ masters: this.masters.length }).map(({ apiAddress }) => apiAddress);
+  }
+
+  start(): void {
+    for (const machine of [...this.masters, ...this.agents]) machine.start();
+  }
+
+  /** A process restarted under the same name finds its earlier files. */
+  startProcess(name: string): UserProcess {
+    const { loop, network, realIo } = this;
+    const { seed } = this.#options;
+    const random = seededRandom(`${seed} process ${name} ${loop.now}`);
+    const process = new UserProcess({ name, loop, network, random, realIo, files: this.#files });
+    network.poweredOn(name);
+    this.processes.set(name, process);
+    return process;
+  }
+
+  /** Undefined if there is no leader. */
+  leader(): MasterMachine | undefined {
+    return this.masters.find(({ master }) => master?.status().ready === true);
+  }
+
+  /** Returns the leader or, without one, the master with the highest applied index. */
+  mostUpToDate(): MasterMachine {
+    const applied = ({ master }: MasterMachine): number => master?.status().appliedIndex ?? -1;
+    return this.leader() ?? (this.masters.toSorted((a, b) => applied(b) - applied(a))[0] as MasterMachine);
+  }
+
+  diskLatency(machine: Machine): Range {
+    return times(SYNC_MS, this.#slowness.get(machine) ?? 1);
+  }
+
+  /** Runs events until the given time, until the loop is stopped, or until the queue is empty. */
+  run(untilUs: number): Promise<void> {
+    return this.loop.run(untilUs, this.#watcher());
+  }
+
+  #watcher(): LoopWatcher {
+    const { trace, realIo, processes } = this;
+    return {
+      before: ({ at, life }) => trace.event(at, life.name),
+      after: ({ name }) => {
+        if (processes.has(name)) realIo.markActive();
+      },
+      isFrozen: () => realIo.isPending(),
+      failed: (error) => this.#failed(error),
+    };
+  }
+
+  #restart(machine: Machine, reason: string): void {
+    this.trace.line(machine.name, `ended: ${reason}`);
+    const life: Incarnation = { name: "restart", alive: true };
+    this.loop.schedule(RESTART_MS * 1_000, life, () => machine.start());
+  }
+
+  #agentParts(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentMachineOptions {
+    return {
+      ...createAgentFakes(number),
+      ...{ name: "containerd", info, gpus, port: CLOSED_PORT },
+      observer: {
+        started: ({ taskId }) => this.trace.line(name, `started ${taskId}`),
+        signalled: () => undefined,
+        ended: ({ taskId }, cause) => this.trace.line(name, `ended ${taskId} ${cause}`),
+        removed: () => undefined,
+      },
+      faults: { launchMs: times(LAUNCH_MS, slowness), launchFailure: 0 },
+      behavior: (spec) => commandBehavior(name, spec, this.#options.taskBehavior),
+    };
+  }
+}
+
+function times({ low, high }: Range, factor: number): Range {
+  return { low: Math.round(low * factor), high: Math.round(high * factor) };
+}
+
+/**
+ * The default cluster. Raft heartbeats are less frequent than in production because they dominate the simulation's CPU
+ * time.
+ */
+function clusterOptions(seed: string, masters: number): ClusterOptions {
+  return {
+    ...{ seed, masters },
+    clockDriftPpmMax: 100,
+    clockOffsetMsMax: 50,
+    disk: {
+      latencyMs: { low: 0, high: 0 },
+      syncLatencyMs: SYNC_MS,
+      readErrorProbability: 0,
+      writeErrorProbability: 0,
+      syncErrorProbability: 0,
+      capacityBytes: Number.POSITIVE_INFINITY,
+    },
+    settings: { frameworkReconnectMs: 600_000, agentReconnectMs: 75_000 },
+    policy: DEFAULT_POLICY,
+    raft: { tickMs: 100, heartbeatMs: 500, electionMinMs: 1_000, electionMaxMs: 2_000 },
+    log: {},
+    archive: null,
+    // Never compact, so that a failure report has the whole log.
+    snapshotIntervalEntries: 1_000_000_000,
+  };
+}

@@ -1,0 +1,52 @@
+// Maps the claims of an OpenID Connect token to a principal and a role.
+import { expect, test } from "vitest";
+import { parseRoleRule, principalFromIdToken } from "../../../src/access/oidc.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+
+const rules = (principal: string, ...roles: string[]) => ({
+  principal,
+  roles: roles.map((text) => assertDefined(parseRoleRule(text) ?? undefined, text)),
+});
+
+test.each([
+  [{ groups: ["staff", "admins"] }, "admin"],
+  [{ groups: "devs" }, "operator"],
+  [{ "https://acme.example/roles": ["ci"] }, "framework"],
+  [{ realm_access: { roles: ["watchers"] } }, "agent"],
+  [{ groups: ["admin"] }, "viewer"],
+  [{}, "viewer"],
+])("maps %j to %s", (claims, role) => {
+  const people = rules(
+    "email",
+    "groups:admins=admin",
+    "groups:devs=operator",
+    "https://acme.example/roles:ci=framework",
+    "realm_access.roles:watchers=agent",
+  );
+  expect(principalFromIdToken({ email: "kim@example.org", ...claims }, people)).toMatchObject({
+    name: "kim@example.org",
+    role,
+  });
+});
+
+test("rejects a missing or malformed name claim and an unverified email address", () => {
+  const people = rules("email", "*=admin");
+  for (const claims of [{}, { email: 7 }, { email: "a b" }, { email: "agent:a1" }, { email: "" }])
+    expect(principalFromIdToken(claims, people), JSON.stringify(claims)).toBeNull();
+  expect(principalFromIdToken({ email: "kim@example.org", email_verified: false }, people)).toBeNull();
+  expect(principalFromIdToken({ email: "kim@example.org" }, people)?.role).toBe("admin");
+});
+
+test("rejects an invalid role rule", () => {
+  for (const text of ["admins=admin", "groups:admins", "groups:admins=root", ":x=admin", "=admin", ""])
+    expect(parseRoleRule(text), text).toBeNull();
+});
+
+test("ignores `email_verified` if another claim holds the name, and tolerates a null claim", () => {
+  const claims = { sub: "kim", email_verified: false, realm: null };
+  expect(principalFromIdToken(claims, rules("sub", "realm.roles:ops=admin", " *=operator "))).toEqual({
+    name: "kim",
+    role: "operator",
+    isBySecret: true,
+  });
+});

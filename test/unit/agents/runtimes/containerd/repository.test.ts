@@ -1,0 +1,225 @@
+// Pulls from misbehaving registries: token authentication, redirects, dropped connections, stalls and wrong content.
+import { createHash } from "node:crypto";
+import { EventEmitter, once } from "node:events";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import {
+  openRepository,
+  type Repository,
+} from "../../../../../src/agents/runtimes/containerd/images/registry/repository.ts";
+import { MAX_IMAGE_DOCUMENT_BYTES, REGISTRY_STALL_MS } from "../../../../../src/agents/runtimes/limits.ts";
+import { createCa, issueCertificate } from "../../../../../src/host/tls/ca.ts";
+
+type Serve = (request: IncomingMessage, response: ServerResponse) => void;
+
+const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
+const never = new AbortController().signal;
+let dir: string;
+let servers: Server[];
+
+beforeEach(async () => {
+  dir = await mkdtemp(join(tmpdir(), "tepui-repository-"));
+  servers = [];
+});
+
+afterEach(async () => {
+  for (const server of servers) {
+    server.closeAllConnections();
+    server.close();
+  }
+  await rm(dir, { recursive: true });
+});
+
+/** @returns its `host:port` */
+async function serve(handler: Serve, tls?: { readonly cert: string; readonly key: string }): Promise<string> {
+  const server = tls === undefined ? createServer(handler) : createTlsServer(tls, handler);
+  servers.push(server);
+  await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+function open(registry: string, dockerConfig = "{}"): Promise<Repository> {
+  const reference = { registry, repository: "a/b", tag: "1", digest: null };
+  return openRepository(reference, { hostsDir: dir, dockerConfig }, never);
+}
+
+function blobOf(bytes: Uint8Array) {
+  const digest = `sha256:${createHash("sha256").update(bytes).digest("hex")}`;
+  return { mediaType: "x", digest, size: bytes.length };
+}
+
+const manifest = Buffer.from('{"schemaVersion": 2}');
+const layer = Buffer.from("0123456789".repeat(30_000));
+
+test("exchanges the password for a token and sends it to no other server", async () => {
+  const seen: string[] = [];
+  const storage = await serve((request, response) => {
+    seen.push(`storage ${request.headers.authorization}`);
+    response.end(layer);
+  });
+  const tokens = await serve((request, response) => {
+    const basic = Buffer.from(request.headers.authorization?.slice("Basic ".length) ?? "", "base64");
+    seen.push(`tokens ${request.url} ${basic}`);
+    response.end('{"token": "T"}');
+  });
+  const registry = await serve((request, response) => {
+    if (request.headers.authorization !== "Bearer T") {
+      const challenge = `Bearer realm="http://${tokens}/token",service="s",scope="repository:a/b:pull"`;
+      response.writeHead(401, { "www-authenticate": challenge }).end();
+    } else if (request.url?.includes("/blobs/")) {
+      response.writeHead(307, { location: `http://${storage}/x` }).end();
+    } else response.setHeader("content-type", MANIFEST).end(manifest);
+  });
+  const auth = Buffer.from("me:secret").toString("base64");
+  const repository = await open(registry, JSON.stringify({ auths: { [registry]: { auth } } }));
+  const { target } = await repository.resolve();
+  expect(target).toEqual({ ...blobOf(manifest), mediaType: MANIFEST });
+  expect(Buffer.from(await repository.read(blobOf(layer)))).toEqual(layer);
+  expect(seen).toEqual([
+    "tokens /token?service=s&scope=repository%3Aa%2Fb%3Apull me:secret",
+    "storage undefined",
+  ]);
+});
+
+test.each([
+  ["with ranges", true],
+  ["without", false],
+])("resumes an interrupted download on servers %s", async (_title, hasRanges) => {
+  const ranges: (string | undefined)[] = [];
+  const registry = await serve((request, response) => {
+    const { range } = request.headers;
+    ranges.push(range);
+    const from = hasRanges ? Number(/bytes=(\d+)-/.exec(range ?? "")?.[1] ?? 0) : 0;
+    response.writeHead(from === 0 ? 200 : 206, { "content-length": layer.length - from });
+    if (ranges.length > 2) response.end(layer.subarray(from));
+    else response.write(layer.subarray(from, ranges.length * 100_000), () => response.destroy());
+  });
+  const download = (await open(registry)).download(blobOf(layer));
+  const read = Buffer.alloc(layer.length);
+  await download.read(read.subarray(0, 70_001), 0);
+  await download.read(read.subarray(70_001), 70_001);
+  expect(read).toEqual(layer);
+  download.close();
+  expect(ranges).toEqual([undefined, "bytes=100000-", "bytes=200000-"]);
+});
+
+test("retries a request that stalls", async () => {
+  let asked = 0;
+  const events = new EventEmitter();
+  const silent = once(events, "silent");
+  const registry = await serve((_request, response) => {
+    response.writeHead(200, { "content-length": manifest.length });
+    if (asked++ === 0) response.write(manifest.subarray(0, 5), () => events.emit("silent"));
+    else response.end(manifest);
+  });
+  const repository = await open(registry);
+  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
+  try {
+    const resolved = repository.resolve();
+    await silent;
+    while (asked < 2) {
+      await vi.advanceTimersByTimeAsync(REGISTRY_STALL_MS);
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    expect((await resolved).target.digest).toBe(blobOf(manifest).digest);
+  } finally {
+    vi.useRealTimers();
+  }
+});
+
+test("tries mirrors first and falls back if their content is missing or wrong", async () => {
+  const asked: string[] = [];
+  const empty = await serve((request, response) => {
+    asked.push(`empty ${request.url}`);
+    response.writeHead(404).end();
+  });
+  const lying = await serve((request, response) => {
+    asked.push(`lying ${request.url?.replace(/sha256.*/, "")}`);
+    response.end("no such thing");
+  });
+  const origin = await serve((_request, response) => void response.end(manifest));
+  await mkdir(join(dir, "reg.example"));
+  const hosts = [empty, lying].map((host) => `[host."http://${host}"]`).join("\n");
+  await writeFile(join(dir, "reg.example", "hosts.toml"), `server = "http://${origin}"\n${hosts}`);
+  const repository = await open("reg.example");
+  expect((await repository.resolve()).target.digest).toBe(blobOf(manifest).digest);
+  expect(Buffer.from(await repository.read(blobOf(manifest)))).toEqual(manifest);
+  expect(asked).toHaveLength(4);
+  expect(asked[0]).toBe("empty /v2/a/b/manifests/1?ns=reg.example");
+});
+
+test("HTTPS: trusts the CA from hosts.toml and rejects other certificates unless skip_verify is set", async () => {
+  const authority = await createCa("authority", Date.now());
+  const { cert, key } = await issueCertificate(
+    authority,
+    { name: "localhost", hosts: ["localhost"] },
+    Date.now(),
+  );
+  const caFile = join(dir, "ca.crt");
+  await writeFile(caFile, authority.cert);
+  const host = (await serve((_request, response) => void response.end(manifest), { cert, key })).replace(
+    "127.0.0.1",
+    "localhost",
+  );
+  await mkdir(join(dir, "_default"));
+  const resolveWith = async (setting: string) => {
+    await writeFile(join(dir, "_default", "hosts.toml"), `server = "https://${host}"\n${setting}`);
+    return (await (await open("reg.example")).resolve()).target.digest;
+  };
+  expect(await resolveWith(`ca = "${caFile}"`)).toBe(blobOf(manifest).digest);
+  expect(await resolveWith("skip_verify = true")).toBe(blobOf(manifest).digest);
+  await expect(resolveWith("")).rejects.toThrow(/certificate/);
+});
+
+test.each<[title: string, answer: Serve, reason: string]>([
+  ["no such tag", (_, response) => void response.writeHead(404).end(), 'has no tag "1" of a/b'],
+  [
+    "missing credentials",
+    (_, response) => void response.writeHead(401, { "www-authenticate": "Basic" }).end(),
+    "requires authentication",
+  ],
+  [
+    "forbidden",
+    (_, response) => void response.writeHead(403).end('{"errors": [{"message": "not yours"}]}'),
+    "denied access: not yours",
+  ],
+  ["an HTML response", (_, response) => void response.end("<html>"), "invalid manifest"],
+  [
+    "a schema 1 manifest",
+    (_, response) => void response.end('{"schemaVersion": 1}'),
+    "obsolete Docker schema 1",
+  ],
+  [
+    "an oversized manifest",
+    (_, response) => void response.end(Buffer.alloc(MAX_IMAGE_DOCUMENT_BYTES + 1)),
+    "more than",
+  ],
+  [
+    "a redirect loop",
+    (request, response) => void response.writeHead(302, { location: request.url ?? "" }).end(),
+    "too many redirects",
+  ],
+  [
+    "a redirect to a file URL",
+    (_, response) => void response.writeHead(302, { location: "file:///x" }).end(),
+    "invalid URL",
+  ],
+])("%s: the error states the cause and the host", async (_title, handler, reason) => {
+  const registry = await serve(handler);
+  const resolved = (await open(registry)).resolve();
+  await expect(resolved).rejects.toThrow(reason);
+  await expect(resolved).rejects.toThrow(registry);
+});
+
+test("the error for an unreachable registry states the host and the cause", async () => {
+  const registry = await serve(() => undefined);
+  await new Promise((resolve) => servers[0]?.close(resolve));
+  await expect((await open(registry)).resolve()).rejects.toThrow(
+    new RegExp(`cannot connect to ${registry}: .*ECONNREFUSED`),
+  );
+});

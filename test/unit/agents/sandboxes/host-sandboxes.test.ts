@@ -1,0 +1,64 @@
+// Sandboxes on the real file system, and detection of the machine's resources.
+import { lstat, mkdir, mkdtemp, readdir, readlink, rm, stat, writeFile } from "node:fs/promises";
+import { tmpdir, totalmem } from "node:os";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import { detectedResources, detectMachine } from "../../../../src/agents/detect-machine.ts";
+import { createHostSandboxes } from "../../../../src/agents/sandboxes/host-sandboxes.ts";
+
+const dirs: string[] = [];
+afterEach(async () => {
+  for (const dir of dirs.splice(0)) await rm(dir, { recursive: true });
+});
+
+async function workDir(): Promise<string> {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-sandboxes-"));
+  dirs.push(dir);
+  return dir;
+}
+
+test("creates a sandbox with its parents and points `latest` at the newest", async () => {
+  const work = await workDir();
+  const sandboxes = createHostSandboxes(work);
+  const runs = join(work, "slaves/S0/frameworks/F/executors/E/runs");
+  await mkdir(runs, { recursive: true });
+  await writeFile(join(runs, "latest"), "no link");
+  for (const run of ["run-1", "run-2", "run-2"]) {
+    const path = await sandboxes.create(`slaves/S0/frameworks/F/executors/E/runs/${run}`, null);
+    expect(path).toBe(join(work, `slaves/S0/frameworks/F/executors/E/runs/${run}`));
+    expect((await stat(path)).isDirectory()).toBe(true);
+    expect(await readlink(join(path, "../latest"))).toBe(path);
+  }
+  expect((await readdir(runs)).sort()).toEqual(["latest", "run-1", "run-2"]);
+});
+
+test("creates a shared sandbox for several containers concurrently", async () => {
+  const work = await workDir();
+  const sandboxes = createHostSandboxes(work);
+  for (let round = 0; round < 20; round++) {
+    const all = Array.from({ length: 8 }, () => sandboxes.create(`runs/${round}`, null));
+    expect(new Set(await Promise.all(all))).toEqual(new Set([join(work, `runs/${round}`)]));
+    expect(await readlink(join(work, "runs/latest"))).toBe(join(work, `runs/${round}`));
+  }
+  expect((await readdir(join(work, "runs"))).filter((name) => name.startsWith("."))).toEqual([]);
+});
+
+test("removes a sandbox idempotently and rejects paths outside the work directory", async () => {
+  const work = await workDir();
+  const sandboxes = createHostSandboxes(work);
+  const path = await sandboxes.create("a/runs/1", null);
+  for (let i = 0; i < 2; i++) await sandboxes.remove("a/runs/1");
+  await expect(lstat(path)).rejects.toThrow("ENOENT");
+  expect(() => sandboxes.absolute("../outside")).toThrow("a sandbox must be inside the work directory");
+});
+
+test("offers memory minus the system's reserve, and Mesos' default port range", async () => {
+  const machine = await detectMachine(await workDir());
+  const totalMb = Math.floor(totalmem() / 1024 / 1024);
+  expect(machine.memMb).toBe(totalMb > 2048 ? totalMb - 1024 : Math.floor(totalMb / 2));
+  expect(machine.cpus).toBeGreaterThanOrEqual(1);
+  expect(machine.diskMb).toBeGreaterThan(0);
+  expect(machine.ip).toMatch(/^\d+\.\d+\.\d+\.\d+$/);
+  expect(detectedResources(machine).map(({ name }) => name)).toEqual(["cpus", "mem", "disk", "ports"]);
+  expect(detectedResources(machine)[3]?.ranges).toEqual({ range: [{ begin: 31_000, end: 32_000 }] });
+});

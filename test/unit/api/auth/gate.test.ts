@@ -1,0 +1,104 @@
+// The steps before a request's handler: routing, authentication and authorization.
+import { describe, expect, it } from "vitest";
+import { ALLOW_ALL_GATE, type Gate } from "../../../../src/api/auth/gate.ts";
+import { text } from "../../../../src/api/http/reply.ts";
+import type { RequiredPermission } from "../../../../src/contract/auth/permissions.ts";
+import {
+  MASTER_CALLS,
+  MASTER_PATHS,
+  type PathSpec,
+  SCHEDULER_CALLS,
+} from "../../../../src/contract/calls/master-calls.ts";
+import { err, ok } from "../../../../src/kernel/result.ts";
+import { call, sendRequest } from "../support/client.ts";
+import { startApi } from "../support/fixture.ts";
+
+const paths: readonly (readonly [string, PathSpec])[] = Object.entries(MASTER_PATHS);
+/** Rejects every unauthenticated client. */
+const SECURED_GATE: Gate = {
+  ...ALLOW_ALL_GATE,
+  authenticate: (_request, isOpen) => (isOpen ? ok(null) : err(text(401, "Who are you?"))),
+};
+
+describe("routing", () => {
+  it.each([
+    ["/master/health", 200],
+    ["/health/", 200],
+    ["/health/of/all", 200],
+    ["/master/weights/dev?x=/nowhere", 200],
+    ["/healthy", 404],
+    ["/state.json", 404],
+    ["/", 404],
+    ["/master", 404],
+    ["//", 404],
+  ])("responds to %s with %i", async (path, status) => {
+    const { port } = await startApi();
+    expect((await sendRequest(port, { path })).status).toBe(status);
+  });
+
+  it.each(["/api/v1", "/api/v1/operator", "/master/api/v1/", "/master/api/v1/operator/x"])(
+    "%s serves the operator API",
+    async (path) => {
+      const { port } = await startApi();
+      expect((await call(port, path, { type: "GET_HEALTH" })).text).toContain("GET_HEALTH");
+    },
+  );
+
+  it("a path below the scheduler API serves scheduler calls", async () => {
+    const { port } = await startApi();
+    const { text } = await call(port, "/master/api/v1/scheduler/x", { type: "REVIVE" });
+    expect(text).toBe("Failed to validate scheduler::Call: Expecting 'framework_id' to be present");
+  });
+});
+
+describe("a secured master", () => {
+  it("serves only public endpoints to unauthenticated clients", async () => {
+    const { port } = await startApi({}, undefined, { gate: SECURED_GATE });
+    const open: string[] = [];
+    for (const [name] of paths) {
+      const [method = "", path = ""] = name.split(" ");
+      const { status } = await sendRequest(port, { method: method === "ANY" ? "GET" : method, path });
+      if (status !== 401) open.push(path);
+    }
+    for (const type of Object.keys(MASTER_CALLS)) {
+      if ((await call(port, "/api/v1", { type })).status !== 401) open.push(type);
+    }
+    for (const type of Object.keys(SCHEDULER_CALLS)) {
+      if ((await call(port, "/api/v1/scheduler", { type })).status !== 401) open.push(type);
+    }
+    expect(open).toEqual([
+      "/health",
+      "/version",
+      "/redirect",
+      "/tepui/v1/committed",
+      "/ui",
+      "/tepui/v1/sign-in",
+      "/tepui/v1/authority",
+    ]);
+  });
+
+  it("requires the same permissions on the same objects for a call and its legacy endpoint", async () => {
+    const request: (readonly RequiredPermission[])[] = [];
+    const gate: Gate = {
+      ...ALLOW_ALL_GATE,
+      authenticate: async () => ok({ name: "ops" }),
+      authorize: (principal, requests) => {
+        request.push(requests);
+        return requests.length === 0 ? null : text(403, `${principal?.name} may not`);
+      },
+    };
+    const { port, master } = await startApi({}, undefined, { gate });
+    const weights = [{ role: "dev", weight: 2 }];
+    const update_weights = { weight_infos: weights };
+    const responses = [
+      await call(port, "/api/v1", { type: "UPDATE_WEIGHTS", update_weights }),
+      await sendRequest(port, { method: "PUT", path: "/weights", body: JSON.stringify(weights) }),
+    ];
+    expect(responses.map(({ status, text }) => `${status} ${text}`)).toEqual(
+      Array(2).fill("403 ops may not"),
+    );
+    expect(request).toEqual(Array(2).fill([{ permission: "update_weights", subject: { role: "dev" } }]));
+    expect(master.state().weights.size).toBe(0);
+    expect((await sendRequest(port, { path: "/weights" })).status).toBe(200);
+  });
+});

@@ -1,0 +1,201 @@
+// The read replica serves long lists, with the same results as the main thread.
+import { afterEach, expect, it } from "vitest";
+import { parseAcls } from "../../../../src/access/acls.ts";
+import { authorize } from "../../../../src/access/authorizer.ts";
+import { ALLOW_ALL_GATE, type Gate, type Identity } from "../../../../src/api/auth/gate.ts";
+import { text } from "../../../../src/api/http/reply.ts";
+import { HEARTBEAT_INTERVAL_MS } from "../../../../src/api/limits.ts";
+import { PageReceiver, PageSender } from "../../../../src/api/lists/page-transfer.ts";
+import { err, ok } from "../../../../src/kernel/result.ts";
+import { call, sendRequest, subscribe, subscribeOperator } from "../support/client.ts";
+import { FakeAgent } from "../support/fake-agent.ts";
+import { type Fixture, startApi } from "../support/fixture.ts";
+import { createListReader, type TestListReader } from "../support/list-reader.ts";
+import { OTHER } from "../support/local-master.ts";
+import { ManualClock } from "../support/manual-clock.ts";
+
+const PATHS = [
+  "/state",
+  "/state-summary",
+  "/slaves",
+  "/frameworks",
+  "/tasks",
+  "/roles",
+  "/slaves?slave_id=no",
+];
+const CALLS = ["GET_STATE", "GET_AGENTS", "GET_FRAMEWORKS", "GET_EXECUTORS", "GET_TASKS", "GET_ROLES"];
+const closing: { close(): void }[] = [];
+
+afterEach(() => {
+  for (const each of closing.splice(0)) each.close();
+});
+
+async function start(
+  objectsMin: number,
+  gate: Gate = ALLOW_ALL_GATE,
+): Promise<Fixture & { readonly reader: TestListReader }> {
+  const clock = new ManualClock();
+  const reader = createListReader(() => fixture.master, clock);
+  const fixture = await startApi({ listsElsewhereObjectsMin: objectsMin }, clock, { lists: reader, gate });
+  const agent = new FakeAgent(fixture.port);
+  agent.register();
+  await agent.nextOf("registered");
+  const framework = await subscribe(fixture.port, { user: "root", name: "one" });
+  await framework.nextOf("OFFERS");
+  closing.push(agent, framework);
+  return { ...fixture, reader };
+}
+
+async function responses({ port }: Fixture): Promise<readonly string[]> {
+  const input: string[] = [];
+  for (const path of PATHS) input.push((await sendRequest(port, { path })).text);
+  for (const type of CALLS) {
+    for (const Accept of ["application/json", "application/x-protobuf"])
+      input.push((await call(port, "/api/v1", { type }, { Accept })).body.toString("latin1"));
+  }
+  return input;
+}
+
+it("each list is byte-identical from either thread and includes everything committed", async () => {
+  const fixture = await start(1);
+  const { reader, master } = fixture;
+  const elsewhere = await responses(fixture);
+  expect(reader.queries.length).toBe(PATHS.length + 2 * CALLS.length);
+  expect(reader.queries.every(([, asOf]) => asOf === master.status().commitIndex)).toBe(true);
+  reader.isAvailable = false;
+  expect(await responses(fixture)).toEqual(elsewhere);
+});
+
+it("a filtered list is the same from either thread", async () => {
+  const acls = parseAcls({
+    view_frameworks: [{ principals: "ANY", users: "NONE" }],
+    view_roles: [{ principals: "ANY", roles: ["*"] }],
+    view_flags: [{ principals: "ANY", flags: "NONE" }],
+  });
+  if (!acls.ok) throw new Error(acls.error);
+  const fixture = await start(1, {
+    ...ALLOW_ALL_GATE,
+    acls: () => acls.value,
+    canView: (_nobody, { permission, object }) => authorize(acls.value, null, permission, object).isAllowed,
+    canViewAll: () => false,
+  });
+  const elsewhere = await responses(fixture);
+  const [state = ""] = elsewhere;
+  expect(JSON.parse(state)).toMatchObject({ frameworks: [], slaves: [{ hostname: "127.0.0.1" }] });
+  expect(JSON.parse(state)).not.toHaveProperty("flags");
+  fixture.reader.isAvailable = false;
+  expect(await responses(fixture)).toEqual(elsewhere);
+});
+
+it("a small cluster does not use the replica", async () => {
+  const fixture = await start(3);
+  await responses(fixture);
+  expect(fixture.reader.queries).toEqual([]);
+});
+
+it("a follower does not query the replica by default", async () => {
+  const { master, port, reader } = await start(1);
+  master.lose(OTHER);
+  expect((await sendRequest(port, { path: "/state" })).status).toBe(307);
+  expect(reader.queries).toEqual([]);
+});
+
+it("operator events come only from the replica, or from the main thread if the replica is unavailable", async () => {
+  const { port, reader } = await start(1);
+  const fed = await subscribeOperator(port);
+  reader.isAvailable = false;
+  const sent = await subscribeOperator(port);
+  const framework = await subscribe(port, { user: "root", name: "two" });
+  closing.push(fed, sent, framework);
+  const added = await sent.nextOf("FRAMEWORK_ADDED");
+  expect(reader.feeds).toHaveLength(1);
+  reader.feeds[0]?.end();
+  await fed.untilEnd();
+  expect(fed.records.slice(2).map((record) => JSON.parse(`${record}`))).toEqual([added]);
+});
+
+it("the replica filters events for a restricted subscriber", async () => {
+  const acls = parseAcls({ view_frameworks: [{ principals: "ANY", users: ["web"] }], permissive: false });
+  if (!acls.ok) throw new Error(acls.error);
+  const { port } = await start(1, { ...ALLOW_ALL_GATE, acls: () => acls.value, canViewAll: () => false });
+  const stream = await subscribeOperator(port);
+  for (const user of ["root", "web"]) {
+    const framework = await subscribe(port, { user, name: user });
+    await framework.nextOf("SUBSCRIBED");
+    closing.push(framework);
+  }
+  const { framework_added } = await stream.nextOf("FRAMEWORK_ADDED");
+  expect(framework_added.framework.framework_info.name).toBe("web");
+});
+
+it("a stream ends when leadership is lost, unless it uses from=here", async () => {
+  const { port, master, reader } = await start(1);
+  const leaders = await subscribeOperator(port);
+  closing.push(await subscribeOperator(port, "?from=here"));
+  master.lose(OTHER);
+  await leaders.untilEnd();
+  expect(reader.feeds.map(({ signal }) => signal.aborted)).toEqual([true, false]);
+});
+
+it("a stream that the replica filters by outdated ACLs ends", async () => {
+  let acls = parseAcls({});
+  const gate = { ...ALLOW_ALL_GATE, acls: () => (acls.ok ? acls.value : null), canViewAll: () => false };
+  const { port, clock } = await start(1, gate);
+  const stream = await subscribeOperator(port);
+  const beat = async () => {
+    await stream.nextOf("HEARTBEAT");
+    clock.advance(HEARTBEAT_INTERVAL_MS);
+  };
+  for (let i = 0; i < 3; i++) await beat();
+  await stream.nextOf("HEARTBEAT");
+  acls = parseAcls({ view_frameworks: [{ principals: "ANY", users: "NONE" }] });
+  clock.advance(HEARTBEAT_INTERVAL_MS);
+  await beat();
+  expect(await stream.nextRecord()).toBeNull();
+});
+
+it("an unfiltered stream ends when its principal becomes restricted", async () => {
+  let seesAll = true;
+  const { port, clock } = await start(1, { ...ALLOW_ALL_GATE, canViewAll: () => seesAll });
+  const stream = await subscribeOperator(port, "?from=here");
+  for (const sees of [true, true, true, false, false]) {
+    await stream.nextOf("HEARTBEAT");
+    seesAll = sees;
+    clock.advance(HEARTBEAT_INTERVAL_MS);
+  }
+  expect(await stream.nextRecord()).toBeNull();
+});
+
+it("a from=here stream ends when its credential is no longer valid", async () => {
+  let identified: Identity = ok(null);
+  const { port, clock } = await start(1, { ...ALLOW_ALL_GATE, authenticate: () => identified });
+  const stream = await subscribeOperator(port, "?from=here");
+  for (const status of [429, 429, 429, 401, 401]) {
+    await stream.nextOf("HEARTBEAT");
+    identified = err(text(status, "no"));
+    clock.advance(HEARTBEAT_INTERVAL_MS);
+  }
+  expect(await stream.nextRecord()).toBeNull();
+});
+
+it("a page from the previous response is transferred once and reuses the same buffer", () => {
+  const [handing, taking] = [new PageSender(), new PageReceiver()];
+  const [a, b, c] = ["a", "b", "c"].map((text) => Buffer.alloc(10_000, text));
+  if (a === undefined || b === undefined || c === undefined) throw new Error("there are three");
+  const signal = (series: string | null, ...pieces: readonly Uint8Array[]) => {
+    const packed = structuredClone(handing.pack(series, pieces));
+    return { sent: packed.pages.size, taken: taking.unpack(series, packed) };
+  };
+  const head = Buffer.from("head");
+  const first = signal("one", head, a.subarray(1), b);
+  const second = signal("one", head, head, a.subarray(1), c, b, head);
+  expect([first.sent, second.sent]).toEqual([2, 1]);
+  expect(Buffer.concat(second.taken)).toEqual(Buffer.concat([head, head, a.subarray(1), c, b, head]));
+  expect(second.taken[1]).toBe(first.taken[1]);
+  expect(signal("other", a).sent).toBe(1);
+  expect(signal("one", a, b).sent, "another part of it").toBe(1);
+  handing.forget("one");
+  taking.forget("one");
+  expect(signal("one", a, b).sent).toBe(2);
+  expect([signal(null, a).sent, signal(null, a).sent]).toEqual([1, 1]);
+});

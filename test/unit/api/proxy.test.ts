@@ -1,0 +1,252 @@
+// The web UI's proxy, against upstream servers that the test runs itself.
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterEach, expect, it } from "vitest";
+import { ALLOW_ALL_GATE, type Gate } from "../../../src/api/auth/gate.ts";
+import { asId } from "../../../src/kernel/ids.ts";
+import { ok } from "../../../src/kernel/result.ts";
+import { sendRequest, subscribe, type TestResponse } from "./support/client.ts";
+import { AGENT_INFO, FakeAgent } from "./support/fake-agent.ts";
+import { startApi } from "./support/fixture.ts";
+
+const servers: Server[] = [];
+
+afterEach(() => {
+  for (const server of servers.splice(0)) {
+    server.closeAllConnections();
+    server.close();
+  }
+});
+
+type Handle = (request: IncomingMessage, response: ServerResponse, body: string) => void;
+
+const echo: Handle = ({ method, url, headers }, response, body) => {
+  response.writeHead(200, { "Content-Type": "text/html", "Set-Cookie": "a=b" });
+  response.end(JSON.stringify({ method, url, headers, body }));
+};
+
+async function startUpstream(
+  handle: Handle = echo,
+): Promise<{ readonly port: number; readonly requests: string[] }> {
+  const requests: string[] = [];
+  const server = createServer(async (request, response) => {
+    requests.push(`${request.method} ${request.url}`);
+    // Terminal input is a stream that does not end by itself.
+    const isStream = request.headers["content-type"] === "application/recordio";
+    handle(request, response, isStream ? "" : Buffer.concat(await request.toArray()).toString());
+  });
+  servers.push(server.listen(0, "127.0.0.1"));
+  await once(server, "listening");
+  return { port: (server.address() as AddressInfo).port, requests };
+}
+
+/** Starts a master whose leader and only agent are both the upstream server. */
+async function startProxy(upstream: { readonly port: number }, gate: Gate = ALLOW_ALL_GATE) {
+  const { port, master } = await startApi({}, undefined, {
+    memberApiAddress: () => `127.0.0.1:${upstream.port}`,
+    gate,
+  });
+  const agent = new FakeAgent(port);
+  agent.register(undefined, { ...AGENT_INFO, port: upstream.port });
+  const { agentId } = await agent.nextOf("registered");
+  return {
+    port,
+    master,
+    agentId,
+    pass: (path: string, overrides = {}) =>
+      sendRequest(port, { path: `/tepui/v1/pass/${path}`, ...overrides }),
+  };
+}
+
+function parseBody({ text }: TestResponse) {
+  return JSON.parse(text) as { method: string; url: string; headers: Record<string, string>; body: string };
+}
+
+it("forwards a request to an agent and sandboxes the response", async () => {
+  const { pass, agentId, port } = await startProxy(await startUpstream());
+  const body = '{"type":"READ_FILE","read_file":{"path":"/x","offset":0}}';
+  const headers = {
+    Authorization: "Basic a2ltOng=",
+    "Content-Type": "application/json",
+    Origin: `http://127.0.0.1:${port}`,
+    Cookie: "c=d",
+  };
+  const response = await pass(`agents/${agentId}/api/v1`, { method: "POST", headers, body });
+  const { headers: sent, ...rest } = parseBody(response);
+  expect(rest).toEqual({ method: "POST", url: "/api/v1", body });
+  expect(sent).toMatchObject({ authorization: "Basic a2ltOng=", "content-type": "application/json" });
+  expect([sent.origin, sent.cookie]).toEqual([undefined, undefined]);
+  expect(response.headers["content-security-policy"]).toContain("sandbox");
+  expect(response.headers["set-cookie"]).toBeUndefined();
+  expect(parseBody(await pass(`agents/${agentId}/files/download?path=%2Fa%20b`)).url).toBe(
+    "/files/download?path=%2Fa+b",
+  );
+});
+
+it("sends an agent a ticket from the leader instead of the client's credential", async () => {
+  const upstream = await startUpstream((request, response, body) => {
+    if (request.url !== "/tepui/v1/tickets") echo(request, response, body);
+    else response.end(JSON.stringify({ token: `for ${body}, of ${request.headers.authorization}` }));
+  });
+  const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: "kim" }) };
+  const { pass, agentId } = await startProxy(upstream, gate);
+  const headers = { Authorization: "Basic a2ltOng=" };
+  for (const path of ["a", "b"]) {
+    const { headers: sent } = parseBody(
+      await pass(`agents/${agentId}/files/download?path=${path}`, { headers }),
+    );
+    const agent = JSON.stringify({ agent: `127.0.0.1:${upstream.port}` });
+    expect(sent.authorization).toBe(`Bearer for ${agent}, of Basic a2ltOng=`);
+  }
+  expect(upstream.requests.filter((each) => each.startsWith("POST"))).toEqual(["POST /tepui/v1/tickets"]);
+});
+
+it("requests a new ticket after the leader crashed while issuing one", async () => {
+  let asked = 0;
+  const upstream = await startUpstream((request, response, body) => {
+    if (request.url !== "/tepui/v1/tickets") return echo(request, response, body);
+    if (++asked > 1) return void response.end('{"token":"whole"}');
+    response.writeHead(200, { "Content-Length": 100 });
+    response.write('{"tok', () => response.destroy());
+  });
+  const { pass, agentId } = await startProxy(upstream, {
+    ...ALLOW_ALL_GATE,
+    authenticate: () => ok({ name: "kim" }),
+  });
+  const ask = () =>
+    pass(`agents/${agentId}/files/download`, { headers: { Authorization: "Basic a2ltOng=" } });
+  expect((await ask()).status).toBe(503);
+  expect(parseBody(await ask()).headers.authorization).toBe("Bearer whole");
+});
+
+it("does not forward credentials to a framework that only claims the services' name", async () => {
+  const upstream = await startUpstream();
+  let principal = "kim";
+  const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: principal }) };
+  const { pass, port } = await startProxy(upstream, gate);
+  const ask = () => pass("services/v2/apps", { headers: { Authorization: "Basic a2ltOng=" } });
+  const info = { name: "marathon", user: "root", webui_url: `http://127.0.0.1:${upstream.port}` };
+  await subscribe(port, { ...info, principal: "kim" });
+  expect((await ask()).status).toBe(404);
+  expect(upstream.requests).toEqual([]);
+  principal = "services";
+  await subscribe(port, { ...info, principal: "services" });
+  expect(parseBody(await ask()).headers.authorization).toBe("Basic a2ltOng=");
+});
+
+it("issues a token for a certificate-authenticated client while it is the leader", async () => {
+  const upstream = await startUpstream((request, response, body) => {
+    if (request.url !== "/tepui/v1/tickets") echo(request, response, body);
+    else response.end(JSON.stringify({ token: `for ${request.headers.authorization}` }));
+  });
+  const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: "kim", role: "operator" as const }) };
+  const { pass, agentId, master } = await startProxy(upstream, gate);
+  const request = ["leader/tasks", "leader/tasks?limit=1"];
+  const [one, other] = await Promise.all(request.map(async (path) => parseBody(await pass(path)).headers));
+  expect(one?.authorization).toMatch(/^Bearer ./);
+  expect(other?.authorization).toBe(one?.authorization);
+  const [token] = [...master.state().tokens.values()];
+  expect([master.state().tokens.size, token?.principal, token?.role]).toEqual([1, "kim", "operator"]);
+  expect(token?.expiry).not.toBeNull();
+  expect(master.state().orders).toEqual([]);
+  const { headers } = parseBody(await pass(`agents/${agentId}/files/download`));
+  expect(headers.authorization).toBe(`Bearer for ${one?.authorization}`);
+  master.lose(asId("m2"));
+  expect(await pass("leader/tasks")).toMatchObject({
+    status: 403,
+    text: expect.stringContaining("only the leader"),
+  });
+});
+
+it("proxies only allowlisted requests, and only to upstreams that the cluster knows", async () => {
+  const upstream = await startUpstream();
+  const { pass, agentId } = await startProxy(upstream);
+  const call = (type: string) => ({ method: "POST", body: JSON.stringify({ type }) });
+  const rejected = [
+    pass(`agents/${agentId}/api/v1`, call("PRUNE_IMAGES")),
+    pass(`agents/${agentId}/api/v1`, { method: "POST", body: "{" }),
+    pass(`agents/${agentId}/sessions`, call("REMOVE_CONTAINER")),
+    pass(`agents/${agentId}/state`),
+    pass(`agents/${agentId}/files/download/../../flags`),
+    pass("agents/127.0.0.1/api/v1", call("READ_FILE")),
+    pass("leader/api/v1", call("MARK_AGENT_GONE")),
+    pass("leader/tepui/v1/tokens"),
+    pass("services/v2/apps"),
+    pass("elsewhere/x"),
+    pass(""),
+  ];
+  for (const response of await Promise.all(rejected))
+    expect([response.status, response.text]).toEqual([404, expect.anything()]);
+  expect(upstream.requests).toEqual([]);
+});
+
+it("proxies to the leader, and reports a missing or deposed leader", async () => {
+  const upstream = await startUpstream(
+    (_, response) => void response.writeHead(307, { Location: "//127.0.0.1" }).end(),
+  );
+  const { pass, master } = await startProxy(upstream);
+  expect(await pass("leader/tasks?limit=1")).toMatchObject({
+    status: 503,
+    text: expect.stringContaining("again"),
+  });
+  expect(upstream.requests).toEqual(["GET /tasks?limit=1"]);
+  master.lose(null);
+  expect((await pass("leader/tasks")).status).toBe(503);
+});
+
+it("names an unreachable upstream in the error", async () => {
+  const upstream = await startUpstream((request) => void request.socket.destroy());
+  const { pass, agentId } = await startProxy(upstream);
+  const { status, text } = await pass(`agents/${agentId}/files/download`);
+  expect([status, text]).toEqual([502, expect.stringContaining(`127.0.0.1:${upstream.port}`)]);
+});
+
+it.each([
+  ["the command that it has launched", "LAUNCH_NESTED_CONTAINER_SESSION"],
+  ["a task's own terminal", "ATTACH_CONTAINER_OUTPUT"],
+])("connects a browser to %s until either side closes", async (_, type) => {
+  const outputs: ServerResponse[] = [];
+  const typed: Buffer[] = [];
+  const upstream = await startUpstream((request, response, body) => {
+    if (body.includes(type)) outputs.push(response.writeHead(200));
+    response.write("prompt");
+    request.on("data", (bytes: Buffer) => {
+      typed.push(bytes);
+      outputs[0]?.write(bytes);
+    });
+  });
+  const { pass, agentId, port } = await startProxy(upstream);
+  const launch = { method: "POST", body: JSON.stringify({ type }) };
+  const open = async (): Promise<WebSocket> => {
+    const { session } = JSON.parse((await pass(`agents/${agentId}/sessions`, launch)).text);
+    return new WebSocket(`ws://127.0.0.1:${port}/tepui/v1/pass/sessions/${session}`);
+  };
+  const page = await open();
+  page.binaryType = "arraybuffer";
+  let seen = "";
+  const all = new Promise<void>((resolve) => {
+    page.addEventListener("message", ({ data }) => {
+      seen += Buffer.from(data as ArrayBuffer).toString();
+      if (seen === "promptls") resolve();
+    });
+  });
+  await once(page, "open");
+  page.send("ls");
+  await all;
+  const [output] = outputs;
+  page.close();
+  if (output !== undefined && !output.destroyed) await once(output, "close");
+  expect(Buffer.concat(typed).toString()).toBe("ls");
+
+  const other = await open();
+  await once(other, "open");
+  outputs[1]?.end();
+  await once(other, "close");
+});
+
+it("rejects a join with an unknown session id", async () => {
+  const { port } = await startProxy(await startUpstream());
+  const page = new WebSocket(`ws://127.0.0.1:${port}/tepui/v1/pass/sessions/x`);
+  await once(page, "error");
+});

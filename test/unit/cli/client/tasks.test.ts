@@ -1,0 +1,125 @@
+// The task list of `tepui ps`, task lookup by name, and the CPU usage in `tepui top`.
+import { describe, expect, test } from "vitest";
+import {
+  type ClusterTask,
+  findTask,
+  type LegacyTask,
+  matchesAll,
+  tasksFromState,
+} from "../../../../src/cli/client/tasks.ts";
+import { tasksTable } from "../../../../src/cli/commands/task/ps.ts";
+import { computeUsage, usageTable } from "../../../../src/cli/commands/task/top.ts";
+
+const slaves = [{ id: "S1", hostname: "host-1", pid: "slave(1)@10.0.0.7:5051" }];
+
+function task(id: string, state: string, more: Partial<LegacyTask> = {}): LegacyTask {
+  const container_status = { container_id: { value: `of-${id}` } };
+  const statuses = [{ state, timestamp: 1_700_000_000, container_status }];
+  return {
+    id,
+    name: id.replace(/-\d+$/, ""),
+    executor_id: "",
+    slave_id: "S1",
+    state,
+    resources: {},
+    statuses,
+    ...more,
+  };
+}
+
+function cluster(...tasks: readonly LegacyTask[]): readonly ClusterTask[] {
+  const framework = { id: "F", name: "jobs", tasks, unreachable_tasks: [], completed_tasks: [] };
+  return tasksFromState({ slaves, frameworks: [framework], completed_frameworks: [] });
+}
+
+test("a row shows a task's agent, start time and ports", () => {
+  const port_mappings = [{ host_port: 31080, container_port: 80, protocol: "TCP" }];
+  const tasks = cluster(
+    task("web-1", "TASK_RUNNING", { resources: { ports: "[31000-31000, 31005-31007]" } }),
+    task("web-2", "TASK_RUNNING", { container: { docker: { port_mappings } } }),
+  );
+  expect(tasksTable(tasks)[1]).toBe(
+    "web-1  web   jobs       host-1:5051  running  2023-11-14T22:13:20Z  31000, 31005-31007",
+  );
+  expect(tasks[1]?.ports).toEqual(["31080->80/tcp"]);
+});
+
+test("the sandbox path includes the task's container, also in a pod", () => {
+  const container_id = { value: "inner", parent: { value: "pod" } };
+  const statuses = [{ state: "TASK_RUNNING", timestamp: 1_800_000_000, container_status: { container_id } }];
+  const [inPod, alone, waiting] = cluster(
+    task("a", "TASK_RUNNING", { executor_id: "e", statuses }),
+    task("b", "TASK_RUNNING"),
+    task("c", "TASK_STAGING", { statuses: [] }),
+  );
+  expect(inPod?.sandbox).toBe("/frameworks/F/executors/e/runs/pod/containers/inner");
+  expect(alone?.sandbox).toBe("/frameworks/F/executors/b/runs/of-b");
+  expect(waiting?.sandbox).toBe("/frameworks/F/executors/c/runs/latest");
+});
+
+test("search terms match any field of a row", () => {
+  const [web = expect.fail()] = cluster(task("web-1", "TASK_RUNNING"));
+  expect(matchesAll(["JOBS", "host-1", "running"], web)).toBe(true);
+  expect(matchesAll(["jobs", "failed"], web)).toBe(false);
+});
+
+describe("finding a task", () => {
+  const tasks = cluster(
+    task("web-1", "TASK_FAILED"),
+    task("web-2", "TASK_RUNNING"),
+    task("db-1", "TASK_FAILED"),
+    task("db-2", "TASK_FAILED"),
+    task("d", "TASK_RUNNING"),
+  );
+
+  test.each([
+    ["web-1", "web-1"],
+    ["web", "web-2"],
+    ["b-2", "web-2"],
+    ["d", "d"],
+  ])("resolves %s to %s", (which, id) => {
+    expect(findTask(which, tasks).id).toBe(id);
+  });
+
+  test("rejects an ambiguous or unknown name", () => {
+    expect(() => findTask("db", tasks)).toThrow(
+      "use an ID or a unique part of one: db-1 (jobs), db-2 (jobs)",
+    );
+    expect(() => findTask("nope", tasks)).toThrow('task "nope" not found');
+    expect(() => findTask("", tasks)).toThrow("not found");
+  });
+});
+
+test("computes CPU usage between two samples and sorts by it, highest first", () => {
+  const tasks = cluster(
+    task("idle", "TASK_RUNNING"),
+    task("busy", "TASK_RUNNING"),
+    task("new", "TASK_RUNNING"),
+  );
+  const at = (timestamp: number, seconds: number) => ({
+    timestamp,
+    cpus_user_time_secs: seconds,
+    mem_rss_bytes: 3 * 1024 * 1024,
+    mem_limit_bytes: 32 * 1024 * 1024,
+  });
+  const before = {
+    measured: new Map([
+      ["of-busy", at(10, 5)],
+      ["of-idle", at(10, 1)],
+    ]),
+  };
+  const now = {
+    tasks,
+    measured: new Map([
+      ["of-busy", at(12, 8)],
+      ["of-idle", at(12, 1)],
+    ]),
+  };
+  const usage = computeUsage(before, now);
+  expect(usage.map(({ id, cpus }) => [id, cpus])).toEqual([
+    ["busy", 1.5],
+    ["idle", 0],
+    ["new", null],
+  ]);
+  expect(usageTable(usage)[1]).toMatch(/150\.0% +3\.0 \/ 32\.0/);
+});

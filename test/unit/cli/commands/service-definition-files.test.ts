@@ -1,0 +1,66 @@
+// Parsing of service definition files.
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { readDefinitions } from "../../../../src/cli/commands/service/definition-files.ts";
+
+let dir: string;
+beforeAll(async () => {
+  dir = await mkdtemp(join(tmpdir(), "tepui-service-files-"));
+});
+afterAll(() => rm(dir, { recursive: true }));
+
+async function itemsIn(name: string, text: string) {
+  const file = join(dir, name);
+  await writeFile(file, text);
+  return (await readDefinitions(file)).map(({ body, kind }) => ({ kind, ...body }));
+}
+
+const app = { kind: "app", id: "a", cmd: "x" };
+
+test.each([
+  ["json with comments", "a.json", `// mine\n{ id: 'a', "cmd": "x", }`, [app]],
+  ["yaml", "a.yaml", "id: a\ncmd: x\n", [app]],
+  [
+    "several documents",
+    "b.yml",
+    "id: a\ncmd: x\n---\nid: p\ncontainers: []\n---\n",
+    [app, { kind: "pod", id: "p", containers: [] }],
+  ],
+  [
+    "a list, of what has no ending",
+    "list",
+    `[{"id":"a","cmd":"x"},{"id":"g","apps":[]}]`,
+    [app, { kind: "group", id: "g", apps: [] }],
+  ],
+  ["what GET /v2/apps answers", "apps.json", `{"apps":[{"id":"a","cmd":"x"}]}`, [app]],
+  ["what GET /v2/apps/a answers", "app.json", `{"app":{"id":"a","cmd":"x"}}`, [app]],
+])("%s", async (_, name, text, expected) => {
+  expect(await itemsIn(name, text)).toEqual(expected);
+});
+
+test("keeps environment and label values exactly as written", async () => {
+  const yaml =
+    "id: a\nenv:\n  VERSION: 1.10\n  ON: true\n  SECRET: {secret: s}\nlabels: {n: 007}\ncpus: 0.50\n";
+  expect(await itemsIn("env.yaml", yaml)).toEqual([
+    {
+      kind: "app",
+      id: "a",
+      env: { VERSION: "1.10", ON: "true", SECRET: { secret: "s" } },
+      labels: { n: "007" },
+      cpus: 0.5,
+    },
+  ]);
+  const json = `{"id":"p","containers":[{"environment":{"PORT":80}}]}`;
+  expect(await itemsIn("env.json", json)).toMatchObject([{ containers: [{ environment: { PORT: "80" } }] }]);
+});
+
+test.each([
+  ["x.yaml", "id: a\ncmd: [\n", /x\.yaml:\d: invalid YAML: /],
+  ["x.json", '{"id": "a"\n"cmd"}', /x\.json:2: invalid JSON: /],
+  ["empty.yaml", "# nothing\n", /empty\.yaml is empty/],
+  ["text.yaml", "hello", /expected an app, pod or group/],
+])("rejects %s and reports the location", async (name, text, message) => {
+  await expect(itemsIn(name, text)).rejects.toThrow(message);
+});

@@ -1,0 +1,94 @@
+// The output of `tepui service apply --dry-run`, and the app that `tepui service run` builds from flags.
+import { expect, test } from "vitest";
+import {
+  type CurrentDefinitions,
+  previewChanges,
+  previewLines,
+} from "../../../../src/cli/commands/service/preview.ts";
+import { toAppDefinition } from "../../../../src/cli/commands/service/run.ts";
+import { Requests } from "../../frameworks/services/definitions/samples.ts";
+
+function situation(): CurrentDefinitions {
+  const requests = new Requests();
+  const port = { port: 10_000, name: "default" };
+  requests.post({ id: "/web", cmd: "sleep 9", env: { A: "1" }, portDefinitions: [port] });
+  requests.post({ id: "/shop/old", cmd: "sleep 9" });
+  return { wanted: requests.desired, settings: requests.settings };
+}
+
+function item(body: Readonly<Record<string, unknown>>, kind: "app" | "group" = "app") {
+  return { kind, body, place: "f.json" };
+}
+
+test("reports changed, new, deleted and ignored items", () => {
+  const items = [
+    item({ id: "web", cmd: "sleep 8", env: { A: "1", B: "2" }, cpu: 1 }),
+    item(
+      { id: "shop", apps: [{ id: "new", container: { type: "MESOS", docker: { image: "nginx" } } }] },
+      "group",
+    ),
+  ];
+  expect(previewLines(previewChanges(items, situation()))).toEqual([
+    "+ /shop/new will be created: 1 instance of nginx",
+    "- /shop/old will be deleted",
+    "~ /web will be updated",
+    "    cmd: sleep 9 → sleep 8",
+    "    env.B: 2 (new)",
+    '! f.json: unknown field /cpu is ignored; did you mean "cpus"?',
+  ]);
+});
+
+test("reports the changed elements of a list whose length is the same", () => {
+  const ports = (name: string) => ({ portDefinitions: [{ port: 10_000, name }] });
+  const renamed = item({ id: "web", cmd: "sleep 9", env: { A: "1" }, ...ports("http") });
+  expect(previewLines(previewChanges([renamed], situation()))).toEqual([
+    "~ /web will be updated",
+    "    portDefinitions(0).name: default → http",
+  ]);
+});
+
+test("does not report an assigned port as a change", () => {
+  const same = item({ id: "web", cmd: "sleep 9", env: { A: "1" } });
+  expect(previewLines(previewChanges([same], situation()))).toEqual(["no changes"]);
+});
+
+test("reports all validation errors at once", () => {
+  const items = [item({ id: "A B", cmd: "sleep 9", cpus: "1" }), item({ id: "b" })];
+  expect(() => previewChanges(items, situation())).toThrow(
+    /f\.json: \/id: contains invalid characters; \/cpus: must be a number\nf\.json: AppDefinition must either/,
+  );
+});
+
+const flags = {
+  master: [],
+  cpus: 0.1,
+  mem: 128,
+  healthInterval: 30,
+  healthRetries: 3,
+  healthTimeout: 5,
+  healthStartPeriod: 0,
+};
+
+test("converts flags to a containerized app with a host port mapping", () => {
+  const publish = [{ container: 80, protocol: "tcp" as const }];
+  expect(
+    toAppDefinition("web", [], { ...flags, image: "nginx", instances: 3, publish, healthPath: "/" }),
+  ).toMatchObject({
+    id: "web",
+    instances: 3,
+    networks: [{ mode: "container/bridge" }],
+    container: { docker: { image: "nginx" }, portMappings: [{ containerPort: 80, hostPort: 0 }] },
+    healthChecks: [{ protocol: "MESOS_HTTP", path: "/", portIndex: 0 }],
+  });
+});
+
+test("without an image, runs on the host with dynamically assigned ports", () => {
+  const publish = [{ container: 80, host: 8000, protocol: "tcp" as const }];
+  const app = toAppDefinition("web", ["python3", "-m", "http.server"], { ...flags, publish, env: ["A=b=c"] });
+  expect(app).toMatchObject({
+    args: ["python3", "-m", "http.server"],
+    env: { A: "b=c" },
+    portDefinitions: [{ port: 8000 }],
+    requirePorts: true,
+  });
+});

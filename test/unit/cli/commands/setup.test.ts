@@ -1,0 +1,66 @@
+// Validation and certificate renewal in `tepui setup`.
+import { X509Certificate } from "node:crypto";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { setupCommand } from "../../../../src/cli/commands/install/setup.ts";
+
+test("rejects a host with the same name as the directory that holds the cluster's keys", async () => {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-setup-names-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  for (const name of ["authority", "admin", "Admin", "machines.json"]) {
+    const words = [join(dir, "trial"), "--masters", "10.0.0.1", "--agents", `${name}=10.0.0.2`];
+    await expect(setupCommand().parseAsync(words, { from: "user" })).rejects.toThrow(`"${name}"`);
+  }
+  expect(await readdir(dir)).toEqual([]);
+});
+
+test("renews the certificates of all hosts and leaves their other files unchanged", async () => {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-setup-renew-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const trial = join(dir, "trial");
+  const setup = (...words: string[]) => setupCommand().parseAsync([trial, ...words], { from: "user" });
+  await expect(setup("--renew")).rejects.toThrow("nothing to renew");
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  await setup("--masters", "10.0.0.1", "--agents", "10.0.0.2");
+  await writeFile(join(trial, "m1", "master.json"), "changed");
+  const read = async () => {
+    const files = ["m1/tls.pem", "m1/raft.pem", "a1/tls.pem", "admin/tls.pem", "m1/ca.pem", "m1/master.json"];
+    return await Promise.all(files.map((file) => readFile(join(trial, file), "utf8")));
+  };
+  await expect(setup("--renew", "--agents", "10.0.0.3")).rejects.toThrow("in a separate run");
+  const before = await read();
+  await setup("--agents", "10.0.0.1");
+  printed.mockClear();
+  await setup("--renew");
+  // The master was set up before an agent was added to its host.
+  expect(printed.mock.calls.join("")).toMatch(
+    /m1\/\{tls,raft,services\}\.\{pem,key\} root@10\.0\.0\.1:\/etc\/tepui\/\n.*a2\/tls\.\* root@10\.0\.0\.1:\/etc\/tepui-agent\/\n/s,
+  );
+  const after = await read();
+  expect(after.map((text, i) => text === before[i])).toEqual([false, false, false, false, true, true]);
+  const authority = new X509Certificate(after[4] ?? "");
+  expect(new X509Certificate(after[0] ?? "").verify(authority.publicKey)).toBe(true);
+});
+
+test("a master that is added later gets the same credentials as the others, if they have any", async () => {
+  const parent = await mkdtemp(join(tmpdir(), "tepui-setup-password-"));
+  onTestFinished(() => rm(parent, { recursive: true }));
+  const printed = vi.spyOn(process.stdout, "write").mockReturnValue(true);
+  onTestFinished(() => printed.mockRestore());
+  const add = (host: string) =>
+    setupCommand().parseAsync([join(parent, "c"), "--masters", host], { from: "user" });
+  const read = (file: string) => readFile(join(parent, "c", file), "utf8");
+  await add("10.0.0.1");
+  const password = (await read("admin/password")).trim();
+  expect(printed.mock.calls.join("")).not.toContain(password);
+  await add("10.0.0.2");
+  for (const master of ["m1", "m2"])
+    expect(await read(`${master}/credentials`)).toContain(`admin ${password} admin`);
+  // Simulates a directory from a release in which setup generated no passwords.
+  await rm(join(parent, "c/authority/credentials"));
+  await add("10.0.0.3");
+  expect(JSON.parse(await read("m3/master.json"))).not.toHaveProperty("credentials");
+});

@@ -1,0 +1,37 @@
+// The command and container flags of `tepui service run` and `tepui job run`.
+import { expect, test } from "vitest";
+import { jobCommand } from "../../../../src/cli/commands/job/job.ts";
+import { toJobDefinition } from "../../../../src/cli/commands/job/run.ts";
+import { toWorkloadFields } from "../../../../src/cli/flags/workload-flags.ts";
+
+const flags = { cpus: 1, mem: 32 };
+
+test("a single argument is a shell command line, or an argument of the entrypoint", () => {
+  expect(toWorkloadFields(["echo $HOME"], flags)).toEqual({ ...flags, cmd: "echo $HOME" });
+  expect(toWorkloadFields(["echo", "a b"], flags)).toEqual({ ...flags, args: ["echo", "a b"] });
+  expect(toWorkloadFields(["a b"], { ...flags, image: "app", entrypoint: "/bin/echo" })).toEqual({
+    ...flags,
+    args: ["a b"],
+  });
+  expect(toWorkloadFields([], { ...flags, image: "app" })).toEqual(flags);
+});
+
+test("a job rejects container flags that it does not support", () => {
+  const run = jobCommand().commands.find((command) => command.name() === "run");
+  const names = run?.options.map(({ long }) => long);
+  expect(names).toContain("--workdir");
+  expect(names).not.toContain("--hostname");
+  expect(names).not.toContain("--memory-limit");
+});
+
+test("a redefined job keeps its schedules unless new ones are set", () => {
+  const asked = { ...flags, master: [], instances: 1, priority: 0, timezone: "UTC" };
+  const schedules = [{ id: "default", cron: "0 3 * * *", timezone: "UTC", enabled: true }];
+  expect(toJobDefinition("a", ["true"], asked, { schedules })).toMatchObject({
+    schedules,
+    run: { cmd: "true" },
+  });
+  const other = toJobDefinition("a", ["true"], { ...asked, cron: "0 4 * * *" }, { schedules });
+  expect(other.schedules).toEqual([{ id: "default", cron: "0 4 * * *", timezone: "UTC" }]);
+  expect(toJobDefinition("a", ["true"], { ...asked, after: ["b"] }, { schedules }).schedules).toBeUndefined();
+});

@@ -1,0 +1,40 @@
+// Assignment of tasks to offers.
+import { expect, test } from "vitest";
+import type { Offer } from "../../../../src/frameworks/sdk/index.ts";
+import { TASKS_PER_ACCEPT_MAX } from "../../../../src/frameworks/sdk/limits.ts";
+import { place } from "../../../../src/frameworks/sdk/tasks/placement.ts";
+
+function offer(id: string, cpus: number): Offer {
+  return {
+    id: { value: id },
+    framework_id: { value: "f" },
+    agent_id: { value: id },
+    hostname: id,
+    resources: [
+      { name: "cpus", type: "SCALAR", scalar: { value: cpus } },
+      { name: "mem", type: "SCALAR", scalar: { value: 1_000_000 } },
+    ],
+  };
+}
+
+const task = (id: string, cpus: number) => ({ request: { id, cpus, mem: 1, command: "true" } });
+const placedIds = (placements: ReturnType<typeof place>) =>
+  placements.map(({ tasks }) => tasks.map(({ request }) => request.id));
+
+test("places tasks round-robin, each offer taking the first task that fits", () => {
+  const waiting = [task("a", 1), task("big", 3), task("b", 1), task("huge", 9), task("c", 1)];
+  expect(placedIds(place(waiting, [offer("x", 2), offer("y", 4)]))).toEqual([
+    ["a", "b"],
+    ["big", "c"],
+  ]);
+  expect(waiting.map(({ request }) => request.id)).toEqual(["huge"]);
+});
+
+test("limits the tasks per call, and leaves the rest of the offer for the remaining tasks", () => {
+  const waiting = Array.from({ length: TASKS_PER_ACCEPT_MAX + 5 }, (_, i) => task(`t${i}`, 0.001));
+  const [first] = place(waiting, [offer("x", 100)]);
+  expect(first).toMatchObject({ isTruncated: true });
+  expect(first?.tasks).toHaveLength(TASKS_PER_ACCEPT_MAX);
+  expect(waiting).toHaveLength(5);
+  expect(place(waiting, [offer("x", 100)])).toMatchObject([{ isTruncated: false }]);
+});

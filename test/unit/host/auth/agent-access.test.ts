@@ -1,0 +1,61 @@
+import { mkdtemp, rm, stat } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { openAgentAccess } from "../../../../src/host/auth/agent-access.ts";
+import { silentLogger } from "../../../../src/kernel/ports.ts";
+
+test("an executor token is valid after an agent restart, and not on other agents", async () => {
+  const dirs = await Promise.all([0, 1].map(() => mkdtemp(join(tmpdir(), "tepui-token-key-"))));
+  onTestFinished(async () => {
+    for (const dir of dirs) await rm(dir, { recursive: true });
+  });
+  const asks = { readonly: true, readwrite: true, executor: true };
+  const masters = { addresses: [], leader: () => null, agentId: () => null, trust: () => null };
+  const open = (dir = "") => openAgentAccess({ paths: {}, asks }, masters, dir, silentLogger);
+  const container = { frameworkId: "f", executorId: "e", containerId: "c" };
+  const token = await (await open(dirs[0])).tokenOf(container as never);
+
+  const presented = { kind: "bearer", token } as const;
+  const again = await (await open(dirs[0])).access?.admit(presented, true);
+  expect(again).toMatchObject({ isAccepted: true, principal: { executor: container } });
+  // It falls back to the masters, and none are configured.
+  await expect((await open(dirs[1])).access?.admit(presented, true)).rejects.toThrow("no masters");
+  expect((await stat(join(dirs[0] ?? "", "executor-token-key"))).mode & 0o077).toBe(0);
+});
+
+test("a busy master does not make authentication fail, and the leader is asked first", async () => {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-agent-asks-"));
+  const answers = [
+    [429, "Too many calls"],
+    [200, '{"name":"kim","role":"viewer"}'],
+    [401, "These credentials are not known here"],
+  ] as const;
+  const servers = answers.map(([status, text]) =>
+    createServer((_request, response) => response.writeHead(status).end(text)),
+  );
+  for (const server of servers) await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestFinished(async () => {
+    for (const server of servers) server.close();
+    await rm(dir, { recursive: true });
+  });
+  const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`);
+  const asks = { readonly: true, readwrite: true, executor: true };
+  const open = (masters: readonly string[], leader: string | null = null) =>
+    openAgentAccess(
+      { paths: {}, asks },
+      { addresses: masters, leader: () => leader, agentId: () => null, trust: () => null },
+      dir,
+      silentLogger,
+    );
+  const presented = { kind: "basic", principal: "kim", secret: "kim" } as const;
+  expect(await (await open(addresses)).access?.admit(presented, true)).toMatchObject({
+    principal: { name: "kim" },
+  });
+  await expect((await open(addresses.slice(0, 1))).access?.admit(presented, true)).rejects.toThrow("429");
+  const [, leader = "", follower = ""] = addresses;
+  const found = await (await open([follower, leader], leader)).access?.admit(presented, true);
+  expect(found).toMatchObject({ principal: { name: "kim" } });
+});

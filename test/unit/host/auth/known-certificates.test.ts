@@ -1,0 +1,30 @@
+// Recording client certificates that the cluster has not seen before.
+import { expect, test } from "vitest";
+import { createCertificateCheck } from "../../../../src/host/auth/known-certificates.ts";
+import type { Master } from "../../../../src/master/types.ts";
+import type { Command } from "../../../../src/state/commands.ts";
+import { CERTIFICATES_SINCE } from "../../../../src/state/format.ts";
+
+const CERTIFICATE = { kind: "certificate", id: "c1", name: "kim", role: "admin", expiresAt: 1_000 } as const;
+
+/** The commands that a master submits when a client presents the same certificate twice. */
+function submittedCommands(ready: boolean, format: number): readonly Command["kind"][] {
+  const told: Command["kind"][] = [];
+  const master = {
+    state: () => ({ certificates: new Map(), revokedCertificates: new Map(), format }),
+    status: () => ({ ready }),
+    submit: ({ kind }: Command) => {
+      told.push(kind);
+      return new Promise(() => undefined);
+    },
+  } as unknown as Master;
+  const holds = createCertificateCheck(master);
+  expect([holds(CERTIFICATE), holds(CERTIFICATE)]).toEqual([true, true]);
+  return told;
+}
+
+test("records a certificate once, only on the leader and only if the log format supports it", () => {
+  expect(submittedCommands(true, CERTIFICATES_SINCE)).toEqual(["note-certificate"]);
+  expect(submittedCommands(false, CERTIFICATES_SINCE)).toEqual([]);
+  expect(submittedCommands(true, CERTIFICATES_SINCE - 1)).toEqual([]);
+});

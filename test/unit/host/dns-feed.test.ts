@@ -1,0 +1,136 @@
+// The feed from a master's state to the DNS zone.
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { ClusterZone } from "../../../src/dns/zone/cluster-zone.ts";
+import { encodeValue } from "../../../src/frameworks/services/store/codec.ts";
+import { startDnsFeed } from "../../../src/host/dns/feed.ts";
+import { HealthFeed } from "../../../src/host/dns/health-feed.ts";
+import type { Master } from "../../../src/master/types.ts";
+import type { Event } from "../../../src/state/events.ts";
+import type { ClusterState } from "../../../src/state/model.ts";
+
+/** A minimal state with the fields that the feed reads. */
+function stateOf(...tasks: readonly string[]) {
+  const agent = { spec: { ip: "10.0.1.1", hostname: "a", port: 5051 }, connection: { kind: "connected" } };
+  const known = tasks.map((id) => {
+    const wire = { name: id, task_id: { value: id }, agent_id: { value: "S1" } };
+    return [
+      id,
+      { id, agentId: "S1", wire, state: "TASK_RUNNING", kill: null, unacknowledged: null, statuses: [] },
+    ];
+  });
+  const spec = { name: "marathon", principal: null, wire: { hostname: "10.0.0.9" } };
+  const framework = { id: "F", spec, tasks: new Map(known as [string, { state: string }][]) };
+  return {
+    agents: new Map([["S1", agent]]),
+    frameworks: new Map([["F", framework]]),
+    stores: { all: new Map<string, object>() },
+  };
+}
+
+function masterOf(state: () => object, onWatch: (watcher: (event: Event) => void) => void): Master {
+  const master = {
+    state,
+    status: () => ({ leader: "m1" }),
+    members: () => [{ id: "m1", apiAddress: "10.0.0.1:5050" }],
+    watch(watcher: (event: Event) => void) {
+      onWatch(watcher);
+      return () => undefined;
+    },
+  };
+  return master as unknown as Master;
+}
+
+test("the zone follows state changes and state replacement", async () => {
+  let state = stateOf("web", "api");
+  let before: (event: Event) => void = () => undefined;
+  const master = masterOf(
+    () => state,
+    (watcher) => {
+      before = watcher;
+    },
+  );
+  const tell = (event: object): void => before(event as Event);
+  const names = new ClusterZone({ ipSources: ["host"], lookup: async () => [] });
+  const feed = startDnsFeed(master, async (changes) => {
+    for (const change of changes) names.apply(change);
+  });
+  const count = (name: string) => names.find(name).records.length;
+  const all = () => ["web.marathon", "api.marathon", "marathon", "leader", "slave"].map(count);
+  await expect.poll(all).toEqual([1, 1, 1, 1, 1]);
+
+  const web = state.frameworks.get("F")?.tasks.get("web");
+  Object.assign(web ?? {}, { state: "TASK_KILLING" });
+  tell({ kind: "TaskStatusUpdated", frameworkId: "F", taskId: "web" });
+  await expect.poll(all).toEqual([0, 1, 1, 1, 1]);
+
+  // In the services framework's store format.
+  const store = { owner: "", name: "marathon" };
+  const spec = { kind: "app", definition: { healthChecks: [{ protocol: "HTTP" }] } };
+  const checked = encodeValue({ kind: "spec", id: "/api", version: "1", value: spec as never });
+  state.stores.all.set("/marathon", { ...store, entries: new Map([["spec//api@1", { value: checked }]]) });
+  const judge = (isHealthy?: boolean): void => {
+    const health = isHealthy === undefined ? {} : { health: { isHealthy, consecutiveFailures: 1 } };
+    const tasks = { _app: { id: "api", hostPorts: [], ipAddresses: [], ...health } };
+    const value = { id: "i", specId: "/api", specVersion: "1", condition: "Running", tasks } as never;
+    const put = [{ key: "instance/i", value: encodeValue({ kind: "instance", id: "i", value }) }];
+    tell({ kind: "StoreChanged", store, put, deleted: [] });
+  };
+  judge(false);
+  await expect.poll(all).toEqual([0, 0, 1, 1, 1]);
+  judge();
+  await expect.poll(() => names.find("api.marathon").records[0]?.isUnproven).toBe(true);
+  judge(true);
+  await expect.poll(() => names.find("api.marathon").records[0]?.isUnproven).toBeUndefined();
+  expect(all()).toEqual([0, 1, 1, 1, 1]);
+
+  state = stateOf("web");
+  await expect.poll(all).toEqual([1, 0, 1, 1, 1]);
+  feed.stop();
+});
+
+test("yields to the event loop while it scans a store without unhealthy instances", async () => {
+  const state = stateOf();
+  const count = 10_000;
+  let read = 0;
+  function* healthy() {
+    for (; read < count; read++) yield { key: `instance/${read}`, value: '{"isHealthy":true}' };
+  }
+  state.stores.all.set("/marathon", { owner: "", name: "marathon", entries: { values: healthy } });
+  const feed = startDnsFeed(
+    masterOf(
+      () => state,
+      () => undefined,
+    ),
+    async () => undefined,
+  );
+  await nextTurn();
+  expect(read).toBeLessThan(count);
+  await expect.poll(() => read).toBe(count);
+  feed.stop();
+});
+
+test("instance health follows its store when the store is adopted or removed", () => {
+  const value = '{"isHealthy":false}';
+  const store = {
+    owner: "",
+    name: "marathon",
+    entries: new Map([["instance/i", { key: "instance/i", value }]]),
+  };
+  const all = new Map([["/marathon", store]]);
+  const state = { stores: { all } } as unknown as ClusterState;
+  const health = new HealthFeed();
+  expect([...health.fullSync(state)]).toMatchObject([{ owner: "", instance: value }]);
+  const web = { owner: "web", name: "marathon" };
+  expect(health.apply({ kind: "StoreAdopted", store: web }, state)).toBe(true);
+  expect(health.takeChanges()).toMatchObject([
+    { owner: "", place: "/marathon/instance/i", instance: null },
+    { owner: "web", place: "web/marathon/instance/i", instance: value },
+  ]);
+  all.delete("/marathon");
+  all.set("web/marathon", { ...store, ...web });
+  expect(health.apply({ kind: "StoreRemoved", store: web }, state)).toBe(true);
+  expect(health.takeChanges()).toMatchObject([
+    { owner: "web", place: "web/marathon/instance/i", instance: null },
+  ]);
+});

@@ -1,0 +1,96 @@
+// Joining with a work directory that has a certificate from an earlier join.
+import { X509Certificate } from "node:crypto";
+import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { createCa, issueCertificate, type KeyPair, signRequest } from "../../../../src/host/tls/ca.ts";
+import { formatInvitation } from "../../../../src/host/tls/invitation.ts";
+import { certificateDigest, joinWithInvitation } from "../../../../src/host/tls/join.ts";
+
+const NOW = Date.now();
+const YEARS_MS = 2 * 365 * 86_400_000;
+const SELF = { name: "agent:a1", role: "agent", hosts: ["localhost"] };
+
+/** A fake master that signs every request. */
+async function startFakeMaster(ca: KeyPair): Promise<number> {
+  const own = await issueCertificate(ca, { name: "m1", hosts: ["127.0.0.1"] }, NOW);
+  const server = createServer({ cert: own.cert, key: own.key }, async (request, response) => {
+    const body = Buffer.concat(await request.toArray()).toString("utf8");
+    if (request.method === "GET") response.end(ca.cert);
+    else {
+      const { request: wanted, name } = JSON.parse(body);
+      response.end(await signRequest(ca, wanted, { ...SELF, name: `agent:${name}` }, NOW));
+    }
+  });
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  onTestFinished(() => {
+    server.closeAllConnections();
+    server.close();
+  });
+  return (server.address() as AddressInfo).port;
+}
+
+test("replaces an unusable certificate and keeps a valid one", async () => {
+  const [authority, other] = await Promise.all(["this", "other"].map((name) => createCa(name, NOW)));
+  if (authority === undefined || other === undefined) throw new Error("two were made");
+  const port = await startFakeMaster(authority);
+  const [good, foreign, expired] = await Promise.all([
+    issueCertificate(authority, SELF, NOW),
+    issueCertificate(other, SELF, NOW),
+    issueCertificate(authority, SELF, NOW - YEARS_MS),
+  ]);
+  const left = {
+    good: { ...good, ca: authority.cert },
+    expired: { ...expired, ca: authority.cert },
+    "of another cluster": { ...foreign, ca: other.cert },
+    "without its key": { cert: good.cert, key: expired.key, ca: authority.cert },
+  };
+  const invitation = formatInvitation({
+    masters: [`127.0.0.1:${port}`],
+    authority: certificateDigest(authority.cert),
+    token: "t",
+  });
+  for (const [what, { cert, key, ca }] of Object.entries(left)) {
+    const dir = await mkdtemp(join(tmpdir(), "tepui-join-"));
+    onTestFinished(() => rm(dir, { recursive: true }));
+    await mkdir(join(dir, "tls"));
+    for (const [name, text] of Object.entries({ "cert.pem": cert, "key.pem": key, "ca.pem": ca }))
+      await writeFile(join(dir, "tls", name), text);
+    const { tls } = await joinWithInvitation(dir, invitation, { hostname: "a1", ip: "127.0.0.1" });
+    const now = new X509Certificate(await readFile(tls.cert));
+    const isValid =
+      now.verify(new X509Certificate(authority.cert).publicKey) && Date.parse(now.validTo) > NOW;
+    expect([what, isValid, now.raw.equals(new X509Certificate(cert).raw)]).toEqual([
+      what,
+      true,
+      what === "good",
+    ]);
+  }
+});
+
+test("requests a new certificate only for a new invitation, since the old one may be revoked", async () => {
+  const ca = await createCa("this", NOW);
+  const port = await startFakeMaster(ca);
+  const dir = await mkdtemp(join(tmpdir(), "tepui-join-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const certificateBy = async (token: string, at = port, hostname = "a1"): Promise<string> => {
+    const masters = [`127.0.0.1:${at}`];
+    const invitation = formatInvitation({ masters, authority: certificateDigest(ca.cert), token });
+    const { tls } = await joinWithInvitation(dir, invitation, { hostname, ip: "127.0.0.1" });
+    return await readFile(tls.cert, "utf8");
+  };
+  const first = await certificateBy("first");
+  expect(await certificateBy("first")).toBe(first);
+  const second = await certificateBy("second");
+  expect(second).not.toBe(first);
+  // The server belongs to another cluster, so the agent keeps its certificate.
+  const foreignPort = await startFakeMaster(await createCa("other", NOW));
+  expect(await certificateBy("third", foreignPort)).toBe(second);
+  // The invitation is retried, and the agent keeps its name although its host name has changed.
+  const third = await certificateBy("third", port, "renamed");
+  expect(third).not.toBe(second);
+  expect(new X509Certificate(third).subject).toContain("CN=agent:a1");
+});

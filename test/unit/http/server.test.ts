@@ -1,0 +1,70 @@
+// The HTTP server's handling of idle connections and slow requests.
+import { once } from "node:events";
+import type { Server } from "node:http";
+import { type AddressInfo, connect, type Socket } from "node:net";
+import { afterEach, expect, test } from "vitest";
+import { createHttpServer } from "../../../src/http/server.ts";
+
+const GET = "GET / HTTP/1.1\r\nHost: here\r\n\r\n";
+const servers: Server[] = [];
+const sockets: Socket[] = [];
+
+afterEach(() => {
+  for (const socket of sockets.splice(0)) socket.destroy();
+  for (const server of servers.splice(0)) server.close().closeAllConnections();
+});
+
+async function startServer(connectionsMax: number): Promise<() => Promise<Socket>> {
+  const connections = { name: "CONNECTIONS_MAX", max: connectionsMax };
+  const server = createHttpServer({ timeoutMs: 100, connections }, (request, response) => {
+    request.resume().once("end", () => response.end("served"));
+  });
+  servers.push(server.listen(0, "127.0.0.1"));
+  await once(server, "listening");
+  return async () => {
+    const socket = connect((server.address() as AddressInfo).port, "127.0.0.1").setEncoding("utf8");
+    sockets.push(socket);
+    await once(socket, "connect");
+    return socket;
+  };
+}
+
+async function responseTo(socket: Socket, text: string): Promise<string> {
+  socket.write(text);
+  return String((await once(socket, "data"))[0]);
+}
+
+test("keeps idle connections open before and after requests, and times out incomplete requests", async () => {
+  const open = await startServer(10);
+  const unused = await open();
+  const used = await open();
+  expect(await responseTo(used, GET)).not.toMatch(/^keep-alive:/im);
+  // Each of these ends after the connections above have been idle for longer than the request timeout.
+  for (const partial of ["GET / HT", "POST / HTTP/1.1\r\nHost: here\r\nContent-Length: 9\r\n\r\nhalf"]) {
+    expect(await responseTo(await open(), partial)).toContain("408 Request Timeout");
+  }
+  expect(await responseTo(unused, GET)).toContain("served");
+  expect(await responseTo(used, GET)).toContain("served");
+  expect(await responseTo(unused, "GET /"), "timed like any other from now on").toContain(
+    "408 Request Timeout",
+  );
+});
+
+test("limits the number of connections, and rejects malformed requests", async () => {
+  const open = await startServer(1);
+  const first = await open();
+  const second = await open();
+  expect(await responseTo(second, GET)).toMatch(/503 Service Unavailable.*\(CONNECTIONS_MAX\)$/s);
+  await once(second, "close");
+  expect(await responseTo(first, "hello\r\n\r\n")).toContain("400 Bad Request");
+  // A slot is free again once the server has seen the first connection close.
+  let response = "";
+  while (!response.includes("served")) response = await responseTo(await open(), GET);
+});
+
+test("names the exceeded limit in the error response", async () => {
+  const open = await startServer(10);
+  const long = `GET / HTTP/1.1\r\nX-Fill: ${"x".repeat(33_000)}\r\n\r\n`;
+  expect(await responseTo(await open(), long)).toMatch(/431 .* 32768 bytes \(REQUEST_HEAD_BYTES_MAX\)$/s);
+  expect(await responseTo(await open(), "GET /")).toMatch(/408 .*\(REQUEST_HEAD_TIMEOUT_MS\)/s);
+});

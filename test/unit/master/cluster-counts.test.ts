@@ -1,0 +1,170 @@
+// The incremental counts always equal a full scan of the state.
+
+import { expect, it } from "vitest";
+import { scalarOf } from "../../../src/allocator/index.ts";
+import { asIndex } from "../../../src/kernel/ids.ts";
+import { ClusterCounts } from "../../../src/master/metrics/cluster-counts.ts";
+import { SCALARS } from "../../../src/master/metrics/scalar-sums.ts";
+import { evolve } from "../../../src/state/evolve.ts";
+import type { ClusterState, Task } from "../../../src/state/model.ts";
+import { createClusterState } from "../../../src/state/snapshot.ts";
+import { isTerminal } from "../../../src/state/statuses.ts";
+import { fc } from "../../support/seeded.ts";
+import { clusterAfter, steps } from "../state/support/random-commands.ts";
+
+it("matches a full scan after each entry and after the state is replaced", () => {
+  const seen = new Set<string>();
+  fc.assert(
+    fc.property(steps, (all) => {
+      const state = createClusterState();
+      const counts = new ClusterCounts(asIndex(0));
+      for (const { time, events } of clusterAfter(all).log) {
+        for (const event of events) {
+          counts.before(state, event);
+          evolve(state, event, time);
+          counts.after(state, event, null);
+          seen.add(event.kind);
+        }
+        expect(fromCounts(counts)).toEqual(fromScan(state));
+      }
+      const anew = new ClusterCounts(asIndex(0));
+      anew.reset(state);
+      expect(fromCounts(anew)).toEqual(fromScan(state));
+      counts.reset(createClusterState());
+      expect(fromCounts(counts)).toEqual(fromScan(createClusterState()));
+    }),
+    { numRuns: 12, seed: 3, endOnFailure: true },
+  );
+  for (const kind of [
+    "TaskUnreachable",
+    "TaskRecovered",
+    "FrameworkRemoved",
+    "AgentRemoved",
+    "LeaderElected",
+  ]) {
+    expect(seen).toContain(kind);
+  }
+});
+
+it("counts each event once, and none from before the process started", () => {
+  const log = fc.sample(steps, { numRuns: 10, seed: 7 }).map((all) => clusterAfter(all).log);
+  const counted = log.map((entries) => {
+    const [whole, half, ended] = [
+      new ClusterCounts(asIndex(0)),
+      new ClusterCounts(asIndex(entries.length)),
+      0,
+    ];
+    let ends = ended;
+    for (const counts of [whole, half, whole]) {
+      const state = createClusterState();
+      counts.reset(state);
+      for (const [at, { time, events }] of entries.entries()) {
+        for (const event of events) {
+          const before = liveTasks(state).filter(({ state: was }) => !isTerminal(was));
+          counts.before(state, event);
+          evolve(state, event, time);
+          counts.after(state, event, asIndex(at + 1));
+          if (counts !== half) ends += before.filter(({ state: is }) => isTerminal(is)).length;
+          if (counts !== half && event.kind === "TaskRefused") ends += 1;
+        }
+        counts.entryDone(asIndex(at + 1));
+      }
+    }
+    expect(
+      total(half.tasks.ended) + half.tasks.launched + half.offers.sums.made + half.agents.registered,
+    ).toBe(0);
+    // Replaying the same entries did not count them again.
+    expect(total(whole.tasks.ended)).toBe(ends / 2);
+    return ends;
+  });
+  expect(Math.max(...counted)).toBeGreaterThan(4);
+});
+
+function fromCounts({ tasks, agents, offers }: ClusterCounts) {
+  return {
+    live: formatCounts(tasks.live),
+    unreachable: tasks.unreachable,
+    oldest: tasks.oldestStartingSince,
+    frameworks: Object.fromEntries(
+      [...tasks.byFramework]
+        .map(([id, { live }]) => [id, formatCounts(live)])
+        .filter(([, live]) => live !== "{}"),
+    ),
+    agents: agents.kinds,
+    totals: agents.totals.nonRevocable,
+    held: offers.held.nonRevocable,
+  };
+}
+
+function fromScan(state: ClusterState): ReturnType<typeof fromCounts> {
+  const tasks = liveTasks(state).filter(({ id, frameworkId }) =>
+    state.frameworks.get(frameworkId)?.tasks.has(id),
+  );
+  const starting = tasks.filter((task) => ["TASK_STAGING", "TASK_STARTING"].includes(task.state));
+  const agents = [...state.agents.values()];
+  const reachable = agents.filter(({ connection }) => connection.kind !== "unreachable");
+  const offers = [...state.offers.values()].filter(({ optimistic }) => optimistic !== true);
+  const sum = (all: readonly (readonly [string, number])[]) =>
+    Object.fromEntries(all) as Record<(typeof SCALARS)[number], number>;
+  const connected = agents.filter(({ connection }) => connection.kind === "connected");
+  const active = connected.filter(({ deactivation }) => deactivation === undefined).length;
+  return {
+    live: statesOf(tasks),
+    unreachable: [...state.frameworks.values()].reduce(
+      (count, { unreachableTasks }) => count + unreachableTasks.size,
+      0,
+    ),
+    oldest: starting.length === 0 ? null : Math.min(...starting.map(({ launchedAt }) => launchedAt)),
+    frameworks: Object.fromEntries(
+      [...state.frameworks.values()]
+        .map((framework) => [framework.id, statesOf([...framework.tasks.values()])] as const)
+        .filter(([, live]) => live !== "{}"),
+    ),
+    agents: {
+      active,
+      deactivated: connected.length - active,
+      disconnected: reachable.length - connected.length,
+      unreachable: agents.length - reachable.length,
+    },
+    totals: sum(
+      SCALARS.map((name) => [
+        name,
+        reachable.reduce((all, { spec }) => all + scalarOf(spec.resources, name), 0),
+      ]),
+    ),
+    held: sum(
+      SCALARS.map((name) => [
+        name,
+        offers.reduce((all, { resources }) => all + scalarOf(resources, name), 0),
+      ]),
+    ),
+  };
+}
+
+function liveTasks(state: ClusterState): readonly Task[] {
+  return [...state.frameworks.values()].flatMap(({ tasks, unreachableTasks }) => [
+    ...tasks.values(),
+    ...unreachableTasks.values(),
+  ]);
+}
+
+function statesOf(tasks: readonly Task[]): string {
+  const counts: Record<string, number> = {};
+  for (const { state } of tasks) counts[state] = (counts[state] ?? 0) + 1;
+  return formatCounts(counts);
+}
+
+/** Formats the nonzero counts, sorted by name. */
+function formatCounts(counts: Readonly<Record<string, number>>): string {
+  return JSON.stringify(
+    Object.fromEntries(
+      Object.entries(counts)
+        .filter(([, count]) => count !== 0)
+        .sort(),
+    ),
+  );
+}
+
+function total(counts: Readonly<Record<string, number>>): number {
+  return Object.values(counts).reduce((sum, count) => sum + count, 0);
+}

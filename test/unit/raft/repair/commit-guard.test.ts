@@ -1,0 +1,53 @@
+// Two of three members silently lose the tails of their logs. The third never discards an entry that it knows to be
+// committed: it either repairs the others or stops for an operator.
+import { expect, it } from "vitest";
+import { below, chance, pick, seededRandom } from "../../../../src/kernel/random.ts";
+import { CoreCluster, logOf, numberOf } from "../support/core-cluster.ts";
+import { proposeAnywhere, runTicks, stabilize } from "../support/schedule.ts";
+
+const SEEDS = 30;
+const STEPS = 1500;
+
+/** @returns the outcome */
+function run(name: string): "kept by all" | "stopped" {
+  const random = seededRandom(name);
+  const cluster = new CoreCluster(3, { seed: name });
+  stabilize(cluster);
+  for (let i = 0; i < 12; i++) {
+    proposeAnywhere(cluster, `p${i}`);
+    runTicks(cluster, below(random, 4));
+  }
+  runTicks(cluster, 60);
+  const keeper = pick(random, [1, 2, 3]);
+  const promised = logOf(cluster.core(keeper));
+  for (const number of [1, 2, 3]) cluster.crash(number);
+  cluster.network = [];
+  for (const number of [1, 2, 3]) if (number !== keeper) cluster.loseTail(number, 2 + below(random, 10));
+  let stopped = false;
+  cluster.watch = ({ id }, { conflict }) => {
+    if (conflict === null) return;
+    stopped = true;
+    cluster.crash(numberOf(id));
+  };
+  const back = below(random, 400);
+  for (let i = 0; i < STEPS; i++) {
+    if (i === back) cluster.restart(keeper);
+    const { id, up } = pick(random, [...cluster.members.values()]);
+    if (up && chance(random, 0.5)) cluster.tick(numberOf(id));
+    else cluster.deliverOne(({ to }) => to === id);
+    if (i % 100 === 50) proposeAnywhere(cluster, `other ${i}`);
+    const held = logOf(cluster.core(keeper));
+    if (i >= back) expect(held.slice(0, promised.length), name).toEqual(promised);
+  }
+  if (stopped) return "stopped";
+  runTicks(cluster, 100);
+  for (const { core } of cluster.members.values())
+    expect(logOf(core).slice(0, promised.length), `${name} ${core.self}`).toEqual(promised);
+  return "kept by all";
+}
+
+it("entries known to be committed survive, or the members stop", () => {
+  const ends = Array.from({ length: SEEDS }, (_, seed) => run(`lost ends ${seed}`));
+  expect(ends.filter((end) => end === "kept by all").length).toBeGreaterThan(SEEDS / 10);
+  expect(ends.filter((end) => end === "stopped").length).toBeGreaterThan(SEEDS / 10);
+});

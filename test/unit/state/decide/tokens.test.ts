@@ -1,0 +1,66 @@
+import { expect, test } from "vitest";
+import { asWallMillis } from "../../../../src/kernel/ids.ts";
+import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { TOKENS_MAX, TOKENS_PER_PRINCIPAL_MAX } from "../../../../src/state/limits.ts";
+import type { AccessToken } from "../../../../src/state/model.ts";
+import { Cluster } from "../support/cluster.ts";
+
+const TOKEN = { id: "t1", principal: "web", role: null, hash: "00ff" };
+
+function clusterOfThisFormat(): Cluster {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  return cluster;
+}
+
+test("with an older master, tokens are rejected and events omit the principal", () => {
+  const cluster = new Cluster();
+  const refused = cluster.try({ kind: "create-token", token: TOKEN, lifeMs: null });
+  expect(refused.decision).toMatchObject({ rejection: { code: "masters-too-old" } });
+  const { events } = cluster.try({ kind: "update-weights", weights: [], askedBy: "alice" });
+  expect(events.some((event) => "askedBy" in event)).toBe(false);
+  expect(cluster.state.orders).toEqual([]);
+});
+
+test("an expired token frees its slot", () => {
+  const cluster = clusterOfThisFormat();
+  cluster.do({ kind: "create-token", token: TOKEN, lifeMs: 1_000 });
+  cluster.wait(2_000);
+  cluster.do({ kind: "create-token", token: { ...TOKEN, id: "t2" }, lifeMs: null });
+  expect([...cluster.state.tokens.keys()]).toEqual(["t2"]);
+});
+
+test("the state records operator actions with their principal, but not their side effects", () => {
+  const cluster = clusterOfThisFormat();
+  const frameworkId = cluster.subscribe();
+  cluster.register();
+  cluster.allocate();
+  const { events } = cluster.try({ kind: "teardown", frameworkId, askedBy: "alice" });
+  expect(events.every(({ askedBy }) => askedBy === "alice")).toBe(true);
+  expect(cluster.state.orders).toMatchObject([
+    { by: "alice", kind: "FrameworkRemoved", about: [frameworkId] },
+  ]);
+});
+
+test("one principal cannot use up all token slots, but may have many while slots are free", () => {
+  const cluster = clusterOfThisFormat();
+  const create = (token: Partial<AccessToken>) =>
+    cluster.try({ kind: "create-token", token: { ...TOKEN, ...token }, lifeMs: null }).decision;
+  const had = TOKENS_MAX - TOKENS_PER_PRINCIPAL_MAX - 1;
+  for (let i = 0; i < had; i++) {
+    const token = { ...TOKEN, id: `t${i}`, createdAt: asWallMillis(0), expiry: null };
+    cluster.state.tokens.set(token.id, token);
+  }
+  expect(create({ id: "last" })).toMatchObject({ kind: "accepted" });
+  expect(create({ id: "more" })).toMatchObject({ rejection: { code: "token-refused" } });
+  expect(create({ id: "of another", principal: "kim" })).toMatchObject({ kind: "accepted" });
+  expect(create({ id: "ticket", onlyAt: "*" })).toMatchObject({ kind: "accepted" });
+});
+
+test("agent tickets are limited per principal regardless of free slots", () => {
+  const cluster = clusterOfThisFormat();
+  const ticket = (id: string) =>
+    cluster.try({ kind: "create-token", token: { ...TOKEN, id, onlyAt: "*" }, lifeMs: 1_000 }).decision;
+  for (let i = 0; i < TOKENS_PER_PRINCIPAL_MAX; i++) ticket(`t${i}`);
+  expect(ticket("more")).toMatchObject({ rejection: { code: "token-refused" } });
+});
