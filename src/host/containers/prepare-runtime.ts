@@ -26,7 +26,8 @@ const CONTAINERD_PACKAGES: Readonly<Record<string, string>> = {
 };
 
 const processes: PreparedRuntime = {
-  agentFlags: ["--runtime", "process"],
+  // Frameworks request the user root by default, and only root can switch to it.
+  agentFlags: ["--runtime", "process", ...(process.getuid?.() === 0 ? [] : ["--no-switch-user"])],
   image: null,
   description: "plain processes",
   close: () => Promise.resolve(),
