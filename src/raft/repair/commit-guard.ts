@@ -21,7 +21,7 @@ import type { RaftState } from "../state.ts";
 /** Recommends neither side, because the leader may have acknowledged writes that the other member lacks. */
 const CONFLICT_ADVICE =
   "Each side may hold acknowledged writes that the other lacks. Stop all masters, keep every data directory, " +
-  "and compare them with tepui recover --compare (docs/guides/operations.md)";
+  "and compare them with tepui recover --compare (docs/guides/backup-and-recovery.md)";
 
 /** Two members have conflicting committed entries. An operator must choose between them. */
 export class HistoryConflictError extends Error {
