@@ -90,14 +90,14 @@ test("the page of commands has each", () => {
 
 /** Where the page on compatibility has what the contract names, by its enums. */
 const NAMED: readonly (readonly [heading: string, kind: keyof typeof enumNumbers])[] = [
-  ["Schedulers", "SchedulerCallType"],
-  ["Schedulers", "SchedulerEventType"],
-  ["Schedulers", "FrameworkInfoCapabilityType"],
-  ["Operations in an ACCEPT", "OfferOperationType"],
-  ["Executors", "ExecutorCallType"],
-  ["Executors", "ExecutorEventType"],
-  ["Operators, at the master", "MasterCallType"],
-  ["Operators, at the agent", "AgentCallType"],
+  ["Scheduler API", "SchedulerCallType"],
+  ["Scheduler API", "SchedulerEventType"],
+  ["Scheduler API", "FrameworkInfoCapabilityType"],
+  ["Offer operations", "OfferOperationType"],
+  ["Executor API", "ExecutorCallType"],
+  ["Executor API", "ExecutorEventType"],
+  ["Master operator API", "MasterCallType"],
+  ["Agent operator API", "AgentCallType"],
   ["Resources", "ResourceDiskInfoSourceType"],
   ["Containers", "VolumeSourceType"],
 ];
@@ -109,8 +109,8 @@ test.each(NAMED)("the page on compatibility has under %s each %s", (heading, kin
 });
 
 const PATHS: readonly (readonly [heading: string, paths: readonly string[]])[] = [
-  ["Operators, at the master", Object.keys(MASTER_PATHS).map((name) => name.replace(/^\w+ /, ""))],
-  ["Operators, at the agent", AGENT_PATHS.map(({ path }) => path)],
+  ["Master operator API", Object.keys(MASTER_PATHS).map((name) => name.replace(/^\w+ /, ""))],
+  ["Agent operator API", AGENT_PATHS.map(({ path }) => path)],
 ];
 
 test.each(PATHS)("the page on compatibility has under %s each of Mesos' paths", (heading, paths) => {
