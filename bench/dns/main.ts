@@ -1,5 +1,5 @@
 // Measures the DNS server on a large cluster: its cost to the state machine thread, and how soon records appear. The
-// master's state is synthetic; everything else is real. See docs/guides/dns.md.
+// master's state is synthetic; everything else is real. See docs/reference/performance.md.
 // Usage: node scripts/node24.mjs bench/dns/main.ts [--agents N] [--tasks N per agent] [--changes N]
 import { createSocket } from "node:dgram";
 import { monitorEventLoopDelay, performance } from "node:perf_hooks";
