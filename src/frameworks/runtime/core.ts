@@ -45,8 +45,8 @@ export type SchedulerAction =
     }
   | { readonly kind: "decline"; readonly offerIds: readonly string[]; readonly refuseSeconds: number }
   | { readonly kind: "accept-inverse-offers"; readonly offerIds: readonly string[] }
-  /** Without `graceSeconds`, the task's own kill policy applies. */
-  | ({ readonly kind: "kill"; readonly graceSeconds?: number } & TaskRef)
+  /** The task's own kill policy applies. */
+  | ({ readonly kind: "kill" } & TaskRef)
   /** An empty list requests implicit reconciliation of all tasks. */
   | { readonly kind: "reconcile"; readonly tasks: readonly TaskRef[] }
   /** Sets the framework's roles (UPDATE_FRAMEWORK). Must precede the first `revive` in a new role. */

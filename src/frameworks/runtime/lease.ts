@@ -100,7 +100,7 @@ export class Lease {
     this.#stopping.abort();
     this.#probeTimer?.cancel();
     this.#acquireTimer?.cancel();
-    // If the release times out, the other processes acquire over after a challenge.
+    // If the release times out, the other processes take over after a challenge.
     await Promise.race([this.release(0), this.#wait(RELEASE_TIMEOUT_MS)]);
   }
 

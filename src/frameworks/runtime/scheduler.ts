@@ -2,7 +2,7 @@
 import { assertNever } from "../../kernel/assert.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
-import type { RunningCore, SchedulerAction } from "./core.ts";
+import type { RunningCore, SchedulerAction, TaskRef } from "./core.ts";
 
 export type SchedulerSettings = Omit<FrameworkOptions, "frameworkId" | "idFile" | "roles">;
 
@@ -86,14 +86,9 @@ export class Scheduler {
         return framework.call({ type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers });
       }
       case "kill":
-        return framework.call({ type: "KILL", kill: toKillCall(action) });
-      case "reconcile": {
-        const tasks = action.tasks.map(({ taskId, agentId }) => ({
-          task_id: { value: taskId },
-          ...(agentId === undefined ? {} : { agent_id: { value: agentId } }),
-        }));
-        return framework.call({ type: "RECONCILE", reconcile: { tasks } });
-      }
+        return framework.call({ type: "KILL", kill: toTaskIds(action) });
+      case "reconcile":
+        return framework.call({ type: "RECONCILE", reconcile: { tasks: action.tasks.map(toTaskIds) } });
       case "roles":
         return framework.updatePreferences({ roles: action.roles });
       case "revive":
@@ -118,11 +113,6 @@ function toFilters({ refuseSeconds }: { readonly refuseSeconds: number }) {
   return { filters: { refuse_seconds: refuseSeconds } };
 }
 
-function toKillCall({ taskId, agentId, graceSeconds }: Extract<SchedulerAction, { readonly kind: "kill" }>) {
-  const nanoseconds = graceSeconds === undefined ? undefined : BigInt(Math.round(graceSeconds * 1e9));
-  return {
-    task_id: { value: taskId },
-    ...(agentId === undefined ? {} : { agent_id: { value: agentId } }),
-    ...(nanoseconds === undefined ? {} : { kill_policy: { grace_period: { nanoseconds } } }),
-  };
+function toTaskIds({ taskId, agentId }: TaskRef) {
+  return { task_id: { value: taskId }, ...(agentId === undefined ? {} : { agent_id: { value: agentId } }) };
 }
