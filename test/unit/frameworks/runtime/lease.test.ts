@@ -1,5 +1,5 @@
 // Leader election: when the leader dies, hangs or is partitioned, another process takes over quickly and only its writes succeed.
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { Lease, type ProbeResult } from "../../../../src/frameworks/runtime/lease.ts";
 import { LeaseLost, StoreWriter } from "../../../../src/frameworks/runtime/store-writer.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
@@ -12,6 +12,7 @@ class Group {
   readonly states = new Map<string, ProbeResult>();
   /** The lease version of each process that considers itself the leader. */
   readonly active = new Map<string, number>();
+  readonly errors: unknown[] = [];
   #ids = 0;
 
   async add(address: string): Promise<{ readonly lease: Lease; kill(): void; cutOff(): void }> {
@@ -33,7 +34,7 @@ class Group {
       probe: (other) => Promise.resolve(this.states.get(other) ?? "timeout"),
       onAcquired: (version) => void this.active.set(address, version),
       onLost: () => void this.active.delete(address),
-      onError: () => undefined,
+      onError: (error) => void this.errors.push(error),
     });
     void lease.run();
     await this.clock.advance(0);
@@ -156,4 +157,66 @@ test("a process can be stopped when no master responds", async () => {
   });
   await group.clock.advance(5_000);
   expect(isStopped).toBe(true);
+});
+
+test("a leader that times out gets longer to clear a challenge than one that refuses connections", async () => {
+  const { group, one } = await groupOfTwo();
+  one.kill();
+  group.states.set("one:1", "timeout");
+  await group.clock.advance(3_400);
+  expect(group.names()).toEqual([]);
+  await group.clock.advance(200);
+  expect(group.names()).toEqual(["two:1"]);
+});
+
+test.each(["timeout", "refused"] as const)(
+  "challenges of a live leader are rate limited: %s",
+  async (result) => {
+    const { group } = await groupOfTwo();
+    const change = vi.spyOn(group.store, "change");
+    group.states.set("one:1", result);
+    await group.clock.advance(45_000);
+    expect(change.mock.calls.filter(([{ put }]) => put !== undefined)).toHaveLength(2);
+    expect(group.names()).toEqual(["one:1"]);
+  },
+);
+
+test("a leader steps down when it sees another holder", async () => {
+  const { group, one } = await groupOfTwo();
+  await group.store.change({ put: { lease: '{"id":"other","address":"two:9"}' } });
+  await group.clock.advance(0);
+  expect([group.names(), one.lease.leader]).toEqual([[], "two:9"]);
+});
+
+test.each(["not JSON", "null", '{"id":"x"}', '{"address":"old:1"}'])(
+  "takes over the invalid lease %s",
+  async (lease) => {
+    const group = new Group();
+    group.states.set("old:1", "alive");
+    await group.store.change({ put: { lease } });
+    await group.add("one:1");
+    await group.clock.advance(1_000);
+    expect(group.names()).toEqual(["one:1"]);
+  },
+);
+
+test.each(["watch", "change"] as const)("reports a failed %s and retries after a delay", async (method) => {
+  const group = new Group();
+  const error = new Error("no quorum");
+  vi.spyOn(group.store, method).mockImplementationOnce(() => {
+    throw error;
+  });
+  await group.add("one:1");
+  expect([group.names(), group.errors]).toEqual([[], [error]]);
+  await group.clock.advance(500);
+  expect(group.names()).toEqual(["one:1"]);
+});
+
+test("a standby that stops neither releases the lease nor acquires it later", async () => {
+  const { group, one, two } = await groupOfTwo();
+  const lease = await group.store.get("lease");
+  await two.lease.stop();
+  one.kill();
+  await group.clock.advance(5_000);
+  expect([await group.store.get("lease"), await group.store.get("lease/doubt")]).toEqual([lease, undefined]);
 });

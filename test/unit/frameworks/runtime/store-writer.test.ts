@@ -1,6 +1,6 @@
 // Fenced writes: groups are atomic, and only the latest term can write.
 import { expect, it, vi } from "vitest";
-import { CHANGE_CHARACTERS_MAX } from "../../../../src/frameworks/runtime/limits.ts";
+import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "../../../../src/frameworks/runtime/limits.ts";
 import { type KeyWrite, LeaseLost, StoreWriter } from "../../../../src/frameworks/runtime/store-writer.ts";
 import { err } from "../../../../src/kernel/result.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
@@ -56,4 +56,27 @@ it("reports an exceeded store limit with the store's message", async () => {
   const writer = await StoreWriter.claim(store, 1);
   vi.spyOn(store, "change").mockResolvedValue(err({ kind: "too-large", message: "the store is full" }));
   await expect(writer.write([[put("a")]])).rejects.toThrow("the store is full");
+});
+
+const keys = (count: number): KeyWrite[][] => Array.from({ length: count }, (_, at) => [put(String(at))]);
+const sized = (characters: number): KeyWrite[] => [["k", "x".repeat(characters - 1)]];
+
+it.each([
+  ["nothing", [], 0],
+  ["the maximum number of keys", keys(CHANGE_KEYS_MAX), 1],
+  ["the maximum size", [sized(CHANGE_CHARACTERS_MAX - 1), sized(1)], 1],
+  ["one character more", [sized(CHANGE_CHARACTERS_MAX), sized(1)], 2],
+  ["one oversized group", [sized(CHANGE_CHARACTERS_MAX + 1)], 1],
+])("writes %s in the fewest changes", async (_, groups, changes) => {
+  const store = new MemoryStore();
+  const writer = await StoreWriter.claim(store, 1);
+  const change = vi.spyOn(store, "change");
+  await writer.write(groups);
+  expect(change).toHaveBeenCalledTimes(changes);
+});
+
+it("lets only one of two concurrent claims succeed", async () => {
+  const store = new MemoryStore();
+  const claims = await Promise.allSettled([StoreWriter.claim(store, 1), StoreWriter.claim(store, 2)]);
+  expect(claims).toMatchObject([{ status: "fulfilled" }, { reason: expect.any(LeaseLost) }]);
 });

@@ -1,0 +1,54 @@
+// The runtime's one-off HTTP requests: the probe of the lease holder and the queries to the masters.
+import { once } from "node:events";
+import { createServer, type RequestListener } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, it, onTestFinished } from "vitest";
+import { fetchPrincipal, resolvesSecrets } from "../../../../src/frameworks/runtime/master-queries.ts";
+import { probe } from "../../../../src/frameworks/runtime/probe.ts";
+import { outsideOf } from "../../../../src/frameworks/sdk/real-outside.ts";
+
+async function serve(listener: RequestListener) {
+  const server = createServer(listener).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  const close = (): Promise<void> =>
+    new Promise((resolve) => server.close(() => resolve()).closeAllConnections());
+  onTestFinished(close);
+  return { address: `127.0.0.1:${(server.address() as AddressInfo).port}`, close };
+}
+
+function responding(status: number, body: object) {
+  return serve((_, response) => response.writeHead(status).end(JSON.stringify(body)));
+}
+
+it("a probe counts any response as alive, and only a closed port as refused", async () => {
+  const failing = await responding(503, {});
+  const resetting = await serve((request) => request.socket.destroy());
+  expect([await probe(failing.address, null), await probe(resetting.address, null)]).toEqual([
+    "alive",
+    "timeout",
+  ]);
+  await failing.close();
+  expect(await probe(failing.address, null)).toBe("refused");
+});
+
+it.each([
+  ["marathon", "marathon"],
+  [null, undefined],
+])("reads the principal %j", async (name, expected) => {
+  const { address } = await responding(200, { name });
+  expect(await fetchPrincipal([address], outsideOf())).toBe(expected);
+});
+
+it("fails if the masters reject the credential", async () => {
+  const { address } = await responding(401, {});
+  await expect(fetchPrincipal([address], outsideOf())).rejects.toThrow("401");
+});
+
+it.each([
+  [200, { resolvesSecrets: true }, true],
+  [200, {}, false],
+  [401, { resolvesSecrets: true }, false],
+])("after the response %i %j, tasks may refer to secrets: %s", async (status, body, expected) => {
+  const { address } = await responding(status, body);
+  expect(await resolvesSecrets([address], outsideOf())).toBe(expected);
+});

@@ -1,0 +1,99 @@
+// The translation between a core's actions and inputs and the scheduler API, against a scripted master.
+import { expect, it, onTestFinished, vi } from "vitest";
+import type { SchedulerAction, SchedulerInput } from "../../../../src/frameworks/runtime/core.ts";
+import { Scheduler } from "../../../../src/frameworks/runtime/scheduler.ts";
+import { ScriptedMaster } from "../scripted-master.ts";
+
+const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 10_000, interval: 2 });
+
+async function subscribed() {
+  const master = await new ScriptedMaster().start();
+  const inputs: SchedulerInput[] = [];
+  const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const scheduler = new Scheduler({
+    settings: { name: "test", masters: master.address },
+    frameworkId: undefined,
+    roles: ["eng"],
+    core: { take: async (input) => void inputs.push(input), stop: () => undefined },
+    logger,
+    onFatal: () => undefined,
+  });
+  onTestFinished(async () => {
+    await scheduler.stop();
+    await master.close();
+  });
+  scheduler.start();
+  await until(() => inputs.length > 0);
+  return { master, inputs, logger, scheduler };
+}
+
+const offerIds = ["o1"];
+const ids = [{ value: "o1" }];
+const task = { task_id: { value: "t" } };
+const taskOnAgent = { ...task, agent_id: { value: "a" } };
+
+it.each<[SchedulerAction, object]>([
+  [
+    { kind: "accept", offerIds, operations: [], refuseSeconds: 7 },
+    { type: "ACCEPT", accept: expect.objectContaining({ offer_ids: ids, filters: { refuse_seconds: 7 } }) },
+  ],
+  [
+    { kind: "decline", offerIds, refuseSeconds: 9 },
+    { type: "DECLINE", decline: { offer_ids: ids, filters: { refuse_seconds: 9 } } },
+  ],
+  [
+    { kind: "accept-inverse-offers", offerIds },
+    { type: "ACCEPT_INVERSE_OFFERS", accept_inverse_offers: { inverse_offer_ids: ids } },
+  ],
+  [
+    { kind: "kill", taskId: "t", agentId: "a" },
+    { type: "KILL", kill: taskOnAgent },
+  ],
+  [
+    { kind: "reconcile", tasks: [{ taskId: "t" }, { taskId: "t", agentId: "a" }] },
+    { type: "RECONCILE", reconcile: { tasks: [task, taskOnAgent] } },
+  ],
+  [{ kind: "roles", roles: ["eng", "ops"] }, { type: "UPDATE_FRAMEWORK" }],
+  [
+    { kind: "revive", roles: ["eng"] },
+    { type: "REVIVE", revive: { roles: ["eng"] } },
+  ],
+  [
+    { kind: "suppress", roles: ["eng"] },
+    { type: "SUPPRESS", suppress: { roles: ["eng"] } },
+  ],
+])("sends %j", async (action, call) => {
+  const { master, scheduler } = await subscribed();
+  scheduler.send(action);
+  await master.until(() => master.calls.length > 1);
+  expect(master.calls[1]).toEqual(expect.objectContaining(call));
+});
+
+it("passes the master's events to the core", async () => {
+  const { master, inputs } = await subscribed();
+  const offer = { id: { value: "o1" }, framework_id: { value: "f-1" }, agent_id: { value: "a" } };
+  master.say({ type: "OFFERS", offers: { offers: [{ ...offer, hostname: "h" }] } });
+  master.say({ type: "RESCIND", rescind: { offer_id: offer.id } });
+  master.say({ type: "UPDATE", update: { status: { ...task, state: "TASK_RUNNING" } } });
+  await until(() => inputs.length >= 4);
+  master.cutStream();
+  await until(() => inputs.length >= 5);
+  expect(inputs.slice(0, 5)).toMatchObject([
+    { kind: "subscribed", frameworkId: "f-1" },
+    { kind: "offers", offers: [offer] },
+    { kind: "rescinded", offerId: "o1" },
+    { kind: "status", status: task },
+    { kind: "disconnected" },
+  ]);
+});
+
+it.each([
+  [{ status: 400 }, "warn", "scheduler call rejected"],
+  ["cut", "debug", "scheduler call lost"],
+] as const)("logs the response %j at the level %s", async (response, level, message) => {
+  const { master, scheduler, logger } = await subscribed();
+  master.answer = () => response;
+  scheduler.send({ kind: "kill", taskId: "t" });
+  await until(() => logger.warn.mock.calls.length + logger.debug.mock.calls.length > 0);
+  expect(logger[level]).toHaveBeenCalledWith(message, { call: "kill", error: expect.any(String) });
+});
