@@ -111,6 +111,8 @@ export interface DeploymentProgress {
   readonly restarted: ReadonlySet<PathId>;
   /** Run specs that the current step still waits for. */
   pending: Set<PathId>;
+  /** For each run spec that runs on every agent: the agents whose old instance was killed before a new one was ready. */
+  readonly vacated: Map<PathId, Set<string | undefined>>;
 }
 
 export function newCore(random: Random, placement: Core["placement"]): Core {

@@ -42,7 +42,8 @@ export function resumeDeployment(core: Core, deployment: Deployment): void {
     }
   });
   core.state.deployments.set(deployment.id, deployment);
-  core.progress.set(deployment.id, { stepOf, restarted, pending: idsOf(deployment.steps[deployment.step]) });
+  const pending = idsOf(deployment.steps[deployment.step]);
+  core.progress.set(deployment.id, { stepOf, restarted, pending, vacated: new Map() });
   for (const specId of deployment.after.keys()) {
     core.deploymentOf.set(specId, deployment.id);
     core.dirty.add(specId);
@@ -61,6 +62,14 @@ export function completeAction(core: Core, specId: PathId): void {
 /** Whether the current step of a deployment waits for the run spec. */
 export function isAwaited(core: Core, specId: PathId): boolean {
   return core.progress.get(core.deploymentOf.get(specId) ?? "")?.pending.has(specId) === true;
+}
+
+/** The agents that the run spec's current deployment has vacated. Empty without a deployment. */
+export function vacatedAgents(core: Core, specId: PathId): Set<string | undefined> {
+  const { vacated } = core.progress.get(core.deploymentOf.get(specId) ?? "") ?? {};
+  const agents = vacated?.get(specId) ?? new Set();
+  vacated?.set(specId, agents);
+  return agents;
 }
 
 interface RemainingWork {

@@ -3,7 +3,13 @@
 import type { PathId } from "../../definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, emitEvent, instancesOf } from "../core.ts";
-import { completeAction, isAwaited, type Target, targetOf } from "../deployments/deployments.ts";
+import {
+  completeAction,
+  isAwaited,
+  type Target,
+  targetOf,
+  vacatedAgents,
+} from "../deployments/deployments.ts";
 import { requestOffers } from "../offers/demand.ts";
 import {
   configVersionOf,
@@ -197,9 +203,15 @@ function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boolean): vo
   }
   const [replaced, others] = partition(old, ({ place }) => served.has(place?.agentId));
   for (const instance of replaced) retireInstance(core, instance);
-  const { healthyMin } = boundsOf(spec, occupied.size);
+  // Vacated agents still count. Otherwise each kill would lower the minimum and allow the next kill.
+  const vacated = vacatedAgents(core, spec.definition.id);
+  for (const agentId of served) vacated.delete(agentId);
+  const { healthyMin } = boundsOf(spec, new Set([...occupied, ...vacated]).size);
   const readyCount = others.filter((each) => isReady(core, each)).length + stable.size;
   killOld(core, spec, inKillOrder(core, spec, others), readyCount - healthyMin);
+  for (const { id, place } of others) {
+    if (core.state.instances.get(id)?.goal === "Decommissioned") vacated.add(place?.agentId);
+  }
 }
 
 /**

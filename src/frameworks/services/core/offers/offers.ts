@@ -16,6 +16,7 @@ import {
   sendCall,
   specOf,
 } from "../core.ts";
+import { vacatedAgents } from "../deployments/deployments.ts";
 import { vacanciesOf } from "../instances/converge.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
 import { isAgentLeaving, isOnLeavingAgent } from "../instances/leaving-agents.ts";
@@ -175,12 +176,16 @@ function placeOnVolumes(
 }
 
 function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[]): void {
+  const { id } = spec.definition;
   const isVacant = vacanciesOf(core, spec);
   let peers: Instance[] | undefined;
   for (const offer of plans) {
-    if (!isVacant(offer.remaining.offer.agent_id.value)) continue;
+    const agentId = offer.remaining.offer.agent_id.value;
+    if (!isVacant(agentId)) continue;
     peers ??= peersOf(core, spec);
-    tryPlace(core, newInstance(core, spec), peers, offer);
+    const result = tryPlace(core, newInstance(core, spec), peers, offer);
+    // The new version's constraints exclude this agent, so the update must not wait for a replacement there.
+    if (result === "UnfulfilledConstraint" && vacatedAgents(core, id).delete(agentId)) core.dirty.add(id);
   }
 }
 
