@@ -3,6 +3,7 @@ import { type Acls, parseAcls } from "../../../src/access/acls.ts";
 import type { AclObject, Permission } from "../../../src/access/actions.ts";
 import { authorize } from "../../../src/access/authorizer.ts";
 import type { Principal } from "../../../src/access/principal.ts";
+import { taskUser } from "../../../src/access/task-user.ts";
 
 function acls(json: unknown): Acls {
   const read = parseAcls(json);
@@ -177,3 +178,28 @@ test.each(["as_user", "under_parent_with_user"])(
     expect(isAllowed(rules, "foo", "launch_nested_container_sessions", { user: "root" })).toBe(false);
   },
 );
+
+test("a rule applies to each of its values, and no ACLs allow everything", () => {
+  const rules = acls({ run_tasks: [{ principals: ["foo", "bar"], users: NONE }] });
+  expect([isAllowed(rules, "bar", "run_tasks"), isAllowed(null, "bar", "run_tasks")]).toEqual([false, true]);
+});
+
+test.each([
+  [" 0:0", [], "root"],
+  ["kim", [["label", "root"]], "kim"],
+  [
+    "kim",
+    [
+      ["user", "lee"],
+      [" user ", "root:staff"],
+    ],
+    "root",
+  ],
+])("run_tasks for the user %j with the Docker parameters %j is checked as %s", (user, pairs, expected) => {
+  expect(
+    taskUser(
+      user,
+      pairs.map(([key = "", value = ""]) => ({ key, value })),
+    ),
+  ).toBe(expected);
+});

@@ -462,3 +462,56 @@ describe("a schedule", () => {
     expect(await core.launch()).toHaveLength(1);
   });
 });
+
+describe("a failover", () => {
+  it("resumes a waiting run in its role", async () => {
+    const core = await defined(job("a", { run: { role: "eng" } }));
+    await core.jobs.start("a");
+    await core.jobs.start("a");
+    expect(core.sent("roles")).toEqual([{ kind: "roles", roles: ["*", "eng"] }]);
+    core.failOver();
+    expect(await core.launch()).toHaveLength(2);
+  });
+
+  it("finishes deleting the tasks of a removed job", async () => {
+    const { core, taskId } = await started();
+    await core.status(taskId, "TASK_FINISHED");
+    await core.jobs.remove("a");
+    core.failOver();
+    await core.clock.advance(1);
+    expect([...core.store.keys()]).toEqual([]);
+  });
+
+  it("leaves the former leader unable to start runs", async () => {
+    const core = await defined(job("a"));
+    const former = core.jobs;
+    core.failOver();
+    await expect(former.start("a")).rejects.toThrow("no longer active");
+  });
+});
+
+it("counts a repeated terminal update once", async () => {
+  const { core, taskId } = await started({ restart: { ...RESTART_ON_FAILURE, retries: 1 } });
+  await core.status(taskId, "TASK_FAILED");
+  await core.status(taskId, "TASK_FAILED");
+  expect(core.runs()[0]?.end).toBeUndefined();
+});
+
+it("bounds the history of failed runs, and never drops an active run", async () => {
+  const { core, runId } = await started();
+  for (let i = 0; i <= FINISHED_RUNS_MAX; i++) {
+    await core.jobs.start("a");
+    await core.status((await core.launch())[0], "TASK_FAILED");
+  }
+  expect([core.runs()[0]?.id, core.runs().length]).toEqual([runId, FINISHED_RUNS_MAX + 1]);
+});
+
+it("runs each schedule of a job at its own times", async () => {
+  const schedules = [schedule("0 0 1 1 *", { id: "yearly" }), schedule("* * * * *", { id: "often" })];
+  const core = await defined(job("a", { schedules }));
+  await core.clock.advance(MINUTE);
+  expect(core.runs()).toMatchObject([{ cause: { scheduleId: "often" } }]);
+  await core.jobs.remove("a", { stopRuns: true });
+  await core.clock.advance(MINUTE);
+  expect(core.runs()).toEqual([]);
+});

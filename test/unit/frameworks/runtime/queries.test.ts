@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { fetchPrincipal, resolvesSecrets } from "../../../../src/frameworks/runtime/master-queries.ts";
 import { probe } from "../../../../src/frameworks/runtime/probe.ts";
-import { outsideOf } from "../../../../src/frameworks/sdk/real-outside.ts";
+import { resolvePlatform } from "../../../../src/frameworks/sdk/default-platform.ts";
 
 async function serve(listener: RequestListener) {
   const server = createServer(listener).listen(0, "127.0.0.1");
@@ -36,12 +36,12 @@ it.each([
   [null, undefined],
 ])("reads the principal %j", async (name, expected) => {
   const { address } = await responding(200, { name });
-  expect(await fetchPrincipal([address], outsideOf())).toBe(expected);
+  expect(await fetchPrincipal([address], resolvePlatform())).toBe(expected);
 });
 
 it("fails if the masters reject the credential", async () => {
   const { address } = await responding(401, {});
-  await expect(fetchPrincipal([address], outsideOf())).rejects.toThrow("401");
+  await expect(fetchPrincipal([address], resolvePlatform())).rejects.toThrow("401");
 });
 
 it.each([
@@ -50,5 +50,5 @@ it.each([
   [401, { resolvesSecrets: true }, false],
 ])("after the response %i %j, tasks may refer to secrets: %s", async (status, body, expected) => {
   const { address } = await responding(status, body);
-  expect(await resolvesSecrets([address], outsideOf())).toBe(expected);
+  expect(await resolvesSecrets([address], resolvePlatform())).toBe(expected);
 });

@@ -2,7 +2,7 @@
 import { expect, it, onTestFinished, vi } from "vitest";
 import type { SchedulerAction, SchedulerInput } from "../../../../src/frameworks/runtime/core.ts";
 import { Scheduler } from "../../../../src/frameworks/runtime/scheduler.ts";
-import { ScriptedMaster } from "../scripted-master.ts";
+import { ScriptedMaster } from "../sdk/scripted-master.ts";
 
 const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 10_000, interval: 2 });
 
@@ -14,7 +14,7 @@ async function subscribed() {
     settings: { name: "test", masters: master.address },
     frameworkId: undefined,
     roles: ["eng"],
-    core: { take: async (input) => void inputs.push(input), stop: () => undefined },
+    core: { handle: async (input) => void inputs.push(input), stop: () => undefined },
     logger,
     onFatal: () => undefined,
   });
@@ -72,11 +72,11 @@ it.each<[SchedulerAction, object]>([
 it("passes the master's events to the core", async () => {
   const { master, inputs } = await subscribed();
   const offer = { id: { value: "o1" }, framework_id: { value: "f-1" }, agent_id: { value: "a" } };
-  master.say({ type: "OFFERS", offers: { offers: [{ ...offer, hostname: "h" }] } });
-  master.say({ type: "RESCIND", rescind: { offer_id: offer.id } });
-  master.say({ type: "UPDATE", update: { status: { ...task, state: "TASK_RUNNING" } } });
+  master.sendEvent({ type: "OFFERS", offers: { offers: [{ ...offer, hostname: "h" }] } });
+  master.sendEvent({ type: "RESCIND", rescind: { offer_id: offer.id } });
+  master.sendEvent({ type: "UPDATE", update: { status: { ...task, state: "TASK_RUNNING" } } });
   await until(() => inputs.length >= 4);
-  master.cutStream();
+  master.breakStream();
   await until(() => inputs.length >= 5);
   expect(inputs.slice(0, 5)).toMatchObject([
     { kind: "subscribed", frameworkId: "f-1" },
@@ -92,7 +92,7 @@ it.each([
   ["cut", "debug", "scheduler call lost"],
 ] as const)("logs the response %j at the level %s", async (response, level, message) => {
   const { master, scheduler, logger } = await subscribed();
-  master.answer = () => response;
+  master.respond = () => response;
   scheduler.send({ kind: "kill", taskId: "t" });
   await until(() => logger.warn.mock.calls.length + logger.debug.mock.calls.length > 0);
   expect(logger[level]).toHaveBeenCalledWith(message, { call: "kill", error: expect.any(String) });
