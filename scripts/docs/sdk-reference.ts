@@ -91,7 +91,9 @@ function moduleSection(checker: ts.TypeChecker, module: string, exports: readonl
 }
 
 function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): string[] {
-  const declarations = symbol.declarations ?? [];
+  const all = symbol.declarations ?? [];
+  // The last declaration of an overloaded function is its implementation.
+  const declarations = all.length > 1 && symbol.flags & ts.SymbolFlags.Function ? all.slice(0, -1) : all;
   const heading = [`### ${name}`, describe(checker, symbol)];
   if (!(symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)))
     return [...heading, fenced("ts", declarations.map(signature).join("\n"))];
@@ -138,8 +140,9 @@ function signature(declaration: ts.Declaration): string {
   const { body } = declaration as ts.FunctionLikeDeclaration;
   const text = declaration.getText();
   return (body === undefined ? text : text.slice(0, -body.getWidth()))
-    .replace(/^(export )?(async )?/, "")
+    .replace(/^(export )?(async )?\*?/, "")
     .replaceAll("readonly ", "")
+    .replace(/\(\{.*\.\.\.(\w+) \}:/, "($1:")
     .replace(/[;\s]+$/, "");
 }
 

@@ -133,7 +133,7 @@ export interface Bodies {
   Pod: Pod;
   PodStatus: Returned<typeof renderPodStatus>;
   PodInstance: Returned<typeof renderInstance>;
-  GroupUpdate: Partial<GroupUpdate>;
+  GroupRequest: Partial<GroupUpdate>;
   Deployment: Returned<typeof renderDeployment>;
   DeploymentResult: { version: string; deploymentId: string };
   GroupUpdateResult: Bodies["DeploymentResult"] | { steps: object[] };

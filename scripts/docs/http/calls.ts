@@ -73,7 +73,7 @@ export const AGENT_SUMMARIES: Readonly<Record<AgentCallName, string>> = {
   GET_STATE: "Get the agent's frameworks, executors and tasks",
   GET_AGENT: "Get information about the agent",
   GET_CONTAINERS: "List containers with their resource usage",
-  GET_RESOURCE_PROVIDERS: "List resource providers",
+  GET_RESOURCE_PROVIDERS: "List resource providers; always empty",
   LAUNCH_CONTAINER: "Launch a standalone or nested container",
   WAIT_CONTAINER: "Wait for a container to exit",
   KILL_CONTAINER: "Send a signal to a container",
@@ -85,10 +85,10 @@ export const AGENT_SUMMARIES: Readonly<Record<AgentCallName, string>> = {
   LAUNCH_NESTED_CONTAINER_SESSION: "Launch a nested container and stream its output",
   ATTACH_CONTAINER_INPUT: "Stream input to a container",
   ATTACH_CONTAINER_OUTPUT: "Stream a container's output",
-  ADD_RESOURCE_PROVIDER_CONFIG: "Add a resource provider",
-  UPDATE_RESOURCE_PROVIDER_CONFIG: "Update a resource provider",
-  REMOVE_RESOURCE_PROVIDER_CONFIG: "Remove a resource provider",
-  MARK_RESOURCE_PROVIDER_GONE: "Mark a resource provider as gone",
+  ADD_RESOURCE_PROVIDER_CONFIG: "Add a resource provider (not supported)",
+  UPDATE_RESOURCE_PROVIDER_CONFIG: "Update a resource provider (not supported)",
+  REMOVE_RESOURCE_PROVIDER_CONFIG: "Remove a resource provider (not supported)",
+  MARK_RESOURCE_PROVIDER_GONE: "Mark a resource provider as gone (not supported)",
   PRUNE_IMAGES: "Delete unused container images",
 };
 

@@ -77,6 +77,7 @@ export const HISTORY_DOCS: Readonly<Record<string, OperationDoc>> = {
       weights: [STRING, "For example, `eng:2`."],
       quotas: [STRING, "For example, `eng cpus:2/8` or `eng none`."],
     },
+    responses: { 400: ["A weight or quota is not valid, or names an unknown role.", TEXT] },
   }),
   live: ok("Stream change notifications for the web UI", content("text/event-stream")),
 };

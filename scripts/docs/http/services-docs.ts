@@ -103,7 +103,7 @@ export const SERVICES_DOCS: RouteDocs = {
   ...groupDocs("/v2/groups", "the root group"),
   ...groupDocs("/v2/groups/{id}", "a group"),
   "PATCH /v2/groups/{id}": ok("Change a group's own settings", undefined, {
-    body: typed("GroupUpdate"),
+    body: typed("GroupRequest"),
     responses: INVALID,
   }),
 
@@ -159,12 +159,12 @@ function groupDocs(path: string, group: string): RouteDocs {
     [`POST ${path}`]: deploys(
       201,
       `Create ${group === "a group" ? group : "a top-level group"}`,
-      typed("GroupUpdate"),
+      typed("GroupRequest"),
     ),
     [`PUT ${path}`]: deploys(
       200,
       `Update, scale or roll back ${group}`,
-      typed("GroupUpdate"),
+      typed("GroupRequest"),
       typed("GroupUpdateResult"),
       {
         dryRun: [BOOLEAN, "Returns the deployment's steps and changes nothing."],

@@ -79,7 +79,7 @@ class Converter {
 
   reserve(name: string, type: ts.Type): void {
     this.schemas[name] = {};
-    if (!this.#checker.isArrayType(type)) this.#names.set(type, name);
+    if (type.getProperties().length > 0 && !this.#checker.isArrayType(type)) this.#names.set(type, name);
   }
 
   define(name: string, type: ts.Type): void {
