@@ -54,7 +54,7 @@ function replyTo(options: HttpApiOptions, { method, url = "/" }: IncomingMessage
   const name = decoded(rawName);
   const route = version === "v1" && rest.length === 0 ? ROUTES[routeName] : undefined;
   if (route === undefined || name === null || route.takesName !== (name !== ""))
-    return errorReply(404, `${url} not found; available paths: ${PATHS}`);
+    return errorReply(404, `${url} not found; available paths: ${DNS_HTTP_PATHS.join(", ")}`);
   if (route.needsCluster && !options.authority.isReady())
     return errorReply(503, "this master has not loaded the cluster state yet");
   return { status: 200, body: route.handle(options, name) };
@@ -113,9 +113,9 @@ const ROUTES: Readonly<Record<string, Route | undefined>> = {
   enumerate: { takesName: false, needsCluster: true, handle: enumerate },
   axfr: { takesName: false, needsCluster: true, handle: axfr },
 };
-const PATHS = Object.entries(ROUTES)
-  .map(([name, route]) => `/v1/${name}${route?.takesName === true ? "/{name}" : ""}`)
-  .join(", ");
+export const DNS_HTTP_PATHS: readonly string[] = Object.entries(ROUTES).map(
+  ([name, route]) => `/v1/${name}${route?.takesName === true ? "/{name}" : ""}`,
+);
 
 /** As in Mesos-DNS, a single empty entry means no results. */
 function hosts({ authority }: HttpApiOptions, name: string): object {

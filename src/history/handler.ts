@@ -105,6 +105,13 @@ const DETAILS: Readonly<
   services: serviceDetail,
   jobs: jobDetail,
 };
+const VIEW_NAMES = [...Object.keys(VIEWS), "events", "marks", "span", "whatif", "why"];
+/** Every path that `handleHistoryRequest` serves. */
+export const HISTORY_PATHS: readonly string[] = [
+  ...VIEW_NAMES,
+  ...Object.keys(DETAILS).map((view) => `${view}/{id}`),
+  "tasks/{framework}/{task}",
+];
 const POINT_IN_TIME_SYNTAX = "a log index or a time such as 2026-12-21T03:12:00Z";
 
 export async function handleHistoryRequest(
@@ -137,7 +144,7 @@ export async function handleHistoryRequest(
   if (render === undefined)
     return {
       status: 404,
-      value: `Unknown view. Available views: ${[...Object.keys(VIEWS), "events", "marks", "span", "whatif", "why"].join(", ")}`,
+      value: `Unknown view. Available views: ${VIEW_NAMES.join(", ")}`,
     };
   return await renderAt(historyReader, at, ({ state }) =>
     render(state, parseListQuery(query), dependencies.inflate),

@@ -1,5 +1,6 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
+import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
 import type { ApiContext } from "../../../src/api/context.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
@@ -17,7 +18,7 @@ import type { renderDeployment } from "../../../src/frameworks/services/api/rend
 import type { renderInstance } from "../../../src/frameworks/services/api/render/instances.ts";
 import type { renderPodStatus } from "../../../src/frameworks/services/api/render/pods.ts";
 import type { renderQueue } from "../../../src/frameworks/services/api/render/queue.ts";
-import type { renderTasks } from "../../../src/frameworks/services/api/render/tasks.ts";
+import type { renderTask } from "../../../src/frameworks/services/api/render/tasks.ts";
 import type { RejectionBody } from "../../../src/frameworks/services/definitions/rejection.ts";
 import type { App, GroupUpdate, Pod } from "../../../src/frameworks/services/definitions/types.ts";
 import type { agentDetail, agentRow } from "../../../src/history/views/agents.ts";
@@ -54,7 +55,7 @@ type AtPosition<View> = { index: number; time: number; live: boolean } & View;
 type Position = { index: number; time: number };
 
 export interface Bodies {
-  MasterStatus: object;
+  MasterStatus: MasterStatusView;
   Members: {
     leader: string;
     lastIndex: number;
@@ -125,7 +126,7 @@ export interface Bodies {
   AppStatus: App & Returned<AppRenderer["render"]>;
   AppResponse: { app: Bodies["AppStatus"] } | { "*": Bodies["AppStatus"][] };
   AppList: { apps: Bodies["AppStatus"][] };
-  AppTask: Item<typeof renderTasks>;
+  AppTask: Returned<typeof renderTask>;
   AppTaskList: { tasks: Bodies["AppTask"][] };
   KillRequest: { ids: string[] };
   KillResult: Bodies["AppTaskList"] | { task: Bodies["AppTask"] } | Bodies["DeploymentResult"];

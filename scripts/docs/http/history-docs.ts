@@ -7,6 +7,7 @@ import {
   type OperationDoc,
   ok,
   type Parameters,
+  type RouteDocs,
   STRING,
   TEXT,
   typed,
@@ -20,7 +21,7 @@ const NOT_FOUND = {
   404: ["The object does not exist at that time, or the log no longer reaches back to it.", TEXT],
 } as const;
 
-export const HISTORY_DOCS: Readonly<Record<string, OperationDoc>> = {
+const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   overview: view("Get cluster totals", "HistoryOverview"),
   agents: list("List agents", "HistoryAgents"),
   "agents/{id}": view("Get an agent", "HistoryAgent"),
@@ -81,6 +82,10 @@ export const HISTORY_DOCS: Readonly<Record<string, OperationDoc>> = {
   }),
   live: ok("Stream change notifications for the web UI", content("text/event-stream")),
 };
+
+export const HISTORY_DOCS: RouteDocs = Object.fromEntries(
+  Object.entries(VIEW_DOCS).map(([path, doc]) => [`GET /tepui/v1/history/${path}`, doc]),
+);
 
 function view(summary: string, body: keyof Bodies, query: Parameters = {}): OperationDoc {
   return ok(summary, typed(body), { query: { ...AT, ...query }, responses: NOT_FOUND });

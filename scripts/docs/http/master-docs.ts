@@ -1,5 +1,4 @@
 // Documents the master's endpoints, other than those for v1 calls.
-import { HISTORY_DOCS } from "./history-docs.ts";
 import { NODE_DOCS } from "./node-docs.ts";
 import {
   arrayOf,
@@ -178,13 +177,6 @@ export const STORE_DOCS: RouteDocs = {
     suffix: "/{name}",
     query: OWNER,
   }),
-};
-
-export const HISTORY_ROUTE_DOCS: RouteDocs = {
-  "GET /tepui/v1/history": Object.entries(HISTORY_DOCS).map(([view, doc]) => ({
-    ...doc,
-    suffix: `/${view}`,
-  })),
 };
 
 const PROXY = ok("Proxy a request from the web UI", content("*/*"), {

@@ -2,17 +2,19 @@
 import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/calls/agent-calls.ts";
 import type { CallSpec } from "../../../src/contract/calls/call-spec.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
+import { DNS_HTTP_PATHS } from "../../../src/dns/http-api.ts";
+import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
 import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import { DEFAULT_PORTS } from "../../../src/kernel/address.ts";
 import { code, row, table } from "../markdown.ts";
 import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMARIES } from "./calls.ts";
+import { HISTORY_DOCS } from "./history-docs.ts";
 import { DNS_DOCS } from "./dns-docs.ts";
 import { CHRONOS_DOCS, METRONOME_DOCS } from "./jobs-docs.ts";
 import {
   ACCESS_DOCS,
   CLUSTER_DOCS,
-  HISTORY_ROUTE_DOCS,
   INTERNAL_DOCS,
   MESOS_DOCS,
   STORE_DOCS,
@@ -96,7 +98,7 @@ export function servers(): readonly Server[] {
     [
       "Master: history",
       "The cluster at any point in the retained log. Percent-encode slashes in IDs.",
-      HISTORY_ROUTE_DOCS,
+      HISTORY_DOCS,
     ],
     [
       "Master: internal",
@@ -179,12 +181,18 @@ function masterRoutes(): Routes {
     mesosRoute(each.needs, "isPublic" in each, each.servedBy === "leader"),
   ]);
   const route = mesosRoute([], false, true);
-  return new Map(paths)
+  return new Map(paths.flatMap(expandHistory))
     .set("POST /api/v1", { ...route, calls: callTable(Object.entries(MASTER_CALLS), MASTER_SUMMARIES) })
     .set("POST /api/v1/scheduler", {
       ...route,
       calls: callTable(Object.entries(SCHEDULER_CALLS), SCHEDULER_SUMMARIES),
     });
+}
+
+/** The master's table has one entry for all history paths. The master serves `live` itself. */
+function expandHistory([name, route]: readonly [string, Route]): readonly (readonly [string, Route])[] {
+  if (name !== "GET /tepui/v1/history") return [[name, route]];
+  return [...HISTORY_PATHS, "live"].map((path) => [`${name}/${path}`, route]);
 }
 
 function agentRoutes(): Routes {
@@ -228,7 +236,7 @@ function servicesRoutes(): Routes {
 
 function dnsRoutes(): Routes {
   return new Map(
-    Object.keys(DNS_DOCS).map((name) => [name, { permissions: [], isPublic: true, responses: {} }]),
+    DNS_HTTP_PATHS.map((path) => [`GET ${path}`, { permissions: [], isPublic: true, responses: {} }]),
   );
 }
 
@@ -252,8 +260,8 @@ function callTable(calls: Calls, summaries: Readonly<Record<string, string>>): s
   const responses = { message: "message", nothing: "empty", records: "stream" };
   return table(
     ["Call", "Summary", "Response", "Permissions"],
-    calls.map(([type, { response: answer, needs }]) =>
-      row([code(type), summaries[type] ?? "", responses[answer], needs.map(code).join(", ")]),
+    calls.map(([type, { response, needs }]) =>
+      row([code(type), summaries[type] ?? "", responses[response], needs.map(code).join(", ")]),
     ),
   );
 }

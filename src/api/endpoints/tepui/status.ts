@@ -7,7 +7,7 @@ import type { Expiry } from "../../auth/expiries.ts";
 import type { ApiContext } from "../../context.ts";
 import { legacyJson, type Reply } from "../../http/reply.ts";
 
-interface MasterStatusView {
+export interface MasterStatusView {
   readonly self: string;
   readonly version: string;
   readonly role: string;

@@ -29,7 +29,7 @@ export function renderAppTasks(state: ServicesState, appId: string): readonly ob
   return instancesOf(state, appId).flatMap((instance) => renderTasks(state, instance));
 }
 
-function renderTask(state: ServicesState, instance: Instance, task: InstanceTask): object {
+export function renderTask(state: ServicesState, instance: Instance, task: InstanceTask): object {
   const { id, specId, specVersion, place } = instance;
   const isActive = isActiveTask(instance, task);
   return {
