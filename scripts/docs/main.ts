@@ -24,6 +24,7 @@ export async function generatedFiles(): Promise<Readonly<Record<string, string>>
 }
 
 if (import.meta.main) {
-  const files = { ...(await generatedFiles()), "limits.md": await pageWithLimits(currentPage()) };
-  for (const [name, content] of Object.entries(files)) writeFileSync(join(REFERENCE_DIR, name), content);
+  for (const [name, content] of Object.entries(await generatedFiles()))
+    writeFileSync(join(REFERENCE_DIR, name), content);
+  writeFileSync(join(REFERENCE_DIR, "limits.md"), await pageWithLimits(currentPage()));
 }
