@@ -94,7 +94,7 @@ function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): strin
   const all = symbol.declarations ?? [];
   // The last declaration of an overloaded function is its implementation.
   const declarations = all.length > 1 && symbol.flags & ts.SymbolFlags.Function ? all.slice(0, -1) : all;
-  const heading = [`### ${name}`, describe(checker, symbol)];
+  const heading = [`### ${name}`, docComment(checker, symbol), tagList(declarations)];
   if (!(symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)))
     return [...heading, fenced("ts", declarations.map(signature).join("\n"))];
   const members = publicMembers(checker, symbol).filter((member) => deprecationOf(member) === undefined);
@@ -105,7 +105,7 @@ function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): strin
     ...heading,
     ...constructors.flatMap((each) => [
       fenced("ts", signature(each).replace("constructor", `new ${name}`)),
-      tagText(ts.getJSDocTags(each)),
+      tagList([each]),
     ]),
     table(["Property", "Type", "Description"], rows(ts.SymbolFlags.PropertyOrAccessor, propertyCells)),
     table(
@@ -153,16 +153,20 @@ function inline(source: string): string {
 }
 
 function describe(checker: ts.TypeChecker, symbol: ts.Symbol): string {
-  const tags = tagText(symbol.declarations?.flatMap(ts.getJSDocTags) ?? []);
-  return `${docComment(checker, symbol)} ${tags}`.trim();
+  return [docComment(checker, symbol), ...tagSentences(symbol.declarations ?? [])].join(" ");
 }
 
-function tagText(tags: readonly ts.JSDocTag[]): string {
-  const sentences = tags.map((tag) => {
-    const text = ts.getTextOfJSDocComment(tag.comment)?.replace(/\.$/, "");
+function tagList(declarations: readonly ts.Declaration[]): string {
+  return tagSentences(declarations)
+    .map((sentence) => `- ${sentence}`)
+    .join("\n");
+}
+
+function tagSentences(declarations: readonly ts.Declaration[]): readonly string[] {
+  return declarations.flatMap(ts.getJSDocTags).map((tag) => {
+    const text = ts.getTextOfJSDocComment(tag.comment)?.replaceAll("\n", " ").replace(/\.$/, "");
     const name = tag.tagName.text;
     if (ts.isJSDocParameterTag(tag)) return `${code(tag.name.getText())}: ${text}.`;
     return `${name.charAt(0).toUpperCase()}${name.slice(1)} ${text}.`;
   });
-  return sentences.join(" ");
 }
