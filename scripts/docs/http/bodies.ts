@@ -1,7 +1,8 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
-import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
+
 import type { ApiContext } from "../../../src/api/context.ts";
+import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { renderChronosJob } from "../../../src/frameworks/jobs/definitions/chronos.ts";
 import type { ChronosJob } from "../../../src/frameworks/jobs/definitions/chronos-schema.ts";

@@ -3,22 +3,16 @@ import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/
 import type { CallSpec } from "../../../src/contract/calls/call-spec.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { DNS_HTTP_PATHS } from "../../../src/dns/http-api.ts";
-import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
 import { ROUTES } from "../../../src/frameworks/services/api/routes.ts";
+import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { DEFAULT_PORTS } from "../../../src/kernel/address.ts";
 import { code, row, table } from "../markdown.ts";
 import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMARIES } from "./calls.ts";
-import { HISTORY_DOCS } from "./history-docs.ts";
 import { DNS_DOCS } from "./dns-docs.ts";
+import { HISTORY_DOCS } from "./history-docs.ts";
 import { CHRONOS_DOCS, METRONOME_DOCS } from "./jobs-docs.ts";
-import {
-  ACCESS_DOCS,
-  CLUSTER_DOCS,
-  INTERNAL_DOCS,
-  MESOS_DOCS,
-  STORE_DOCS,
-} from "./master-docs.ts";
+import { ACCESS_DOCS, CLUSTER_DOCS, INTERNAL_DOCS, MESOS_DOCS, STORE_DOCS } from "./master-docs.ts";
 import { AGENT_DOCS } from "./node-docs.ts";
 import {
   content,

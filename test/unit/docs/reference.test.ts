@@ -6,7 +6,7 @@ import { ok } from "../../../scripts/docs/http/operation.ts";
 import { documentedGroups } from "../../../scripts/docs/http/servers.ts";
 import { generatedFiles, REFERENCE_DIR } from "../../../scripts/docs/main.ts";
 
-test("the generated reference is up to date", { timeout: 120_000 }, async () => {
+test("the generated reference is up to date", { timeout: 300_000 }, async () => {
   const stale = Object.entries(await generatedFiles())
     .filter(([name, content]) => readFileSync(join(REFERENCE_DIR, name), "utf8") !== content)
     .map(([name]) => name);
