@@ -1,0 +1,77 @@
+// Runs the tutorial and the README's scheduler example on an isolated machine. The tutorial kills a master, so it cannot
+// share a cluster with the other examples.
+import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { assertDefined } from "../../../src/kernel/assert.ts";
+import type { Daemon, Machine } from "../../machines/machine.ts";
+import { createSite, type Site } from "../../machines/site.ts";
+import { eventually } from "../../support/cluster.ts";
+import { examplesIn, ROOT } from "./examples.ts";
+
+const TUTORIAL = "docs/start/tutorial.md";
+const START_TIMEOUT_MS = 100_000;
+/** A TypeScript block, and the file name at the end of the sentence before it. */
+const NAMED_BLOCK = /`([\w.-]+\.ts)`:\n\n(?:<!--[^\n]*-->\n)?```ts\n(.*?)^```$/gms;
+
+const [start = "", ...steps] = examplesIn(TUTORIAL, await readFile(join(ROOT, TUTORIAL), "utf8")).flatMap(
+  ({ commands }) => commands,
+);
+
+let site: Site;
+let machine: Machine;
+let up: Daemon;
+
+beforeAll(async () => {
+  site = await createSite("tutorial", 1);
+  machine = assertDefined(site.servers[0], "a server");
+  up = machine.start("up", start.replace("npm start --", "tepui up").split(" "));
+  const isReady = () => up.log().includes("The cluster is running");
+  await eventually("the cluster to start", isReady, START_TIMEOUT_MS, up.log);
+});
+
+afterAll(async () => {
+  await up?.stop();
+  await site?.destroy();
+});
+
+test("the tutorial's service survives a killed leader, and the log replays the failover", async () => {
+  // `set -e` alone would overlook a failure on the left of `&&`.
+  const script = steps.map((step) => `${step}\n[ $? = 0 ]`);
+  await writeFile(
+    join(machine.home, "tutorial.sh"),
+    [`. '${join(import.meta.dirname, "prelude.sh")}'`, ...script].join("\n"),
+  );
+  const { code, stdout, stderr } = await machine.shell("bash tutorial.sh");
+  expect(code, stdout + stderr).toBe(0);
+  expect(stdout).toContain("hello\n".repeat(3));
+  expect(stdout).toContain(`same tasks\n${"hola\n".repeat(3)}`);
+  const [, killed] = /(m\d) exited unexpectedly \(SIGKILL\)/.exec(up.log()) ?? [];
+  expect(stdout).toMatch(new RegExp(`^4\n.*^> LeaderElected (?!${killed}).*^${killed}\n3\n`, "ms"));
+  expect(stdout).toContain("tasks.running >= 3: changed from false to true");
+});
+
+test("the README's scheduler files pass their simulation test and launch three tasks", async () => {
+  const readme = await readFile(join(ROOT, "README.md"), "utf8");
+  for (const [, name = "", code = ""] of readme.matchAll(NAMED_BLOCK))
+    await writeFile(join(machine.home, name), code);
+  await linkBuiltPackage(machine.home);
+  const node = [process.execPath, join(ROOT, "scripts/node24.mjs")];
+  expect(await machine.run(`${node.join(" ")} keep-running.test.ts`)).toContain("passed");
+
+  const scheduler = machine.start("scheduler", [...node, "main.ts"]);
+  const hasThreeCopies = async () => {
+    const tasks = await machine.run("tepui ps --master 127.0.0.1:5050,127.0.0.1:5060");
+    return tasks.match(/^copy-.* running /gm)?.length === 3;
+  };
+  await eventually("three copies to run", hasThreeCopies, START_TIMEOUT_MS, scheduler.log);
+  await scheduler.stop();
+});
+
+/** Stands in for `npm run build`: makes `tepui/sdk` and `tepui/simulation` resolve to the tests' bundle. */
+async function linkBuiltPackage(dir: string): Promise<void> {
+  const launcher = assertDefined(process.env.TEPUI_TEST_LAUNCHER, "the bundle's launcher");
+  await mkdir(join(dir, "node_modules"));
+  await symlink(dirname(dirname(launcher)), join(dir, "node_modules/tepui"));
+  await writeFile(join(dir, "package.json"), JSON.stringify({ type: "module" }));
+}
