@@ -23,7 +23,7 @@ export function replayRecording(recording: string): readonly string[] {
   let column = 0;
   for (const [token] of recording.matchAll(TOKENS)) {
     const line = lines.at(-1) ?? [];
-    if (token === "\r") column = 0;
+    if (token === "\r" || token === "\u001b[1G") column = 0;
     else if (token === "\n") {
       lines.push([]);
       column = 0;
@@ -75,7 +75,7 @@ function escaped(text: string): string {
 /** Removes the lines that npm and script(1) print around the command's output. */
 export function commandOutput(lines: readonly string[]): readonly string[] {
   const first = lines.findIndex((line) => line.startsWith("master "));
-  const last = lines.findLastIndex((line) => line.startsWith("Stopped;"));
+  const last = lines.findLastIndex((line) => line.startsWith("Stopped."));
   return first < 0 || last < first ? lines : lines.slice(first, last + 1);
 }
 
