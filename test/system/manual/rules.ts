@@ -29,7 +29,10 @@ const NO_AUTHENTICATION = "`tepui up` has no authentication";
 
 export const RULES: readonly Rule[] = [
   { command: /^npm ci /, skip: "installs from a registry, and `npm test` would run this test again" },
-  { command: /^npm run build |^node scripts\/node24/, skip: "needs the README's files; see tutorial.test.ts" },
+  {
+    command: /^npm run build |^node scripts\/node24/,
+    skip: "needs the README's files; see tutorial.test.ts",
+  },
   { command: /build:java|pyspark|spark-submit/, skip: "downloads Spark; `npm run test:spark` runs it" },
   { command: /^tepui (master|agent) [^#]*…/, skip: "a fragment of a server's command line" },
   { command: /login --sso/, skip: "needs an identity provider and a browser; sign-in.test.ts has both" },
