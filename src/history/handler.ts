@@ -114,6 +114,14 @@ export const HISTORY_PATHS: readonly string[] = [
 ];
 const POINT_IN_TIME_SYNTAX = "a log index or a time such as 2026-12-21T03:12:00Z";
 
+/** The views that read log entries or marks, even without `at`. */
+const PAST_VIEWS: ReadonlySet<string | undefined> = new Set(["events", "marks", "span", "whatif"]);
+
+/** Whether the request needs more than the current state. */
+export function readsPast({ path, query }: HistoryRequest): boolean {
+  return query.at !== undefined || PAST_VIEWS.has(splitPath(path)?.[0]);
+}
+
 export async function handleHistoryRequest(
   unfiltered: HistoryReader,
   { path, query, reader }: HistoryRequest,

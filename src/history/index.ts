@@ -7,6 +7,7 @@ export {
   type HistoryRequest,
   type HistoryResponse,
   handleHistoryRequest,
+  readsPast,
 } from "./handler.ts";
 export { HistoryReader } from "./history-reader.ts";
 export type { LoggedEntry } from "./segment.ts";

@@ -19,6 +19,8 @@ const OPERATOR_PATH = "/api/v1";
 const HEDGE_MS = 500;
 /** Shorter than the default, because members that are down are expected here. */
 const MEMBER_TIMEOUT_MS = 3_000;
+/** A read may have to wait for the master's read replica, which takes seconds to start in a large cluster. */
+export const READ_TIMEOUT_MS = 30_000;
 
 export interface ClusterTarget {
   readonly masters: readonly string[];
@@ -119,7 +121,7 @@ export function retryOnLeader<T>(
 
 /** A read-only request, retried across leader changes. @throws as `findLeader` and `expectOk` */
 export function queryLeader(path: string, target: ClusterTarget, body?: object): Promise<unknown> {
-  return retryOnLeader<unknown>(target, path, { body }, (response) =>
+  return retryOnLeader<unknown>(target, path, { body, timeoutMs: READ_TIMEOUT_MS }, (response) =>
     response === null || hasLostLeadership(response)
       ? new Retry("the leader is not responding")
       : JSON.parse(expectOk(response)),

@@ -10,8 +10,9 @@ import type { LogEntry } from "../../log/index.ts";
 import { createClusterState } from "../../state/snapshot.ts";
 import { entriesFrom, oldestKnownState, stateBefore } from "./log-dir.ts";
 
-/** The number of entries between two yields to the event loop. */
+/** The work between two yields to the event loop. Bytes count too, because one entry can hold thousands of events. */
 const ENTRIES_PER_SLICE = 200;
+const BYTES_PER_SLICE = 256 * 1024;
 
 export interface ReadIntoCacheOptions {
   readonly dataDirectory: string;
@@ -38,7 +39,7 @@ export async function readIntoCache(
   const { follower: initial, entries } =
     (await resume(cache, options)) ?? (await startFromOldest(dataDirectory));
   let follower = initial;
-  let count = 0;
+  let slice = { entries: 0, bytes: 0 };
   for await (const entry of entries) {
     if (entry.index > last) break;
     if (entry.index <= follower.index) continue;
@@ -54,7 +55,11 @@ export async function readIntoCache(
     }
     follower.apply(entry);
     if (follower.isSegmentFull()) await flushSegment(cache, follower);
-    if (++count % ENTRIES_PER_SLICE === 0) await rest(entry.index);
+    slice.entries += 1;
+    slice.bytes += entry.payload.length;
+    if (slice.entries < ENTRIES_PER_SLICE && slice.bytes < BYTES_PER_SLICE) continue;
+    slice = { entries: 0, bytes: 0 };
+    await rest(entry.index);
   }
   return follower;
 }

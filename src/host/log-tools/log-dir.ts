@@ -65,6 +65,24 @@ export async function* entriesFrom(dataDirectory: string, first: number): AsyncG
 }
 
 /**
+ * Returns the entries from `first` up to, but excluding, the committed entry `next`.
+ * @throws Error if the log on disk has a gap in that range, or does not continue with `next`
+ */
+export async function entriesBefore(
+  dataDirectory: string,
+  first: number,
+  next: { readonly index: number; readonly payload: Uint8Array },
+): Promise<readonly LogEntry[]> {
+  const entries: LogEntry[] = [];
+  for await (const entry of entriesFrom(dataDirectory, first)) {
+    if (entry.index !== first + entries.length || entry.index > next.index) break;
+    if (entry.index === next.index && Buffer.compare(entry.payload, next.payload) === 0) return entries;
+    entries.push(entry);
+  }
+  throw new Error(`entries before ${next.index} are no longer available`);
+}
+
+/**
  * Returns the positions of the effective entries among those on disk. A reset discards the entries that no snapshot
  * confirms. An entry with a snapshot's index and term is confirmed, as are all before it (Raft paper, Log Matching
  * Property).

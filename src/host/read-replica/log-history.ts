@@ -1,5 +1,5 @@
-// The history of a master's log. Entries older than the first query are read from the log directory in the background;
-// newer ones come from the log follower.
+// The history of a master's log. Entries older than the first query about the past are read from the log directory in
+// the background; newer ones come from the log follower.
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -9,15 +9,18 @@ import { compressors } from "../node/compression.ts";
 import { createNodeDisk } from "../node/disk.ts";
 
 export class LogHistory {
+  /** Serves only the current state until `readPast` is called. */
   readonly historian: HistoryReader;
-  /** Resolves when the older entries have been read. */
-  readonly past: Promise<true>;
+  readonly #dataDirectory: string;
   readonly #cache: SegmentCache;
+  readonly #follower: LogFollower;
+  #past: Promise<true> | null = null;
 
   private constructor(dataDirectory: string, cache: SegmentCache, follower: LogFollower) {
+    this.#dataDirectory = dataDirectory;
     this.#cache = cache;
-    this.historian = new HistoryReader(cache, [follower.startCollecting()]);
-    this.past = this.#readPast(dataDirectory, follower.index);
+    this.#follower = follower;
+    this.historian = new HistoryReader(cache, [follower]);
   }
 
   /** @param follower keeps following the log; its segments must be flushed to the cache when they grow long */
@@ -28,11 +31,18 @@ export class LogHistory {
     return new LogHistory(dataDirectory, cache, follower);
   }
 
+  /** Resolves when the older entries have been read. The first call starts reading them, which replays the log. */
+  readPast(): Promise<true> {
+    this.#past ??= this.#readUpTo(this.#follower.startCollecting().index);
+    return this.#past;
+  }
+
   async flushSegment(follower: LogFollower): Promise<void> {
     await flushSegment(this.#cache, follower);
   }
 
-  async #readPast(dataDirectory: string, last: number): Promise<true> {
+  async #readUpTo(last: number): Promise<true> {
+    const dataDirectory = this.#dataDirectory;
     await this.flushSegment(await readIntoCache(this.#cache, { dataDirectory, last, rest: () => pause(0) }));
     return true;
   }

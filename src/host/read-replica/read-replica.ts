@@ -1,8 +1,7 @@
 // Manages a master's read replica: a thread that follows the log and serves large lists, operator events and history
-// queries. In a small cluster it starts on the first request and stops when idle. In a large cluster it always runs.
+// queries. It holds a second copy of the state and applies every entry again, so it runs only while clients use it.
 import { Worker } from "node:worker_threads";
 import { PageReceiver, type TransferredResponse } from "../../api/lists/page-transfer.ts";
-import { hasAtLeastObjects } from "../../api/lists/reads.ts";
 import type { Feed, HistoryResponse, HistoryService, ListReader, ListRequest } from "../../api/types.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { ChangeNotification, HistoryRequest, LoggedEntry } from "../../history/index.ts";
@@ -39,7 +38,7 @@ export type FromThread =
   /** Requests the committed entries from this index on, as far as the master has them. */
   | { readonly kind: "want"; readonly from: number }
   | { readonly kind: "news"; readonly news: ChangeNotification }
-  /** The replica has loaded its state and can serve lists. */
+  /** The replica has loaded its state, has caught up with the log, and can serve lists. */
   | { readonly kind: "ready" }
   /** One response for several identical requests. Null if the replica cannot serve them. */
   | {
@@ -59,11 +58,11 @@ const THREAD = new URL("./thread.ts", import.meta.url);
 const IDLE_MS = 10 * 60_000;
 /** After the thread crashes, the main thread serves lists for this long instead of restarting it. Milliseconds. */
 const RESTART_BACKOFF_MS = 60_000;
-/** With this many agents and tasks, loading the state takes seconds, so the thread is started in advance. */
-const PRELOAD_OBJECTS_MIN = 5_000;
-const PRELOAD_CHECK_MS = 5_000;
-
-const PRELOAD_QUERY: HistoryRequest = { path: "overview", query: {} };
+/**
+ * Two list requests within this time indicate a polling client, and start the thread. A single list is cheaper to build
+ * on the main thread than the state is to load. Milliseconds.
+ */
+const POLL_INTERVAL_MS_MAX = 90_000;
 
 export interface ReadReplica extends ListReader, HistoryService {
   /**
@@ -80,11 +79,11 @@ type Listeners = Map<(news: ChangeNotification) => void, () => void>;
 export function createReadReplica(data: ReplicaThreadData, master: Master, logger: Logger): ReadReplica {
   let thread: ReplicaThread | null = null;
   let exitedAt = Number.NEGATIVE_INFINITY;
+  let listedAt = Number.NEGATIVE_INFINITY;
   const listeners: Listeners = new Map();
-  const isLarge = (): boolean => hasAtLeastObjects(master.state(), PRELOAD_OBJECTS_MIN);
   const isBackingOff = (): boolean => thread === null && performance.now() - exitedAt < RESTART_BACKOFF_MS;
   const idle = setTimeout(() => {
-    if (listeners.size > 0 || thread?.hasSubscribers === true || isLarge()) {
+    if (listeners.size > 0 || thread?.isInUse === true) {
       idle.refresh();
       return;
     }
@@ -103,9 +102,6 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
     if (listeners.size > 0) thread.follow(true);
     return thread;
   };
-  const preloadTimer = setInterval(() => {
-    if (thread === null && !isBackingOff() && isLarge()) void ensureThread().ask(PRELOAD_QUERY);
-  }, PRELOAD_CHECK_MS).unref();
   return {
     query: (query, signal) => ensureThread().ask(query, signal),
     // The replica may learn of a commit before the main thread does.
@@ -120,15 +116,25 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
     },
     compressed: (chunk) => thread?.packed(chunk),
     async list(request, feed) {
-      if (isBackingOff()) return null;
+      const isPolled = performance.now() - listedAt < POLL_INTERVAL_MS_MAX;
+      listedAt = performance.now();
+      const isWorthStarting = isPolled || needsReplica(request, feed);
+      if (isBackingOff() || (thread === null && !isWorthStarting)) return null;
       return await ensureThread().list(request, feed);
     },
     async stop() {
       clearTimeout(idle);
-      clearInterval(preloadTimer);
       await thread?.stop();
     },
   };
+}
+
+/**
+ * Whether the request must wait for the replica to load. The main thread cannot serve a follower read or a stream that
+ * survives a failover, and it would filter a large response without yielding.
+ */
+function needsReplica({ leader, filter }: ListRequest, feed?: Feed): boolean {
+  return leader !== null || filter !== null || feed?.survivesFailover === true;
 }
 
 class ReplicaThread {
@@ -166,8 +172,8 @@ class ReplicaThread {
     });
   }
 
-  get hasSubscribers(): boolean {
-    return this.#feeds.size > 0;
+  get isInUse(): boolean {
+    return this.#feeds.size + this.#waiting.size + this.#listsWaiting.size > 0;
   }
 
   ask(query: HistoryRequest, signal?: AbortSignal): Promise<HistoryResponse> {
@@ -188,8 +194,7 @@ class ReplicaThread {
   }
 
   async list(request: ListRequest, feed?: Feed): Promise<Chunks | null> {
-    const canWait = request.leader !== null || feed?.survivesFailover === true;
-    if ((!this.#isReady && !canWait) || feed?.signal.aborted === true) return null;
+    if ((!this.#isReady && !needsReplica(request, feed)) || feed?.signal.aborted === true) return null;
     const id = ++this.#lastId;
     if (feed !== undefined) this.#feeds.set(id, feed);
     feed?.signal.addEventListener("abort", () => this.#unsubscribe(id));

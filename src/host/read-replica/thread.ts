@@ -10,11 +10,12 @@ import {
   type HistoryResponse,
   handleHistoryRequest,
   LogFollower,
+  readsPast,
 } from "../../history/index.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { stateBefore } from "../log-tools/log-dir.ts";
+import { entriesBefore, stateBefore } from "../log-tools/log-dir.ts";
 import { createLogger } from "../logging/pino-logger.ts";
 import type { EventStreamHandler } from "./event-handler.ts";
 import type { ListHandler } from "./list-handler.ts";
@@ -96,12 +97,10 @@ async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise
   const first = await ready;
   // Store the promise, so that concurrent first queries do not each read the history into the same directory.
   history ??= LogHistory.open(dataDirectory, first);
-  const { historian: historyReader, past } = await history;
+  const logHistory = await history;
+  const historyReader = logHistory.historian;
   await catchUp();
-  const needsHistory =
-    query.query.at !== undefined || ["events", "marks", "span", "whatif"].includes(query.path);
-  const isAvailable =
-    !needsHistory || (await Promise.race([past, pause(HISTORY_TIMEOUT_MS, false, { ref: false })]));
+  const isAvailable = !readsPast(query) || (await waitForPast(logHistory));
   if (!isAvailable) return NOT_READ_YET;
   if (query.query.at === undefined)
     return isActive() ? await queryCurrentState(historyReader, query) : ABANDONED;
@@ -111,6 +110,13 @@ async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise
     .then(() => (isActive() ? handleHistoryRequest(historyReader, query, historyQueryHelpers) : ABANDONED));
   historyQueue = queued.catch(() => undefined);
   return await queued;
+}
+
+/** Returns false on timeout. */
+async function waitForPast(logHistory: LogHistory): Promise<boolean> {
+  // The first read of the past starts by encoding the state. Yield, so that queries about the present go first.
+  await immediately();
+  return await Promise.race([logHistory.readPast(), pause(HISTORY_TIMEOUT_MS, false, { ref: false })]);
 }
 
 /** Every open web UI refetches after a change, so responses are cached for the current state. */
@@ -176,10 +182,12 @@ function committedFrom(from: number): Promise<Page> {
 
 const { commit } = await committedFrom(Number.MAX_SAFE_INTEGER);
 const follower = new LogFollower(await readState(commit), commit);
+const changeTracker = new ChangeTracker(follower);
+// Loading takes seconds in a large cluster. The backlog from that time must not count against a request's timeout.
+await catchUp();
 resolveReady(follower);
 port.postMessage({ kind: "ready" } satisfies FromThread);
 setInterval(() => void catchUp(), FETCH_MS);
-const changeTracker = new ChangeTracker(follower);
 setInterval(() => void (isFollowed && postChanges()), NOTIFY_MS);
 
 async function postChanges(): Promise<void> {
@@ -215,12 +223,12 @@ async function fetchEntries(): Promise<void> {
   do {
     const { entries, commit } = await committedFrom(follower.index + 1);
     end ??= commit;
-    if (entries.length === 0) return;
-    for (const entry of entries) {
-      if (entry.index !== follower.index + 1)
-        throw new Error(`entries before ${entry.index} are no longer available`);
-      follower.apply(entry);
-    }
+    const [first] = entries;
+    if (first === undefined) return;
+    // The master may have compacted its in-memory log while this thread was loading the state.
+    const missed =
+      first.index === follower.index + 1 ? [] : await entriesBefore(dataDirectory, follower.index + 1, first);
+    for (const entry of [...missed, ...entries]) follower.apply(entry);
     eventStreams?.flush();
     if (follower.isSegmentFull()) await (await history)?.flushSegment(follower);
   } while (follower.index < end);

@@ -4,7 +4,7 @@ import { formatOperatorAction, type OperatorActionView } from "../../../host/for
 import { formatAddress } from "../../../kernel/address.ts";
 import { request, requestJson } from "../../client/http.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
-import { fetchAnyStatus, fetchMemberStatus, leaderApi } from "../../client/masters.ts";
+import { fetchAnyStatus, fetchMemberStatus, leaderApi, READ_TIMEOUT_MS } from "../../client/masters.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -71,10 +71,13 @@ async function state(flags: StateFlags): Promise<void> {
   const status = await fetchAnyStatus(flags.master);
   const members = await Promise.all(status.members.map((member) => fetchMemberStatus(member.apiAddress)));
   const leader = leadingApi(members) ?? leaderApi(status);
-  const cluster = leader === null ? null : ((await requestJson(`http://${leader}/state`)) as LegacyState);
+  const read = async (path: string, body?: object): Promise<unknown> =>
+    leader === null
+      ? null
+      : await requestJson(`http://${leader}${path}`, { body, timeoutMs: READ_TIMEOUT_MS });
+  const cluster = (await read("/state")) as LegacyState | null;
   if (flags.json === true) {
-    const full =
-      leader === null ? null : await requestJson(`http://${leader}/api/v1`, { body: { type: "GET_STATE" } });
+    const full = await read("/api/v1", { type: "GET_STATE" });
     const rows = memberRows(status, members);
     const { groupId } = status;
     printJson({ groupId, members: rows, leader: idOf(status, leader), state: full });

@@ -20,25 +20,12 @@ import { digest, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { LocalMaster } from "../../api/support/local-master.ts";
 import { smallLimits } from "../../log/fixture.ts";
 import { Cluster } from "../../state/support/cluster.ts";
-
-/**
- * Appends the cluster's new entries to the log.
- * @returns the last index
- */
-async function write(dir: string, cluster: Cluster): Promise<number> {
-  const { log } = await openLog({ disk: createNodeDisk(dir), directory: "log" });
-  const entries = cluster.entries().map((entry, i) => {
-    return { index: asIndex(i + 1), term: asTerm(1), payload: encodeEntry(entry, FORMAT_VERSION) };
-  });
-  await log.append({ entries: entries.filter(({ index }) => index > log.lastIndex) });
-  await log.close();
-  return entries.length;
-}
+import { writeLog } from "./write-log.ts";
 
 /** @returns the first index of each cached segment */
 async function readPast(dir: string, last: number): Promise<readonly number[]> {
   const history = await LogHistory.open(dir, new LogFollower(await stateBefore(dir, last + 1), last));
-  await history.past;
+  await history.readPast();
   for (const index of [1, last - 1]) {
     const seen = await history.historian.readState({ kind: "index", index }, ({ state }) => digest(state));
     expect(seen).toBe(digest(await stateBefore(dir, index + 1)));
@@ -55,15 +42,15 @@ test("resumes from the cache, unless it came from a different log", async () => 
   onTestFinished(() => rm(dir, { recursive: true }));
   const cluster = new Cluster();
   for (const name of ["a", "b", "c"]) cluster.subscribe({ name });
-  const last = await write(dir, cluster);
+  const last = await writeLog(dir, cluster);
   expect(await readPast(dir, last)).toEqual([1]);
   for (const name of ["d", "e"]) cluster.subscribe({ name });
-  expect(await readPast(dir, await write(dir, cluster))).toEqual([1, last + 1]);
+  expect(await readPast(dir, await writeLog(dir, cluster))).toEqual([1, last + 1]);
 
   await rm(join(dir, "log"), { recursive: true });
   const other = new Cluster();
   for (const name of ["v", "w", "x", "y", "z"]) other.subscribe({ name });
-  expect(await readPast(dir, await write(dir, other))).toEqual([1]);
+  expect(await readPast(dir, await writeLog(dir, other))).toEqual([1]);
 });
 
 const MEMBERSHIP = encodeMembership({ voters: [asId("m1")], outgoing: [], learners: [], contacts: {} });
@@ -96,7 +83,7 @@ test("restarts after corruption, at the next known state", async () => {
   const segments = (await readdir(archive)).filter((name) => name.includes(".log")).sort();
   await truncate(join(archive, segments[Math.floor(segments.length / 2)] ?? ""), 1);
   const history = await LogHistory.open(dir, new LogFollower(await stateBefore(dir, 66), 65));
-  await history.past;
+  await history.readPast();
   const { first } = history.historian.span().first;
   expect(first % 10).toBe(1);
   const seen = history.historian.readState({ kind: "index", index: first }, ({ state }) => digest(state));
@@ -108,7 +95,7 @@ test("the thread skips canceled queries about the current or a past state", asyn
   onTestFinished(() => rm(dataDirectory, { recursive: true }));
   const cluster = new Cluster();
   cluster.subscribe();
-  const commit = asIndex(await write(dataDirectory, cluster));
+  const commit = asIndex(await writeLog(dataDirectory, cluster));
   const master = Object.assign(new LocalMaster(nodeClock), {
     committedFrom: async () => ({ entries: [], commit }) as const,
   });
