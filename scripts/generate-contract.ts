@@ -167,7 +167,7 @@ function schemaFile({ messages, enums }: Definitions): string {
   const numbers = enums.map(({ name, definition }) => `  ${name}: {\n${numberLines(definition)}  },\n`);
   const rows = messages.map(({ name, definition }) => messageRow(name, definition));
   return [
-    `${HEADER}import type { MessageRow } from "../schema.ts";\n`,
+    `${HEADER}import type { MessageRow } from "../codec/schema.ts";\n`,
     `export const enumNumbers = {\n${numbers.join("")}} as const;\n`,
     `export const messageRows: Readonly<Record<string, MessageRow>> = {\n${rows.join("")}};\n`,
   ].join("\n");

@@ -58,7 +58,9 @@ test.each(manual)("%s names files that are there", (page) => {
 
 test("the pages name limits that are there", async () => {
   const names = new Set((await allLimits()).map(({ name }) => name));
-  const named = manual.flatMap((page) => [...read(page).matchAll(/`([A-Z_]+_(?:MAX|MIN|MS|BYTES))`/g)]);
+  const named = manual.flatMap((page) => [
+    ...read(page).matchAll(/`((?!TEPUI_)[A-Z_]+_(?:MAX|MIN|MS|BYTES))`/g),
+  ]);
   expect(named.map(([, name = ""]) => name).filter((name) => !names.has(name))).toEqual([]);
 });
 

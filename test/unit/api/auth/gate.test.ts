@@ -97,7 +97,7 @@ describe("a secured master", () => {
     expect(responses.map(({ status, text }) => `${status} ${text}`)).toEqual(
       Array(2).fill("403 ops may not"),
     );
-    expect(request).toEqual(Array(2).fill([{ permission: "update_weights", subject: { role: "dev" } }]));
+    expect(request).toEqual(Array(2).fill([{ permission: "update_weights", object: { role: "dev" } }]));
     expect(master.state().weights.size).toBe(0);
     expect((await sendRequest(port, { path: "/weights" })).status).toBe(200);
   });

@@ -108,7 +108,7 @@ it("at the shared limit, the client stalled longest is disconnected first and a 
   }
   expect([slowId, laterId, quickId].map((id) => isDisconnected(fixture, id))).toEqual([true, false, false]);
   const warning = fixture.traced.find(({ event }) => event.startsWith("disconnected the slowest reader"));
-  expect(warning?.facts).toMatchObject({ what: "scheduler event stream" });
+  expect(warning?.facts).toMatchObject({ description: "scheduler event stream" });
   for (const each of [slow, later, quick]) each.close();
 });
 

@@ -228,7 +228,7 @@ test("accepts a grace period as a number or a bigint", async () => {
 });
 
 test("instanceof recognizes errors from another copy of the SDK, and distinguishes subclasses", async () => {
-  const again = "../../../src/frameworks/sdk/errors.ts?again";
+  const again = "../../../../src/frameworks/sdk/errors.ts?again";
   const other = (await import(again)) as { readonly FrameworkError: typeof FrameworkError };
   class Own extends FrameworkError {}
   expect(other.FrameworkError).not.toBe(FrameworkError);
