@@ -17,6 +17,7 @@ import {
 import { type Change, type Checkpoints, openCheckpoints } from "./checkpoints/checkpoints.ts";
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { Checker } from "./checks/checker.ts";
+import { errorMessage } from "./errors.ts";
 import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";
@@ -92,7 +93,7 @@ class AgentDriver implements Agent {
       onDialed: (attempt) => this.#enqueueInput({ kind: "dialed", attempt }),
       onFrame: (frame) => this.#onFrame(frame),
       onRejected: (reason) => this.#exitRejected(reason),
-      onDuplicateId: (reason) => this.#enqueueInput({ kind: "twin", reason }),
+      onDuplicateId: (reason) => this.#enqueueInput({ kind: "duplicate-id", reason }),
       onRevoked: (certificates) => options.onRevoked?.(certificates),
     });
     this.executors = {
@@ -159,7 +160,7 @@ class AgentDriver implements Agent {
   async shutdown(): Promise<void> {
     if (this.#phase === "stopped") return;
     const ended = new Promise<void>((resolve) => this.#exitWaiters.push(resolve));
-    this.#enqueueInput({ kind: "leave", reason: "shutdown" });
+    this.#enqueueInput({ kind: "shutdown", reason: "shutdown" });
     await ended;
   }
 
@@ -385,7 +386,7 @@ class AgentDriver implements Agent {
       case "launch":
         this.#launches.add(effect);
         break;
-      case "ask":
+      case "run-check":
         this.#checker.schedule(effect);
         break;
       case "reply":
@@ -397,7 +398,7 @@ class AgentDriver implements Agent {
       case "executor-close":
         this.#closeStream(effect.streamId);
         break;
-      case "make-volume":
+      case "create-volume":
       case "remove-volume":
       case "attach-volumes":
         void performVolumeEffect(this.#options, effect).then((input) => this.#enqueueInput(input));
@@ -411,7 +412,7 @@ class AgentDriver implements Agent {
   #performInBackground(
     effect: Extract<
       Effect,
-      { do: "signal" | "resize" | "show-gpus" | "remove-container" | "remove-sandbox" }
+      { do: "signal" | "resize" | "update-gpus" | "remove-container" | "remove-sandbox" }
     >,
   ): void {
     const { runtime, sandboxes, networks } = this.#options;
@@ -419,8 +420,8 @@ class AgentDriver implements Agent {
       signal: async () => effect.do === "signal" && (await runtime.signal(effect.id, effect.signal)),
       resize: async () =>
         effect.do === "resize" && (await runtime.resize?.(effect.id, effect.pid, effect.limits)),
-      "show-gpus": async () =>
-        effect.do === "show-gpus" && (await runtime.updateGpus?.(effect.spec, effect.pid)),
+      "update-gpus": async () =>
+        effect.do === "update-gpus" && (await runtime.updateGpus?.(effect.spec, effect.pid)),
       "remove-container": async () => {
         if (effect.do !== "remove-container") return;
         await runtime.remove(effect.id);
@@ -487,8 +488,4 @@ class AgentDriver implements Agent {
     const wallMs = clock.wallMs();
     return { wallMs, steadyMs: steadyMs?.() ?? wallMs, monotonicMs: clock.monotonicMs() };
   }
-}
-
-function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

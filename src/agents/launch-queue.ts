@@ -3,6 +3,7 @@
 
 import type { AgentOptions } from "./agent-types.ts";
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
+import { errorMessage } from "./errors.ts";
 import { LAUNCHES_IN_FLIGHT_MAX } from "./limits.ts";
 import { withNetwork } from "./networks/joined-spec.ts";
 import type { Networks, Sandboxes } from "./ports.ts";
@@ -105,7 +106,7 @@ export class LaunchQueue {
         kind: "launch-failed",
         id,
         code,
-        message: error instanceof Error ? error.message : String(error),
+        message: errorMessage(error),
       };
     }
   }

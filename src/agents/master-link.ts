@@ -262,7 +262,7 @@ export class MasterLink {
     const now = clock.monotonicMs();
     const left = this.#lastFrameMs + this.#silenceMsMax - now;
     const waitMs = left > 0 ? left : now - dueMs > EVENT_LOOP_LAG_MS ? EVENT_LOOP_LAG_MS : 0;
-    if (waitMs === 0) this.#onConnectionLost("silence");
+    if (waitMs === 0) this.#onConnectionLost("the master timed out");
     else this.#silenceTimer = clock.after(waitMs, () => this.#watchSilence(now + waitMs));
   }
 

@@ -7,6 +7,7 @@
 import { Packr } from "msgpackr";
 import { maxOf } from "../../kernel/lists.ts";
 import type { Disk, DiskFile } from "../../kernel/ports.ts";
+import { hasCode } from "../errors.ts";
 import {
   CHECKPOINT_COMPACT_BYTES_MIN,
   CHECKPOINT_FRAME_BYTES_MAX,
@@ -240,8 +241,7 @@ function lengthWithoutZeros(bytes: Uint8Array): number {
 
 /** A write that failed on a full disk leaves the file in a known state, so it can be retried. */
 function isDiskFull(error: unknown): boolean {
-  const code = error instanceof Error && "code" in error ? error.code : undefined;
-  return code === "ENOSPC" || code === "EDQUOT";
+  return hasCode(error, "ENOSPC", "EDQUOT");
 }
 
 function journalPath(generation: number): string {
@@ -290,7 +290,7 @@ function assertNoCorruption(bytes: Uint8Array, from: number, to: number): void {
   for (let offset = from + 1; offset + HEADER_BYTES < to; offset++) {
     if (looksLikeBatch(bytes, offset + HEADER_BYTES) && frameAt(bytes, offset) !== null) {
       throw new CheckpointCorruptionError(
-        `checkpoints are damaged at byte ${from}, before the whole batch at ${offset}`,
+        `the checkpoint journal is corrupt at byte ${from}: a complete batch follows at byte ${offset}`,
       );
     }
   }

@@ -147,8 +147,8 @@ export interface ContainerRecord {
   completeByMs: number | null;
   /** The exit status is not retained, because the container was removed while running or is ephemeral. */
   isForgotten?: true;
-  /** Ephemeral: the record is not checkpointed. After an agent restart, the container is cleaned up as an orphan. */
-  readonly isPassing?: true;
+  /** The record is not checkpointed. After an agent restart, the container is cleaned up as an orphan. */
+  readonly isEphemeral?: true;
   /** Exit information, retained while a client may still wait for it. */
   exit?: {
     readonly waitStatus: number | null;

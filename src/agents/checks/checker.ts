@@ -2,6 +2,7 @@
 // over the network. Each outcome becomes a supervisor input.
 import type { Clock } from "../../kernel/ports.ts";
 import type { ContainerEndpoint } from "../agent-types.ts";
+import { errorMessage } from "../errors.ts";
 import type { Networks, Probes } from "../ports.ts";
 import { pause } from "../runtimes/pause.ts";
 import type { ContainerLaunchRequest } from "../supervisor/container-call-types.ts";
@@ -11,7 +12,7 @@ import { CHECK_CONNECT_TIMEOUT_MS, CHECK_FAILURE_DELAY_MS, CHECK_GAP_MS } from "
 import type { CheckOutcome } from "./outcome.ts";
 import type { NetworkProbe, Probe } from "./probe.ts";
 
-type ProbeEffect = Extract<Effect, { readonly do: "ask" }>;
+type ProbeEffect = Extract<Effect, { readonly do: "run-check" }>;
 
 export interface CheckerOptions {
   readonly clock: Clock;
@@ -52,13 +53,13 @@ export class Checker {
     for (const deadline of this.#inFlight) deadline.abort();
   }
 
-  async #run({ id, purpose, probe, timeoutMs }: ProbeEffect): Promise<void> {
+  async #run({ id, checkKind, probe, timeoutMs }: ProbeEffect): Promise<void> {
     if (this.#isStopped) return;
     const deadline = new AbortController();
     this.#inFlight.add(deadline);
     const outcome = await this.#probe(probe, timeoutMs, deadline);
     this.#inFlight.delete(deadline);
-    this.#options.onInput({ kind: "checked", id, purpose, outcome });
+    this.#options.onInput({ kind: "checked", id, checkKind, outcome });
   }
 
   async #probe(probe: Probe, timeoutMs: number, deadline: AbortController): Promise<CheckOutcome> {
@@ -102,7 +103,7 @@ export class Checker {
       return await probes.probe({ ...serverProbe, host: address }, deadline);
     }
     const joined = await networks.find(owner);
-    if (joined === null) return { kind: "not-made", why: "the task's network does not exist" };
+    if (joined === null) return { kind: "skipped", why: "the task's network does not exist" };
     return await probes.probeInNamespace(joined.namespace, serverProbe, timeoutMs);
   }
 
@@ -149,7 +150,7 @@ export class Checker {
 
   async #launchFailureOutcome({ exit }: CallReply, text: string): Promise<CheckOutcome> {
     if (exit?.failure === "command-not-found") return { kind: "command", exitCode: NOT_FOUND_CODE };
-    if (exit === undefined || exit.failure === "unavailable") return { kind: "not-made", why: text };
+    if (exit === undefined || exit.failure === "unavailable") return { kind: "skipped", why: text };
     await this.#delayFailure();
     return { kind: "nothing", why: text };
   }
@@ -161,8 +162,4 @@ export class Checker {
   #delayFailure(): Promise<void> {
     return pause(this.#options.clock, CHECK_FAILURE_DELAY_MS);
   }
-}
-
-function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

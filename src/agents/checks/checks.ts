@@ -31,70 +31,70 @@ const CHECK_KINDS: readonly CheckKind[] = ["health", "check"];
 
 /** Schedules the first checks of a task that has started running. */
 export function startChecks(core: Core, { containerId }: ContainerRecord, task: TaskRecord): void {
-  for (const purpose of CHECK_KINDS) {
-    const config = checkConfigFor(task, purpose);
+  for (const checkKind of CHECK_KINDS) {
+    const config = checkConfigFor(task, checkKind);
     if (config === null) continue;
     task.checks = { sinceMs: core.now.steadyMs, failures: 0 };
     saveTask(core, task);
-    scheduleCheck(core, containerId, purpose, config.delayMs);
+    scheduleCheck(core, containerId, checkKind, config.delayMs);
   }
 }
 
 /** Reschedules checks after an agent restart, with jitter so that they do not all run at once. */
 export function resumeChecks(core: Core, { containerId }: ContainerRecord): void {
   for (const task of tasksIn(core, containerId)) {
-    for (const purpose of CHECK_KINDS) {
-      const config = checkConfigFor(task, purpose);
+    for (const checkKind of CHECK_KINDS) {
+      const config = checkConfigFor(task, checkKind);
       if (config === null) continue;
       const untilFirstMs = config.delayMs - ageMs(core, task);
       const jitterMs = (core.random.uint32() / 2 ** 32) * config.intervalMs;
-      scheduleCheck(core, containerId, purpose, Math.max(untilFirstMs, jitterMs));
+      scheduleCheck(core, containerId, checkKind, Math.max(untilFirstMs, jitterMs));
     }
   }
 }
 
 /** Called when the deadline `health:<id>` or `check:<id>` expires. */
-export function onCheckDue(core: Core, container: ContainerRecord, purpose: CheckKind): void {
+export function onCheckDue(core: Core, container: ContainerRecord, checkKind: CheckKind): void {
   const task = checkedTask(core, container);
-  const config = task === null ? null : checkConfigFor(task, purpose);
+  const config = task === null ? null : checkConfigFor(task, checkKind);
   if (config === null) return;
   const { containerId: id } = container;
   const probe = createProbe(core, container, config.probe);
-  emitEffect(core, { do: "ask", id, purpose, probe, timeoutMs: config.timeoutMs });
+  emitEffect(core, { do: "run-check", id, checkKind, probe, timeoutMs: config.timeoutMs });
 }
 
 /** Applies a check's outcome. Ignored if the task is being killed or has terminated. */
 export function onCheckCompleted(
   core: Core,
   id: ContainerId,
-  purpose: CheckKind,
+  checkKind: CheckKind,
   outcome: CheckOutcome,
 ): void {
   const container = core.containers.get(id);
   const task = container === undefined ? null : checkedTask(core, container);
   if (container === undefined || task === null) return;
-  scheduleCheck(core, id, purpose, checkConfigFor(task, purpose)?.intervalMs ?? 0);
-  if (outcome.kind === "not-made") {
+  scheduleCheck(core, id, checkKind, checkConfigFor(task, checkKind)?.intervalMs ?? 0);
+  if (outcome.kind === "skipped") {
     // Debug level: this can repeat at every check of a thousand tasks, and an unavailable runtime is logged elsewhere.
-    core.logger.debug("check skipped", { task: task.taskId, purpose, why: outcome.why });
+    core.logger.debug("check skipped", { task: task.taskId, checkKind, why: outcome.why });
     return;
   }
   const { health_check, check } = task.info;
-  if (purpose === "health" && health_check !== undefined) {
+  if (checkKind === "health" && health_check !== undefined) {
     applyHealthResult(core, container, task, healthCheckConfig(health_check), failureMessage(outcome));
   } else if (check !== undefined)
     applyCheckResult(core, container, task, check, toCheckStatus(check, outcome));
 }
 
-function scheduleCheck(core: Core, id: ContainerId, purpose: CheckKind, inMs: number): void {
-  core.deadlines.set(`${purpose}:${id}`, core.now.monotonicMs + inMs);
+function scheduleCheck(core: Core, id: ContainerId, checkKind: CheckKind, inMs: number): void {
+  core.deadlines.set(`${checkKind}:${id}`, core.now.monotonicMs + inMs);
 }
 
 function checkConfigFor(
   { info: { health_check, check } }: TaskRecord,
-  purpose: CheckKind,
+  checkKind: CheckKind,
 ): CheckConfig | null {
-  if (purpose === "health") return health_check === undefined ? null : healthCheckConfig(health_check);
+  if (checkKind === "health") return health_check === undefined ? null : healthCheckConfig(health_check);
   return check === undefined ? null : checkConfig(check);
 }
 
@@ -169,7 +169,7 @@ function createProbe(core: Core, container: ContainerRecord, definition: ProbeDe
   if (definition.kind === "command") {
     const path = [...containerPath(core, container), `check-${randomUuid(core.random)}`];
     const command = withoutUserAndUris(definition.command);
-    return { kind: "command", request: { path, kind: "debug", command, isPassing: true } };
+    return { kind: "command", request: { path, kind: "debug", command, isEphemeral: true } };
   }
   const { protocol, ...rest } = definition;
   return { ...rest, ...probeAddress(container, protocol) };

@@ -8,13 +8,13 @@ export type CheckOutcome =
   /** The check timed out or got no usable response. */
   | { readonly kind: "nothing"; readonly why: string }
   /** The check could not be run, through no fault of the task. */
-  | { readonly kind: "not-made"; readonly why: string };
+  | { readonly kind: "skipped"; readonly why: string };
 
 const HTTP_OK = 200;
 const HTTP_BAD_REQUEST = 400;
 
 /** Returns why the health check failed, or null if it passed. */
-export function failureMessage(outcome: Exclude<CheckOutcome, { kind: "not-made" }>): string | null {
+export function failureMessage(outcome: Exclude<CheckOutcome, { kind: "skipped" }>): string | null {
   switch (outcome.kind) {
     case "command":
       return outcome.exitCode === 0 ? null : `the command exited with status ${outcome.exitCode}`;
@@ -37,7 +37,7 @@ export function emptyCheckStatus({ type = "COMMAND" }: CheckInfo): CheckStatusIn
 
 export function toCheckStatus(
   check: CheckInfo,
-  outcome: Exclude<CheckOutcome, { kind: "not-made" }>,
+  outcome: Exclude<CheckOutcome, { kind: "skipped" }>,
 ): CheckStatusInfo {
   switch (outcome.kind) {
     case "command":

@@ -27,7 +27,7 @@ export interface ContainerNetwork {
   readonly address: string | null;
 }
 
-/** The input of namespace-probe.ts. */
+/** The input of namespace-probe.ts. `question` is the probe to run. */
 export interface NamespaceProbeRequest {
   readonly question: ServerProbe;
   readonly timeoutMs: number;

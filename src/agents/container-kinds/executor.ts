@@ -28,7 +28,7 @@ export const executorHooks: LifecycleHooks = {
     awaitSubscription(core, container, timeoutMs);
     // A GPU change may have been checkpointed but not applied.
     if (container.gpus !== undefined) {
-      emitEffect(core, { do: "show-gpus", spec: currentSpec(core, container), pid: container.pid });
+      emitEffect(core, { do: "update-gpus", spec: currentSpec(core, container), pid: container.pid });
     }
   },
   onTerminated(core, container, outcome) {

@@ -210,7 +210,7 @@ function parseSysctl(value: string, { linux }: OptionsDraft): string | undefined
 
 function parseWorkdir(value: string, draft: OptionsDraft): string | undefined {
   if (!value.trim().startsWith("/")) return "an absolute path";
-  draft.workingFolder = value.trim();
+  draft.workingDir = value.trim();
   return undefined;
 }
 

@@ -11,7 +11,7 @@ export interface OptionsDraft {
   readonly environment: Record<string, string>;
   /** Overrides the image's entrypoint. */
   entrypoint?: string;
-  workingFolder?: string;
+  workingDir?: string;
   user?: string;
   /** See ContainerSpec. */
   imageLogins?: string;

@@ -198,7 +198,7 @@ function agentVariables(
 function nonEmptyOptions(
   options: ContainerOptions,
 ): Pick<ContainerSpec, "mounts" | "linux" | "workingFolder" | "imageLogins"> {
-  const { mounts, linux, workingFolder: workingDir, imageLogins } = options;
+  const { mounts, linux, workingDir, imageLogins } = options;
   return {
     ...(mounts.length === 0 ? {} : { mounts }),
     ...(Object.keys(linux).length === 0 ? {} : { linux }),

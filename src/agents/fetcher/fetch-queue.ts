@@ -2,6 +2,7 @@
 // from a crashed agent. Each result becomes a supervisor input.
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
+import { errorMessage } from "../errors.ts";
 import type { Fetcher, Sandboxes } from "../ports.ts";
 import type { Input } from "../supervisor/effects.ts";
 import { FETCHES_IN_FLIGHT_MAX } from "./limits.ts";
@@ -75,7 +76,7 @@ export class FetchQueue {
       await fetcher.fetch({ sandbox, user: spec.user ?? null, uris }, signal);
       return { kind: "fetched", id };
     } catch (error) {
-      return { kind: "fetch-failed", id, message: error instanceof Error ? error.message : String(error) };
+      return { kind: "fetch-failed", id, message: errorMessage(error) };
     }
   }
 }

@@ -5,6 +5,7 @@ import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { redactUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
+import { errorMessage } from "../errors.ts";
 import type { Fetcher, FetchRequest } from "../ports.ts";
 import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";
@@ -66,7 +67,7 @@ class SandboxFetcher implements Fetcher {
         const displayUri = redactUri(uri.value);
         await logToSandbox(sandbox, `Fetching URI '${displayUri}'`);
         const result = await this.#fetchOne({ uri, user, writer, signal }).catch((error: unknown) => {
-          const text = error instanceof Error ? error.message : String(error);
+          const text = errorMessage(error);
           throw new Error(`Failed to fetch '${displayUri}': ${redactQuery(text, uri.value)}`);
         });
         await logToSandbox(sandbox, `Fetched '${displayUri}'${result}`);
@@ -74,7 +75,7 @@ class SandboxFetcher implements Fetcher {
       const account = await findHostAccount(user);
       if (account != null) await chownContents(sandbox, account);
     } catch (error) {
-      await logToSandbox(sandbox, error instanceof Error ? error.message : String(error));
+      await logToSandbox(sandbox, errorMessage(error));
       await removeFetched(sandbox);
       throw error;
     }

@@ -2,7 +2,7 @@
 // writes through a symlink.
 import { link, lstat, lutimes, mkdir, open, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../volumes/empty-dir.ts";
+import { hasCode } from "../errors.ts";
 import { FETCHED_FILE_BYTES_MIN } from "./limits.ts";
 import type { WriteBudget } from "./write-budget.ts";
 

@@ -89,7 +89,7 @@ function targetContainer(call: AgentCall): ContainerID | undefined {
 /** A container has the same owner as its root container. */
 function subjectOf(
   id: ContainerID,
-  { ...agentState }: AgentState,
+  agentState: AgentState,
 ): { readonly subject: AclObject; readonly standalone: boolean } {
   const outermost = rootContainerName(id);
   const all = [...agentState.containers.values()];

@@ -1,7 +1,7 @@
 // Reads CNI network configurations from a directory of .conf, .json and .conflist files. Nothing is cached.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../volumes/empty-dir.ts";
+import { errorMessage, hasCode } from "../errors.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -39,7 +39,7 @@ export async function readConfigurations(dir: string): Promise<LoadedConfigurati
       const network = parseConfiguration(await readFile(join(dir, file), "utf8"));
       if (!networks.has(network.name)) networks.set(network.name, network);
     } catch (error) {
-      errors.push(`${join(dir, file)}: ${error instanceof Error ? error.message : String(error)}`);
+      errors.push(`${join(dir, file)}: ${errorMessage(error)}`);
     }
   }
   return { networks, errors };

@@ -84,7 +84,7 @@ class CniNetworks implements Networks {
         return await this.#create(owner, spec);
       } catch (error) {
         await this.#remove(owner).catch((cleanupError: unknown) =>
-          this.#logger.warn("network.not-removed", { owner, left: cleanupError }),
+          this.#logger.warn("network.not-removed", { owner, error: cleanupError }),
         );
         throw error;
       }

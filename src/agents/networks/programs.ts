@@ -3,8 +3,8 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
+import { hasCode } from "../errors.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
-import { hasCode } from "../volumes/empty-dir.ts";
 import { PLUGIN_MS_MAX, PLUGIN_OUTPUT_BYTES_MAX } from "./limits.ts";
 
 export interface ProgramResult {

@@ -3,6 +3,7 @@
 import { constants } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readlink, stat, symlink, unlink } from "node:fs/promises";
 import type { SandboxMount } from "../container-options/types.ts";
+import { errorMessage } from "../errors.ts";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
 import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";
@@ -151,7 +152,7 @@ async function withVolumeError(
   try {
     await work();
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     const text = `the volume at ${source} cannot be used as ${target}: ${reason}`;
     throw new RuntimeFailure("volume-unavailable", text, { cause: error });
   }

@@ -15,7 +15,7 @@ export interface ContainerLaunchRequest {
   readonly resources?: readonly Resource[];
   readonly io?: ContainerSpec["io"];
   /** The container is not checkpointed, and is forgotten once its exit has been reported to the waiting clients. */
-  readonly isPassing?: true;
+  readonly isEphemeral?: true;
 }
 
 export type ContainerCall =

@@ -144,7 +144,7 @@ function newRecord(
     subscribed: false,
     ending: null,
     completeByMs: null,
-    ...(request.isPassing === true ? { isForgotten: true, isPassing: true } : {}),
+    ...(request.isEphemeral === true ? { isForgotten: true, isEphemeral: true } : {}),
   };
 }
 

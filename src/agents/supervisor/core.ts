@@ -240,7 +240,7 @@ export function addContainer(core: Core, container: ContainerRecord): void {
 }
 
 export function saveContainer(core: Core, container: ContainerRecord): void {
-  if (container.isPassing !== true) core.dirty.set(containerKey(container.containerId), container);
+  if (container.isEphemeral !== true) core.dirty.set(containerKey(container.containerId), container);
 }
 
 export function addTask(core: Core, task: TaskRecord): void {
@@ -325,7 +325,7 @@ export function forgetContainerIfDone(core: Core, id: ContainerId): void {
   core.containers.delete(id);
   core.tasksOf.delete(id);
   core.containersOf.get(container.frameworkId)?.delete(id);
-  if (container.isPassing !== true) core.dirty.set(containerKey(id), null);
+  if (container.isEphemeral !== true) core.dirty.set(containerKey(id), null);
   core.childrenOf.delete(id);
   core.waitingClients.delete(id);
   // A nested container's sandbox is a subdirectory of its parent's.

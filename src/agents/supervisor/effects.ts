@@ -52,23 +52,23 @@ export type Input =
     }
   | { readonly kind: "container-call"; readonly requestId: number; readonly call: ContainerCall }
   | { readonly kind: "executor-disconnected"; readonly streamId: string }
-  | { readonly kind: "volume-made"; readonly path: string }
+  | { readonly kind: "volume-created"; readonly path: string }
   | { readonly kind: "volume-removed"; readonly path: string }
   | { readonly kind: "volume-failed"; readonly path: string; readonly message: string }
-  /** `fault` is null if the task's volumes are now attached to the executor. */
-  | { readonly kind: "volumes-attached"; readonly taskKey: string; readonly fault: string | null }
+  /** `error` is null if the task's volumes are now attached to the executor. */
+  | { readonly kind: "volumes-attached"; readonly taskKey: string; readonly error: string | null }
   | {
       readonly kind: "checked";
       readonly id: ContainerId;
-      readonly purpose: CheckKind;
+      readonly checkKind: CheckKind;
       readonly outcome: CheckOutcome;
     }
   /** Another live agent has this agent's id. */
-  | { readonly kind: "twin"; readonly reason: string }
+  | { readonly kind: "duplicate-id"; readonly reason: string }
   /** Time has passed. */
   | { readonly kind: "tick" }
   /** Kill every task, then exit. */
-  | { readonly kind: "leave"; readonly reason: string };
+  | { readonly kind: "shutdown"; readonly reason: string };
 
 export type Effect =
   | { readonly do: "send"; readonly frame: FromAgent }
@@ -88,7 +88,7 @@ export type Effect =
       readonly limits: ContainerLimits;
     }
   | { readonly do: "remove-sandbox"; readonly path: string }
-  | { readonly do: "make-volume"; readonly place: VolumeLocation }
+  | { readonly do: "create-volume"; readonly place: VolumeLocation }
   | { readonly do: "remove-volume"; readonly place: VolumeLocation }
   | {
       readonly do: "attach-volumes";
@@ -98,12 +98,12 @@ export type Effect =
       readonly mounts: readonly VolumeMount[];
     }
   /** Update the GPUs of a running executor. */
-  | { readonly do: "show-gpus"; readonly spec: ContainerSpec; readonly pid: number }
+  | { readonly do: "update-gpus"; readonly spec: ContainerSpec; readonly pid: number }
   /** Run a task's check. */
   | {
-      readonly do: "ask";
+      readonly do: "run-check";
       readonly id: ContainerId;
-      readonly purpose: CheckKind;
+      readonly checkKind: CheckKind;
       readonly probe: Probe;
       readonly timeoutMs: number;
     }

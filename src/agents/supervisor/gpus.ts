@@ -55,7 +55,7 @@ export function updateExecutorGpus(core: Core, container: ContainerRecord): void
   const more = free.slice(0, Math.max(0, requested - before.length));
   container.gpus = [...before.slice(0, requested), ...more];
   saveContainer(core, container);
-  emitEffect(core, { do: "show-gpus", spec: currentSpec(core, container), pid: container.pid });
+  emitEffect(core, { do: "update-gpus", spec: currentSpec(core, container), pid: container.pid });
 }
 
 /** Returns the container's spec with its current GPUs. */

@@ -52,7 +52,7 @@ export function runTask(core: Core, frame: RunTask): void {
   const frameworkId = frame.framework.id?.value;
   const taskId = frame.task.task_id.value;
   if (frameworkId === undefined || core.agentId === null || core.shutdown !== null) {
-    core.logger.warn("task launch rejected", { frameworkId, taskId, leaving: core.shutdown });
+    core.logger.warn("task launch rejected", { frameworkId, taskId, shutdown: core.shutdown });
     return;
   }
   if (findTask(core, frameworkId, taskId) !== undefined) return;
@@ -100,8 +100,8 @@ function runCommand(core: Core, frameworkId: string, info: TaskInfo, { task: vol
 }
 
 /**
- * @param group the id of the task's group, if any. The executor receives the group once `deliver` is called for all its
- * tasks.
+ * @param group the id of the task's group, if any. The executor receives the group when `deliverTask` is called and all
+ * of the group's tasks are ready.
  */
 export function runInExecutor(
   core: Core,

@@ -118,21 +118,21 @@ function dispatch(core: Core, input: Input): void {
     case "executor-disconnected":
       onStreamClosed(core, input.streamId);
       return;
-    case "volume-made":
+    case "volume-created":
     case "volume-removed":
     case "volume-failed":
     case "volumes-attached":
       handleVolumeResult(core, input);
       return;
     case "checked":
-      onCheckCompleted(core, input.id, input.purpose, input.outcome);
+      onCheckCompleted(core, input.id, input.checkKind, input.outcome);
       return;
-    case "twin":
+    case "duplicate-id":
       if (isIdle(core)) resetIdentity(core, input.reason);
       return;
     case "tick":
       return;
-    case "leave":
+    case "shutdown":
       shutdownAgent(core, input.reason, false);
       return;
     default:
@@ -143,7 +143,7 @@ function dispatch(core: Core, input: Input): void {
 /** Applies the result of a volume operation to the tasks that are waiting for it. */
 function handleVolumeResult(core: Core, result: Extract<Input, { kind: `volume${string}` }>): void {
   switch (result.kind) {
-    case "volume-made":
+    case "volume-created":
       onVolumeCreated(core, result.path);
       deliverWaitingTasks(core);
       return;
@@ -157,7 +157,7 @@ function handleVolumeResult(core: Core, result: Extract<Input, { kind: `volume${
       failAttachments(core, result.path, result.message);
       return;
     case "volumes-attached":
-      onVolumesAttached(core, result.taskKey, result.fault);
+      onVolumesAttached(core, result.taskKey, result.error);
       return;
     default:
       assertNever(result);
@@ -319,7 +319,7 @@ export function isIdle(core: Core): boolean {
  * but keeps the volumes' data.
  */
 function resetIdentity(core: Core, reason: string): void {
-  core.logger.warn("duplicate agent id; registering as a new agent", { before: core.agentId, reason });
+  core.logger.warn("duplicate agent id; registering as a new agent", { previousId: core.agentId, reason });
   for (const task of [...core.tasks.values()]) forgetTask(core, task);
   for (const id of [...core.containers.keys()]) forgetContainerIfDone(core, id);
   core.drain = null;

@@ -40,7 +40,7 @@ export function runGroup(core: Core, frame: RunGroup): void {
   const { framework, executor, joinsExecutor, tasks, secretError } = frame;
   const frameworkId = framework.id?.value;
   if (frameworkId === undefined || core.agentId === null || core.shutdown !== null) {
-    core.logger.warn("task group launch rejected", { frameworkId, leaving: core.shutdown });
+    core.logger.warn("task group launch rejected", { frameworkId, shutdown: core.shutdown });
     return;
   }
   if (tasks.some(({ task_id }) => findTask(core, frameworkId, task_id.value) !== undefined)) return;

@@ -1,10 +1,11 @@
 // Performs the supervisor's volume effects and turns each result into an input.
 import { assertNever } from "../../kernel/assert.ts";
+import { errorMessage } from "../errors.ts";
 import type { Volumes } from "../ports.ts";
 import { CANNOT_ATTACH, type Runtime } from "../runtime.ts";
 import type { Effect, Input } from "../supervisor/effects.ts";
 
-type VolumeEffect = Extract<Effect, { readonly do: "make-volume" | "remove-volume" | "attach-volumes" }>;
+type VolumeEffect = Extract<Effect, { readonly do: "create-volume" | "remove-volume" | "attach-volumes" }>;
 
 type Attachment = Extract<Effect, { readonly do: "attach-volumes" }>;
 
@@ -15,14 +16,15 @@ interface Dependencies {
 
 /** Never rejects. */
 export async function performVolumeEffect(dependencies: Dependencies, effect: VolumeEffect): Promise<Input> {
-  const fault = await execute(dependencies, effect).then(
+  const failure = await execute(dependencies, effect).then(
     () => null,
-    (error: unknown) => (error instanceof Error ? error.message : String(error)),
+    (error: unknown) => errorMessage(error),
   );
-  if (effect.do === "attach-volumes") return { kind: "volumes-attached", taskKey: effect.taskKey, fault };
+  if (effect.do === "attach-volumes")
+    return { kind: "volumes-attached", taskKey: effect.taskKey, error: failure };
   const { path } = effect.place;
-  if (fault !== null) return { kind: "volume-failed", path, message: fault };
-  return { kind: effect.do === "make-volume" ? "volume-made" : "volume-removed", path };
+  if (failure !== null) return { kind: "volume-failed", path, message: failure };
+  return { kind: effect.do === "create-volume" ? "volume-created" : "volume-removed", path };
 }
 
 /** Attaches a task's GPUs and volumes to its executor before the task is delivered. */
@@ -35,7 +37,7 @@ async function attach(runtime: Runtime, { spec, pid, mounts }: Attachment): Prom
 
 async function execute({ volumes, runtime }: Dependencies, effect: VolumeEffect): Promise<void> {
   switch (effect.do) {
-    case "make-volume":
+    case "create-volume":
       return volumes.make(effect.place);
     case "remove-volume":
       return volumes.remove(effect.place);

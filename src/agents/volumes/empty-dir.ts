@@ -2,6 +2,7 @@
 // are relative to open directory handles, and symlinks are never followed.
 import { constants } from "node:fs";
 import { type FileHandle, open, readdir, rename, rmdir, unlink } from "node:fs/promises";
+import { hasCode } from "../errors.ts";
 import { VOLUME_EMPTYING_ROUNDS_MAX } from "../limits.ts";
 
 const DIR_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
@@ -90,8 +91,4 @@ async function moveUp(state: RemovalState, path: Buffer): Promise<boolean> {
 /** Returns a path that refers to the open directory even if it has been moved. */
 function dirPath(dir: FileHandle): string {
   return `/proc/self/fd/${dir.fd}`;
-}
-
-export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && "code" in error && codes.includes(String(error.code));
 }

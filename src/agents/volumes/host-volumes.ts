@@ -2,9 +2,10 @@
 import { constants } from "node:fs";
 import { lstat, mkdir, open, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { errorMessage, hasCode } from "../errors.ts";
 import type { Volumes } from "../ports.ts";
 import { isMountPoint } from "../runtimes/mount-points.ts";
-import { emptyDir, hasCode } from "./empty-dir.ts";
+import { emptyDir } from "./empty-dir.ts";
 
 const DIR_MODE = 0o755;
 /** `volumes/roles/<role>/<id>` */
@@ -32,7 +33,7 @@ async function withErrorContext(context: string, work: () => Promise<void>): Pro
   try {
     await work();
   } catch (error) {
-    throw new Error(`${context}: ${error instanceof Error ? error.message : String(error)}`, {
+    throw new Error(`${context}: ${errorMessage(error)}`, {
       cause: error,
     });
   }

@@ -95,9 +95,9 @@ function destroy(core: Core, record: VolumeRecord): void {
 }
 
 /**
- * Ensures that the volume exists, first removing any other volume at its path. Exception: a volume with the same role
- * and id that was created after the state that the cluster was restored from is adopted, because the older one's data
- * is already gone.
+ * Ensures that the volume exists, first removing any other volume at its path.
+ * Exception: if the cluster was restored from an older state, the agent may hold a newer volume with the same role and
+ * id. That volume is adopted, because the older volume's data is already gone.
  */
 function ensureVolume(core: Core, { path, mounted, ...identity }: DesiredVolume, asOf: number): void {
   const record = core.volumes.get(path);
@@ -145,7 +145,7 @@ export function advanceVolume(core: Core, record: VolumeRecord): void {
   switch (phase) {
     case "making":
       core.volumesBusy.add(path);
-      emitEffect(core, { do: "make-volume", place: { path, mounted } });
+      emitEffect(core, { do: "create-volume", place: { path, mounted } });
       return;
     case "removing":
       if (isVolumeInUse(core, path)) return;

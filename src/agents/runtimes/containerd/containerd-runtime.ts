@@ -379,7 +379,7 @@ class ContainerdRuntime implements Runtime {
     if (tracked === undefined || tracked.ended) return;
     tracked.ended = true;
     this.#finish(state, id, tracked, exitStatus).catch((error: unknown) => {
-      this.#options.logger.error("runtime.exit-not-noted", { id, error });
+      this.#options.logger.error("runtime.exit-not-recorded", { id, error });
       tracked.ended = false;
       this.#reconcileLater(state, RECONCILE_MS_MAX);
     });

@@ -78,7 +78,7 @@ export class ExecProcesses {
     await mkdir(recordsDir, { recursive: true, mode: 0o700 });
     for (const id of await readdir(recordsDir)) {
       const ending = this.#killRecorded(id as ContainerId);
-      ending.catch((error: unknown) => logger.warn("runtime.process-not-ended", { id, error }));
+      ending.catch((error: unknown) => logger.warn("runtime.process-not-killed", { id, error }));
     }
   }
 

@@ -14,9 +14,9 @@ exec 6>>"$1/stdout" 7>>"$1/stderr" || exit 1
 echo >&5
 exec 5>&-
 
-note() { printf '\\n[tepui: the disk took no more: at least %s bytes of output are missing here]\\n' "$missing"; }
+note() { printf '\\n[tepui: the disk was full: at least %s bytes of output are missing here]\\n' "$missing"; }
 
-# Where not even the note fits, it replaces the last bytes of the file.
+# If the notice does not fit either, it overwrites the last bytes of the file.
 note_at_end() {
   note 2>/dev/null && return
   bytes=$(note | wc -c)
@@ -24,7 +24,7 @@ note_at_end() {
   [ "$size" -lt "$bytes" ] || note | dd bs=1 seek=$((size - bytes)) conv=notrunc of="$file" 2>/dev/null
 }
 
-# Waits for output, and reads it away for a while. False when there will be no more.
+# Waits for output and discards it for a while. Fails at EOF.
 skip() {
   first=$(dd bs=${OUTPUT_BLOCK_BYTES} count=1 2>/dev/null | wc -c)
   [ "$first" -gt 0 ] || return 1
@@ -34,7 +34,7 @@ skip() {
 copy() {
   file=/proc/$$/fd/$1
   missing=0
-  # How much of its last block dd could not write, it does not say: one byte at least.
+  # dd does not report how much of its last block was lost, so count one byte.
   while ! dd bs=${OUTPUT_BLOCK_BYTES} 2>/dev/null; do
     missing=$((missing + 1))
     while :; do

@@ -36,7 +36,7 @@ export function listenToTasks(
     });
     stream.on("data", (envelope: Envelope) => deliver(connection, listener, envelope));
     stream.on("error", (error) => {
-      if (!stopped) logger.warn("runtime.containerd-events-broken", { reason: error.message });
+      if (!stopped) logger.warn("runtime.containerd-event-stream-failed", { reason: error.message });
     });
     stream.on("close", reconnect);
     listener.onGap();

@@ -150,7 +150,7 @@ export class ExecCommands {
     if (shell.running > 0 || shell === this.#shell) return;
     shell.input.end();
     rm(shell.recordFile, { force: true }).catch((error: unknown) =>
-      this.#options.logger.warn("runtime.notes-not-removed", { error }),
+      this.#options.logger.warn("runtime.exec-record-not-removed", { error }),
     );
   }
 

@@ -224,7 +224,7 @@ class ProcessRuntime implements Runtime {
     await prepareVolumes(volumes, identity?.account);
     await linkVolumes(sandbox, volumes, identity?.account);
     if (volumes?.some(({ readOnly }) => readOnly) === true) {
-      this.#logger.warn("runtime.read-only-volume-may-be-written", { id });
+      this.#logger.warn("runtime.read-only-not-enforced", { id });
     }
   }
 
@@ -481,7 +481,7 @@ class ProcessRuntime implements Runtime {
     // An exited shim has written an exit code, unless it was killed.
     const last = code ?? (await state.records.readExit(id));
     if (last !== undefined) return { waitStatus: waitStatusOfCode(last) };
-    this.#logger.warn("runtime.exit-unseen", { id, rebooted: !isSameBoot });
+    this.#logger.warn("runtime.exit-status-unknown", { id, rebooted: !isSameBoot });
     return { waitStatus: WAIT_STATUS_KILLED, isUnseen: true };
   }
 
@@ -556,7 +556,7 @@ async function readTask(id: ContainerId, state: RuntimeState): Promise<Task | un
   return launch === undefined || started === undefined ? undefined : { launch, started };
 }
 
-/** Check this before reading the exit code: a shim that has exited by then has written one, unless it was killed. */
+/** Whether the task's shim or command is still running. */
 async function isRunning({ launch, started }: Task, { bootId }: RuntimeState): Promise<boolean> {
   return launch.bootId === bootId && ((await isAlive(started.shim)) || (await isAlive(started.command)));
 }

@@ -17,7 +17,7 @@ export async function usableHierarchies(parent: string, logger: Logger): Promise
       logger.warn("runtime.cgroups-not-permitted", { mount, controllers, reason: (error as Error).message });
     }
   }
-  if (usable.length === 0) logger.warn("runtime.without-limits");
+  if (usable.length === 0) logger.warn("runtime.limits-not-enforced");
   return usable;
 }
 

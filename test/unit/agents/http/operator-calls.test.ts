@@ -260,7 +260,7 @@ describe("completed objects", () => {
   });
 });
 
-test("survive an agent crash", async () => {
+test("completed objects survive an agent crash", async () => {
   const rig = new Rig();
   const before = await rig.startAgent();
   await rig.run(runCommand("t", "exit:0", { kill_policy: { grace_period: seconds(1) } }));

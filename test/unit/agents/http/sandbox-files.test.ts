@@ -80,11 +80,11 @@ test("follows symlinks within the sandboxes, but not those that lead outside or 
   await writeFile(join(sandbox, "file"), "inside");
   await symlink(join(sandbox, "file"), join(sandbox, "in"));
   await symlink(join(dir, "secret"), join(sandbox, "out"));
-  await symlink(dir, join(sandbox, "folder"));
+  await symlink(dir, join(sandbox, "dir"));
   const download = (path: string) => get("/files/download", { path });
   expect(await download(join(sandbox, "in"))).toEqual({ status: 200, body: "inside" });
   expect(await download(sandbox)).toEqual({ status: 400, body: "Cannot download a directory.\n" });
-  for (const path of ["out", "folder/secret", "folder", "../../../../../../secret"]) {
+  for (const path of ["out", "dir/secret", "dir", "../../../../../../secret"]) {
     expect((await download(join(sandbox, path))).status, path).toBe(404);
     expect((await download(`${RUN}/${path}`)).status, path).toBe(404);
   }

@@ -18,7 +18,7 @@ test("reports IP addresses in statuses, also after an agent restart, and removes
     MESOS_CONTAINER_IP: "10.1.0.2",
   });
 
-  rig.networks.joined.set(asId<ContainerId>("of-a-container-that-nobody-knows"), {
+  rig.networks.joined.set(asId<ContainerId>("unknown-container"), {
     namespace: "",
     hostname: "",
     files: [],

@@ -130,19 +130,16 @@ describe("the container spec", () => {
       '"" is not a valid environment variable name',
     ],
     [{ value: "a\0b" }, "NUL byte"],
-  ])(
-    "is not launched for a command that cannot be executed, which is TASK_ERROR: %#",
-    async (command, said) => {
-      const rig = await startRig();
-      await rig.run(runCommand("t", "run", { command }));
-      expect(lastStatus(rig, "t")).toMatchObject({
-        state: "TASK_ERROR",
-        reason: "REASON_TASK_INVALID",
-        message: expect.stringContaining(said),
-      });
-      expect(rig.machine.launched).toEqual([]);
-    },
-  );
+  ])("rejects a command that cannot be executed with TASK_ERROR: %#", async (command, said) => {
+    const rig = await startRig();
+    await rig.run(runCommand("t", "run", { command }));
+    expect(lastStatus(rig, "t")).toMatchObject({
+      state: "TASK_ERROR",
+      reason: "REASON_TASK_INVALID",
+      message: expect.stringContaining(said),
+    });
+    expect(rig.machine.launched).toEqual([]);
+  });
 
   test("has Mesos' environment variables and the command's", async () => {
     const environment = { variables: [{ name: "FOO", value: "bar" }] };

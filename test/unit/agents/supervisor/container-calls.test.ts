@@ -23,11 +23,11 @@ async function rigWithTask() {
     await rig.clock.advance(ms);
     return await reply;
   };
-  return { rig, agent, outer, order: launchRequest, ask: call };
+  return { rig, agent, outer, launchRequest, call };
 }
 
 test("launches, waits for and removes a container nested in a task's container", async () => {
-  const { rig, order: launchRequest, ask: call, outer } = await rigWithTask();
+  const { rig, launchRequest, call, outer } = await rigWithTask();
   expect(await call({ do: "launch", request: launchRequest("c", "exit:3:1000") })).toMatchObject({
     status: 200,
   });
@@ -42,7 +42,7 @@ test("launches, waits for and removes a container nested in a task's container",
 });
 
 test("terminates nested containers with their parent", async () => {
-  const { rig, agent, order: launchRequest, ask: call } = await rigWithTask();
+  const { rig, agent, launchRequest, call } = await rigWithTask();
   await call({ do: "launch", request: launchRequest("c", "stubborn") });
   await call({ do: "launch", request: launchRequest("d", "stubborn", "debug") });
   rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "a" });
@@ -57,7 +57,7 @@ test("terminates nested containers with their parent", async () => {
 });
 
 test("gives a nested process the parent's environment plus its own", async () => {
-  const { rig, order: launchRequest, ask: call } = await rigWithTask();
+  const { rig, launchRequest, call } = await rigWithTask();
   const environment = { variables: [{ name: "OWN", value: "1" }] };
   const inside = { ...launchRequest("d", "run", "debug"), command: { value: "run", environment } };
   await call({ do: "launch", request: inside });
@@ -67,7 +67,7 @@ test("gives a nested process the parent's environment plus its own", async () =>
 });
 
 test("runs standalone containers without an offer and keeps them across an agent restart, unlike sessions", async () => {
-  const { rig, order: launchRequest, ask: call } = await rigWithTask();
+  const { rig, launchRequest, call } = await rigWithTask();
   await call({ do: "launch", request: launchRequest("s", "run", "standalone") });
   await call({ do: "launch", request: launchRequest("d", "run", "debug") });
   const agent = await rig.startAgent();
@@ -81,7 +81,7 @@ test("runs standalone containers without an offer and keeps them across an agent
 });
 
 test("rejects a launch whose parent is missing or not running", async () => {
-  const { order: launchRequest, ask: call } = await rigWithTask();
+  const { launchRequest, call } = await rigWithTask();
   const lost = { ...launchRequest("c", "run"), path: ["nobody", "c"] };
   expect(await call({ do: "launch", request: lost })).toMatchObject({ status: 400 });
   expect(await call({ do: "launch", request: launchRequest("c", "fail:launch-failed") })).toMatchObject({
@@ -91,7 +91,7 @@ test("rejects a launch whose parent is missing or not running", async () => {
 });
 
 test("names the unsupported features that a container requests", async () => {
-  const { ask: call, order: launchRequest } = await rigWithTask();
+  const { call, launchRequest } = await rigWithTask();
   const volume = { container_path: "data", mode: "RW", source: { type: "DOCKER_VOLUME" } } as const;
   const requesting = {
     ...launchRequest("c", "run"),
@@ -104,7 +104,7 @@ test("names the unsupported features that a container requests", async () => {
 });
 
 test("kills and forgets a container that is removed by force", async () => {
-  const { rig, order: launchRequest, ask: call, outer } = await rigWithTask();
+  const { rig, launchRequest, call, outer } = await rigWithTask();
   await call({ do: "launch", request: launchRequest("d", "run", "debug") });
   expect(await call({ do: "remove", path: [outer, "d"], forced: true }, 500)).toMatchObject({ status: 200 });
   expect(rig.machine.running()).toHaveLength(1);
@@ -112,7 +112,7 @@ test("kills and forgets a container that is removed by force", async () => {
 });
 
 test("containers nest up to NESTED_DEPTH_MAX", async () => {
-  const { order: launchRequest, ask: call, outer } = await rigWithTask();
+  const { launchRequest, call, outer } = await rigWithTask();
   const launchAt = (depth: number) => {
     const path = [outer, ...Array.from({ length: depth - 1 }, (_, i) => `c${i}`)];
     return call({ do: "launch", request: { ...launchRequest("c", "run"), path } });

@@ -40,7 +40,7 @@ export async function storeBlob(
 ): Promise<void> {
   const exists =
     (await hasBlob(connection, blob.digest)) ||
-    (await writeBlob(connection, lease, blob, labels, source)) === "there-already";
+    (await writeBlob(connection, lease, blob, labels, source)) === "already-exists";
   if (exists) {
     const resource = { id: blob.digest, type: "content" };
     await connection.call(addLeasedResource, { id: lease, resource });
@@ -138,7 +138,7 @@ async function writeBlob(
   blob: Descriptor,
   labels: Labels,
   source: BlobSource,
-): Promise<"written" | "there-already"> {
+): Promise<"written" | "already-exists"> {
   const ref = `tepui-${randomUUID()}`;
   const stream = connection.duplexStream(writeContent, { lease });
   // The stream can fail between requests. The next exchange then throws the error.
@@ -162,7 +162,7 @@ async function writeBlob(
     return "written";
   } catch (error) {
     // A concurrent import may have committed the same blob.
-    if (isAlreadyExists(error)) return "there-already";
+    if (isAlreadyExists(error)) return "already-exists";
     await ignoreNotFound(connection.call(abortContent, { ref }));
     throw error;
   } finally {

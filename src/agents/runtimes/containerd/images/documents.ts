@@ -29,7 +29,7 @@ export interface ImageSettings {
   readonly entrypoint: readonly string[];
   readonly command: readonly string[];
   /** Empty if the image does not set it. */
-  readonly workingFolder: string;
+  readonly workingDir: string;
 }
 
 /** Reads a whole blob. Its size has already been checked. */
@@ -115,7 +115,7 @@ function readSettings(value: unknown): ImageSettings {
     user: text(settings.User),
     entrypoint: strings(settings.Entrypoint),
     command: strings(settings.Cmd),
-    workingFolder: text(settings.WorkingDir),
+    workingDir: text(settings.WorkingDir),
   };
 }
 

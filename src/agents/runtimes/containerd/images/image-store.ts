@@ -29,9 +29,9 @@ export interface ReadyImage {
 export interface ImageStore {
   /**
    * Rejects with a RuntimeFailure or a ServiceError. Concurrent calls for the same image are deduplicated.
-   * @param aside wraps the work that waits for a registry
+   * @param withoutSlot wraps the work that waits for a registry
    * @param report receives pull progress messages
-   * @param logins contents of a Docker config.json that replaces the agent's
+   * @param dockerConfig contents of a Docker config.json that replaces the agent's
    */
   ensure(
     image: string,

@@ -16,7 +16,7 @@ const REFERENCE = "containerd.io/gc.ref.content";
 
 /**
  * @param open opens a blob that containerd does not have yet
- * @param meanwhile runs while the layers are being stored, and can wait for a layer by digest
+ * @param whileStoring runs while the layers are being stored, and can wait for a layer by digest
  */
 export async function storeImage(
   connection: Connection,

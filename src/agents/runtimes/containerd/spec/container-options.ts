@@ -56,7 +56,7 @@ export async function containerOptions(
     ),
     sandbox,
     sandboxMount,
-    workingFolder: spec.workingFolder ?? (image.settings.workingFolder || sandboxMount),
+    workingDir: spec.workingFolder ?? (image.settings.workingDir || sandboxMount),
     volumes: spec.volumes ?? [],
     mounts: [
       ...mounts,

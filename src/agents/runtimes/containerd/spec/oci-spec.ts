@@ -25,7 +25,7 @@ export interface OciOptions {
   readonly sandbox: string;
   readonly sandboxMount: string;
   /** Absolute path in the container. */
-  readonly workingFolder: string;
+  readonly workingDir: string;
   /** Persistent volumes. A relative target is resolved against the sandbox. */
   readonly volumes: readonly VolumeMount[];
   readonly mounts: readonly OciMount[];
@@ -121,7 +121,7 @@ function hooksOf(hooks: readonly CdiHook[]): object {
 }
 
 function processOf(options: OciOptions): object {
-  const { argv, env, account, workingFolder: workingDir, agentOomScoreAdj, linux } = options;
+  const { argv, env, account, workingDir, agentOomScoreAdj, linux } = options;
   const bounding = capabilitiesOf(linux);
   const effective = linux.capabilities?.effective;
   // Explicit effective capabilities must also be inheritable and ambient to survive exec as a non-root user.

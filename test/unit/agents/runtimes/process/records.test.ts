@@ -9,7 +9,7 @@ import { assertDefined } from "../../../../../src/kernel/assert.ts";
 import { asId, type ContainerId } from "../../../../../src/kernel/ids.ts";
 
 test("creates a container's directory once, reads it back and removes it with all its contents", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "books-"));
+  const directory = await mkdtemp(join(tmpdir(), "records-"));
   const records = await openRecordStore(directory);
   const record = { version: 1, bootId: "b", cgroups: ["/c"] } as const;
   const ids = ["plain", "with-terminal"].map((id) => asId<ContainerId>(id));
@@ -28,11 +28,11 @@ test("creates a container's directory once, reads it back and removes it with al
 });
 
 test("identifies the shim by its PID and a start time no later than the command's", async () => {
-  const directory = await mkdtemp(join(tmpdir(), "books-"));
+  const directory = await mkdtemp(join(tmpdir(), "records-"));
   const records = await openRecordStore(directory);
   const id = asId<ContainerId>("c");
   await records.create(id, { version: 1, bootId: "b", cgroups: [] }, "true");
-  const own = assertDefined(await readStat(process.pid), "this process runs");
+  const own = assertDefined(await readStat(process.pid), "this process must be in /proc");
   for (const [lateTicks, startTicks] of [
     [0, own.startTicks],
     [5, own.startTicks],

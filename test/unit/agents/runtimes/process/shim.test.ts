@@ -17,7 +17,7 @@ import { fc } from "../../../../support/seeded.ts";
 describe("shimScript", () => {
   const options = {
     id: "c1",
-    dir: "/books/it's",
+    dir: "/records/it's",
     cgroups: ["/sys/fs/cgroup/cpu/tepui/a"],
     setsid: "/usr/bin/setsid",
     env: "/usr/bin/env",
@@ -63,7 +63,7 @@ test("writes a task's output to its own files and does not follow symlinks", asy
 });
 
 test("a launch succeeds even if the helper shell is killed while starting the shim", async () => {
-  const sandbox = await mkdtemp(join(tmpdir(), "starter-"));
+  const sandbox = await mkdtemp(join(tmpdir(), "shim-launcher-"));
   const [setsid, script] = [join(sandbox, "setsid"), join(sandbox, "run.sh")];
   // Except during the feature probe, its parent is the shell.
   const kill = `[ "$2" = true ] || { echo "$PPID" >shell; kill -s KILL "$PPID"; }`;
@@ -111,12 +111,12 @@ describe("assertValidSpec", () => {
     expect(() => assertValidSpec(good)).not.toThrow();
   });
   test.each<[string, Partial<ContainerSpec>]>([
-    ["an id that leaves its folder", { id: asId("../x") }],
+    ["an id that escapes its directory", { id: asId("../x") }],
     ["an empty command", { argv: [] }],
     ["a relative sandbox", { sandbox: "s" }],
     ["a variable name with =", { environment: { "A=B": "" } }],
     ["a NUL byte", { argv: ["a\0b"] }],
-    ["an endless command", { argv: ["x".repeat(2_000_000)] }],
+    ["an oversized command", { argv: ["x".repeat(2_000_000)] }],
   ])("rejects %s", (_title, change) => {
     expect(() => assertValidSpec({ ...good, ...change })).toThrow(
       expect.objectContaining({ code: "launch-failed" }),

@@ -19,7 +19,7 @@ beforeEach(async () => {
   cgroup = await mkdtemp(join(tmpdir(), "cgroup-"));
   child = spawn("sleep", ["600"], { detached: true, stdio: "ignore" });
   ending = once(child, "exit");
-  command = assertDefined(await readStat(child.pid ?? 0), "the child runs");
+  command = assertDefined(await readStat(child.pid ?? 0), "the child process must be running");
 });
 afterEach(async () => {
   child.kill("SIGKILL");
@@ -38,12 +38,12 @@ test("does not signal PIDs that are reused during the /proc scan", async () => {
   }
   expect(await killTask({ command: own, cgroups: [cgroup], table: new Slow() }, nodeClock)).toBe(true);
   child.kill("SIGTERM");
-  expect(await ending, "the first signal that it got").toEqual([null, "SIGTERM"]);
+  expect(await ending, "the first signal received").toEqual([null, "SIGTERM"]);
 });
 
 test("sends SIGTERM to a command that has moved to another cgroup", async () => {
   await writeFile(join(cgroup, "cgroup.procs"), "");
   await terminateTask({ command, cgroups: [cgroup], table: new ProcessTable() });
   child.kill("SIGKILL");
-  expect(await ending, "the first signal that it got").toEqual([null, "SIGTERM"]);
+  expect(await ending, "the first signal received").toEqual([null, "SIGTERM"]);
 });
