@@ -1,6 +1,8 @@
 // Builds a batch of records in one buffer, in their on-disk layout, so that a batch takes a single write. The buffer
 // reserves space for a segment header in case the batch starts a new segment.
+
 import { assert } from "../../kernel/assert.ts";
+import { type Deferred, deferred } from "../../kernel/deferred.ts";
 import type { LogIndex, Term } from "../../kernel/ids.ts";
 import { crc32c } from "../crc32c.ts";
 import type { HardState, LogEntry, LogPoint } from "../types.ts";
@@ -45,7 +47,7 @@ export class Batch {
   #end = 0;
   #chain = 0;
   #start: BatchStart | undefined;
-  #completion: Deferred = createDeferred();
+  #completion: Deferred<void> = deferred();
   /** The highest entry index since the batch's last reset record, or 0 if there are no entries. */
   maxIndex = 0;
   /** True if the batch contains a reset record, which makes all earlier segments obsolete. */
@@ -58,7 +60,7 @@ export class Batch {
     this.#start = start;
     this.#chain = start.chain;
     this.#end = SECTOR_BYTES + BATCH_HEADER_BYTES;
-    this.#completion = createDeferred();
+    this.#completion = deferred();
     this.maxIndex = 0;
     this.hasReset = false;
     this.hardState = undefined;
@@ -80,7 +82,7 @@ export class Batch {
   }
 
   /** Settles when the batch is durable or the write has failed. Shared by all appends in the batch. */
-  get completion(): Deferred {
+  get completion(): Deferred<void> {
     return this.#completion;
   }
 
@@ -173,22 +175,4 @@ export class Batch {
     this.#bytes = grown;
     this.#view = viewOf(grown);
   }
-}
-
-export interface Deferred {
-  readonly promise: Promise<void>;
-  readonly resolve: () => void;
-  readonly reject: (reason: Error) => void;
-}
-
-function createDeferred(): Deferred {
-  let resolve: () => void = () => undefined;
-  let reject: (reason: Error) => void = () => undefined;
-  const promise = new Promise<void>((whenDone, whenFailed) => {
-    resolve = whenDone;
-    reject = whenFailed;
-  });
-  // Avoids an unhandled rejection: an append that spans batches awaits only the last one, and they all fail together.
-  promise.catch(() => undefined);
-  return { promise, resolve, reject };
 }
