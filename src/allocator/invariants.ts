@@ -256,5 +256,5 @@ function assertSame(
 ): void {
   const same =
     actual.size === expected.size && [...expected].every(([key, value]) => actual.get(key) === value);
-  assert(same, message, { kept: [...actual], made: [...expected] });
+  assert(same, message, { actual: [...actual], expected: [...expected] });
 }

@@ -110,7 +110,7 @@ export class Log {
   compact(firstRetained: LogIndex): Promise<void> {
     const covered = this.snapshot?.index ?? 0;
     assert(firstRetained <= covered + 1, "cannot compact entries that no snapshot covers", {
-      firstKept: firstRetained,
+      firstRetained,
       covered,
     });
     return this.#removeSegments((segment) => segment.maxIndex < firstRetained);

@@ -122,7 +122,7 @@ function dispatch(state: RaftState, input: Input, out: Output): void {
     case "clock-skipped":
       recordDelay(state, input.ticks);
       break;
-    case "founded-elsewhere":
+    case "existing-group":
       setExistingGroupPeer(state, input.by);
       break;
     case "change-membership":

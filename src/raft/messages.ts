@@ -101,8 +101,8 @@ export interface TimeoutNow extends Envelope {
 }
 
 /**
- * Starts log repair: the sender has lost data, so the leader must reset its match index and name a target. With
- * `amnesia`, terms and votes may be lost too, so the leader must first confirm its leadership.
+ * Starts log repair: the sender has lost data, so the leader must reset its match index and respond with a target
+ * index. With `amnesia`, terms and votes may be lost too, so the leader must first confirm its leadership.
  */
 export interface RepairRequest extends Envelope {
   readonly kind: "heal-request";

@@ -178,7 +178,7 @@ export interface RaftState {
   reported: { role: Role["kind"]; term: Term; leader: MemberId | null };
 }
 
-/** The position of an entry. */
+/** The position of a log's last entry before the log was corrupted. */
 export interface LostEnd {
   readonly index: LogIndex;
   readonly term: Term;

@@ -22,7 +22,7 @@ import type { MinAllocatable, RequirementsSource } from "./requirements.ts";
 export type UnmetRequirement =
   /** One failure per constraint group. */
   | { readonly kind: "constraint"; readonly failures: readonly ConstraintFailure[] }
-  /** The shortfall for each alternative, in thousandths by resource name. */
+  /** `lacks` is the shortfall for each alternative, in thousandths by resource name. */
   | {
       readonly kind: "minimum";
       readonly minimum: MinAllocatable;

@@ -77,7 +77,7 @@ class Member {
   readonly #openedInMs: number;
   #role: RoleStatus | null = null;
   /** The sequence number of the last `close` message from the main thread. */
-  #closing = 0;
+  #closeSequence = 0;
   #isClosed = true;
   #changes = 0;
   #sentStatus: RaftStatus | null = null;
@@ -160,17 +160,17 @@ class Member {
         this.#proposals.add(message);
         break;
       case "close":
-        this.#closing = message.closing;
+        this.#closeSequence = message.closeSequence;
         this.#isClosed = true;
         this.#openSoon();
         break;
       case "transfer":
         this.#node.transferLeadership(message.to ?? undefined);
         break;
-      case "taken":
+      case "applied":
         this.#outbox.acknowledge(message.bytes);
         break;
-      case "awake":
+      case "pong":
         this.#lastPongMs = this.#options.clock.monotonicMs();
         break;
       default:
@@ -210,7 +210,7 @@ class Member {
     this.#isClosed = false;
     const end = asIndex(Math.max(last, this.#proposals.last()));
     this.#proposals.startTerm(term, end);
-    return { last: end, closing: this.#closing };
+    return { last: end, closeSequence: this.#closeSequence };
   }
 
   #openSoon(): void {

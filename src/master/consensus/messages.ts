@@ -16,10 +16,9 @@ import type { RpcMessage, StreamId } from "./thread-rpc.ts";
 export interface ProposalPermit {
   readonly last: LogIndex;
   /**
-   * The sequence number of the last `close` that the Raft thread received. The permission is void if a newer one was
-   * sent.
+   * The sequence number of the last `close` that the Raft thread received. The permit is void if a newer one was sent.
    */
-  readonly closing: number;
+  readonly closeSequence: number;
 }
 
 export interface MemberStatus extends RaftStatus {
@@ -36,12 +35,12 @@ export type ToMember =
       readonly payload: Uint8Array;
     }
   /** No proposals follow until the log is reopened. */
-  | { readonly kind: "close"; readonly closing: number }
+  | { readonly kind: "close"; readonly closeSequence: number }
   | { readonly kind: "transfer"; readonly to: MemberId | null }
   /** Acknowledges applied entries, for flow control. */
-  | { readonly kind: "taken"; readonly bytes: number }
+  | { readonly kind: "applied"; readonly bytes: number }
   /** The response to `ping`. */
-  | { readonly kind: "awake" };
+  | { readonly kind: "pong" };
 
 export type ToDecider =
   | RpcMessage

@@ -37,7 +37,7 @@ export class RemoteMember {
   #last: LogIndex;
   #committed: LogIndex;
   #isOpen = false;
-  #closing = 0;
+  #closeSequence = 0;
 
   constructor(channel: Channel<ToMember, ToDecider>, status: MemberStatus, decider: Decider) {
     this.#channel = channel;
@@ -144,12 +144,12 @@ export class RemoteMember {
   #close(): void {
     if (this.#status.role !== "leader") return;
     this.#isOpen = false;
-    this.#closing += 1;
-    this.#channel.post({ kind: "close", closing: this.#closing });
+    this.#closeSequence += 1;
+    this.#channel.post({ kind: "close", closeSequence: this.#closeSequence });
   }
 
-  #open({ last, closing }: ProposalPermit): void {
-    if (closing !== this.#closing) return;
+  #open({ last, closeSequence }: ProposalPermit): void {
+    if (closeSequence !== this.#closeSequence) return;
     this.#last = last;
     this.#isOpen = true;
   }
@@ -173,7 +173,7 @@ export class RemoteMember {
         this.#status = message.status;
         break;
       case "ping":
-        this.#channel.post({ kind: "awake" });
+        this.#channel.post({ kind: "pong" });
         break;
       case "fatal":
         this.#rpc.close(new Error(message.reason));
@@ -187,7 +187,7 @@ export class RemoteMember {
   #onEntries(entries: readonly Entry[]): void {
     this.#committed = entries.at(-1)?.index ?? this.#committed;
     this.#decider.applyCommitted(entries);
-    this.#channel.post({ kind: "taken", bytes: transitBytes(entries) });
+    this.#channel.post({ kind: "applied", bytes: transitBytes(entries) });
   }
 
   #onRole({ role, open, status }: Extract<ToDecider, { kind: "role" }>): void {

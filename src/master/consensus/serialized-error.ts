@@ -5,10 +5,10 @@ import { MembershipError, type MembershipRejection } from "../../raft/index.ts";
 
 export type SerializedError =
   | { readonly kind: "bug" | "other"; readonly message: string }
-  | { readonly kind: "refused"; readonly reason: MembershipRejection }
-  | { readonly kind: "log-failure"; readonly operation: string; readonly cause: string }
+  | { readonly kind: "membership"; readonly reason: MembershipRejection }
+  | { readonly kind: "log-io"; readonly operation: string; readonly cause: string }
   | {
-      readonly kind: "log-damage";
+      readonly kind: "log-corruption";
       readonly file: string;
       readonly offset: number;
       readonly why: string;
@@ -16,24 +16,24 @@ export type SerializedError =
     };
 
 export function serializeError(error: unknown): SerializedError {
-  if (error instanceof MembershipError) return { kind: "refused", reason: error.reason };
+  if (error instanceof MembershipError) return { kind: "membership", reason: error.reason };
   if (error instanceof LogIoError) {
-    return { kind: "log-failure", operation: error.operation, cause: messageOf(error.cause) };
+    return { kind: "log-io", operation: error.operation, cause: messageOf(error.cause) };
   }
   if (error instanceof LogCorruptionError) {
     const { file, offset, why, advice } = error;
-    return { kind: "log-damage", file, offset, why, advice };
+    return { kind: "log-corruption", file, offset, why, advice };
   }
   return { kind: error instanceof InvariantError ? "bug" : "other", message: messageOf(error) };
 }
 
 export function deserializeError(serialized: SerializedError): Error {
   switch (serialized.kind) {
-    case "refused":
+    case "membership":
       return new MembershipError(serialized.reason);
-    case "log-failure":
+    case "log-io":
       return new LogIoError(serialized.operation, serialized.cause);
-    case "log-damage":
+    case "log-corruption":
       return new LogCorruptionError(serialized.file, serialized.offset, serialized.why, serialized.advice);
     case "bug":
       return new InvariantError(serialized.message);

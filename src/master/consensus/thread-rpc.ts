@@ -7,11 +7,11 @@ export type StreamId = number & { readonly stream: true };
 
 export type RpcMessage =
   | { readonly kind: "call"; readonly id: number; readonly name: string; readonly argument: unknown }
-  | { readonly kind: "answer"; readonly id: number; readonly value: unknown }
-  | { readonly kind: "failure"; readonly id: number; readonly note: SerializedError }
+  | { readonly kind: "result"; readonly id: number; readonly value: unknown }
+  | { readonly kind: "error"; readonly id: number; readonly error: SerializedError }
   | { readonly kind: "pull"; readonly id: number; readonly stream: StreamId }
   /** The reader cancels the stream. */
-  | { readonly kind: "drop"; readonly stream: StreamId };
+  | { readonly kind: "cancel"; readonly stream: StreamId };
 
 /** The methods that one side serves. Each takes one argument. */
 export type RpcHandlers = { readonly [name: string]: (argument: never) => Promise<unknown> };
@@ -62,7 +62,7 @@ export class ThreadRpc<Remote extends RpcHandlers> {
       isDone = true;
       throw error;
     } finally {
-      if (!isDone) this.#post({ kind: "drop", stream });
+      if (!isDone) this.#post({ kind: "cancel", stream });
     }
   }
 
@@ -76,7 +76,7 @@ export class ThreadRpc<Remote extends RpcHandlers> {
   onMessage(message: RpcMessage): void {
     if (message.kind === "call") void this.#respond(message.id, () => this.#invoke(message));
     else if (message.kind === "pull") void this.#respond(message.id, () => this.#nextChunk(message.stream));
-    else if (message.kind === "drop") this.closeStream(message.stream);
+    else if (message.kind === "cancel") this.closeStream(message.stream);
     else this.#settle(message);
   }
 
@@ -97,11 +97,11 @@ export class ThreadRpc<Remote extends RpcHandlers> {
     });
   }
 
-  #settle(message: Extract<RpcMessage, { kind: "answer" | "failure" }>): void {
+  #settle(message: Extract<RpcMessage, { kind: "result" | "error" }>): void {
     const pending = this.#pending.get(message.id);
     this.#pending.delete(message.id);
-    if (message.kind === "answer") pending?.resolve(message.value);
-    else pending?.reject(deserializeError(message.note));
+    if (message.kind === "result") pending?.resolve(message.value);
+    else pending?.reject(deserializeError(message.error));
   }
 
   async #respond(id: number, make: () => Promise<unknown>): Promise<void> {
@@ -109,9 +109,9 @@ export class ThreadRpc<Remote extends RpcHandlers> {
       const value = await make();
       const transfer =
         value instanceof Uint8Array && value.buffer instanceof ArrayBuffer ? [value.buffer] : [];
-      this.#post({ kind: "answer", id, value }, transfer);
+      this.#post({ kind: "result", id, value }, transfer);
     } catch (error) {
-      this.#post({ kind: "failure", id, note: serializeError(error) });
+      this.#post({ kind: "error", id, error: serializeError(error) });
     }
   }
 

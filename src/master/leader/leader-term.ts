@@ -57,7 +57,7 @@ export class LeaderTerm {
   private readonly timers: TimerGroup;
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
-  private phase: "begun" | "leading" | "over" = "begun";
+  private phase: "starting" | "leading" | "abandoned" = "starting";
   /** The last policy submitted, or null to submit it again. */
   private policy: Policy | null = null;
 
@@ -76,7 +76,7 @@ export class LeaderTerm {
   /** Commits the `LeaderElected` event, then starts accepting commands. */
   start(): void {
     this.pipeline.submit(this.leadCommand(), (outcome) => {
-      if (outcome.kind === "done" && this.phase === "begun") this.startLeading();
+      if (outcome.kind === "done" && this.phase === "starting") this.startLeading();
     });
   }
 
@@ -113,7 +113,7 @@ export class LeaderTerm {
 
   /** Ends the term and fails all pending commands. */
   abandon(leader: MemberId | null): void {
-    this.phase = "over";
+    this.phase = "abandoned";
     this.allocation.stop();
     this.options.cycleTimes.abandon();
     this.timers.cancelAll();

@@ -150,7 +150,7 @@ export function onPreVoteReply(state: RaftState, message: PreVoteReply, out: Out
   if (resultFor(state, state.role) === "won") becomeCandidate(state, false, out);
 }
 
-/** The terms are equal by now. A repeated request from the same candidate gets the same response. */
+/** The message's term equals the current term. A repeated request from the same candidate gets the same response. */
 export function onVote(state: RaftState, message: Vote, out: Output): void {
   const free = state.votedFor === null && state.role.kind === "follower" && state.role.leader === null;
   const canVote = (free || state.votedFor === message.from) && knowsLastEntry(state);

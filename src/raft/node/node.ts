@@ -249,7 +249,7 @@ class Node implements RaftNode {
       onUnreachable: (member) => this.feed({ kind: "unreachable", member }),
       onConnected: (member) => this.feed({ kind: "connected", member }),
       onGone: (member) => this.feed({ kind: "leader-gone", member }),
-      onExistingGroup: (by) => this.feed({ kind: "founded-elsewhere", by }),
+      onExistingGroup: (by) => this.feed({ kind: "existing-group", by }),
     });
     peers.setGroupId(groupIdOf(this.core));
     peers.update(this.addresses(this.core.membership));

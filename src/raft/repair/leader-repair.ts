@@ -9,7 +9,10 @@ import { resetProgress } from "../replication/progress.ts";
 import { sendAppendOrProbe } from "../replication/sending.ts";
 import type { Leader, RaftState } from "../state.ts";
 
-/** Responds to a corrupt log immediately, and to amnesia after a round has proved that there is no newer leader. */
+/**
+ * Responds immediately if the member's log was corrupt. If its disk was empty (amnesia), responds after a heartbeat
+ * round has proved that there is no newer leader.
+ */
 export function handleRepairRequest(
   state: RaftState,
   leader: Leader,

@@ -29,7 +29,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
    */
   "existing-group": (run, [number, by]) => {
     const member = by === undefined ? null : memberId(Number(by));
-    run.cluster.input(Number(number), { kind: "founded-elsewhere", by: member });
+    run.cluster.input(Number(number), { kind: "existing-group", by: member });
   },
   /** groups: prints each member's group id */
   groups: (run) => run.groups(),

@@ -116,7 +116,7 @@ export type Step =
   | { readonly kind: "agent-active" | "framework-active"; readonly n: number; readonly active: boolean }
   | { readonly kind: "agent-remote"; readonly n: number; readonly remote: boolean }
   | {
-      readonly kind: "terms";
+      readonly kind: "update-framework";
       readonly n: number;
       readonly roles: string[];
       readonly suppressed: string[];
@@ -167,7 +167,7 @@ export const arbitraryStep: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 2,
     arbitrary: fc.record({
-      kind: fc.constant("terms" as const),
+      kind: fc.constant("update-framework" as const),
       n: small,
       roles,
       suppressed: roles,
@@ -324,7 +324,7 @@ function applyToFramework(s: AllocatorState, model: ReferenceModel, step: Step):
   if (step.kind === "framework-active") {
     existing.active = step.active;
     setFrameworkActive(s, id, step.active);
-  } else if (step.kind === "terms") {
+  } else if (step.kind === "update-framework") {
     Object.assign(existing, {
       roles: step.roles,
       suppressed: step.suppressed,

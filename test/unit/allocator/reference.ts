@@ -130,7 +130,7 @@ export function liveFrameworks(model: ReferenceModel, role: string): number[] {
 
 /**
  * Returns the offers of one cycle without modifying the model.
- * @param wants an additional predicate for framework requirements
+ * @param accepts an additional predicate for framework requirements
  */
 export function referenceCycle(
   before: ReferenceModel,

@@ -340,7 +340,7 @@ class History {
   }
 }
 
-/** These tests never change a vote within a term. */
+/** Whether the hard state is at least as new as the expected one. These tests never change a vote within a term. */
 function isReached(found: HardState, wanted: HardState): boolean {
   if (found.term !== wanted.term) return found.term > wanted.term;
   return found.votedFor === wanted.votedFor || wanted.votedFor === null;

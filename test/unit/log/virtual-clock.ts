@@ -51,7 +51,7 @@ export class VirtualClock implements Clock {
     promise.then(watch, watch);
     while (!settled) {
       const moved = await this.step();
-      if (!moved && !settled) throw new Error("waits for ever");
+      if (!moved && !settled) throw new Error("the promise can never settle: no timers are pending");
     }
     return promise;
   }

@@ -102,7 +102,7 @@ describe("a checkpoint", () => {
     expect(rig.digests).toEqual([[1, expected]]);
   });
 
-  test("makes checkpoints that fall due during its encoding be skipped", async () => {
+  test("causes checkpoints that fall due during its encoding to be skipped", async () => {
     const rig = new Rig(1);
     rig.entry();
     rig.checkpoints.onDue(true);

@@ -18,7 +18,7 @@ test("all masters report log metrics, and the leader also reports cycles and fol
   for (const [at, { member, cycles, queued, inFlight }] of (await Promise.all(all)).entries()) {
     const isLeader = cluster.members[at] === leader;
     expect([queued, inFlight]).toEqual([0, 0]);
-    expect(countOf(member?.appends ?? expect.fail("the member does not answer"))).toBeGreaterThan(1);
+    expect(countOf(member?.appends ?? expect.fail("the Raft thread returned no metrics"))).toBeGreaterThan(1);
     expect(member?.log.batches).toBeGreaterThan(1);
     expect(member?.log.bytes).toBeGreaterThan(100);
     expect(member?.status.followers.length).toBe(isLeader ? 2 : 0);

@@ -318,7 +318,7 @@ describe("leaders (figure 2; §5.3, §5.4)", () => {
     expect(core.state.role).toEqual({ kind: "follower", leader: null });
   });
 
-  it("§6.2 of the dissertation: stay in office while a majority responds", () => {
+  it("§6.2 of the dissertation: remain the leader while a majority responds", () => {
     const core = new SingleCore();
     core.becomeLeader();
     for (let i = 0; i < 20; i++) {
@@ -341,7 +341,7 @@ describe("durability (figure 2, 'updated on stable storage before responding')",
   it("an acknowledgment waits for its own entries, even if an earlier write is durable", () => {
     const core = new SingleCore({ term: 1 });
     const [a, b] = entriesOfTerms(1, 1);
-    if (a === undefined || b === undefined) throw new Error("two entries");
+    if (a === undefined || b === undefined) throw new Error("expected two entries");
     const first = core.stepWithoutPersisting({ kind: "message", message: append(2, 1, [0, 0], [a]) });
     const second = core.stepWithoutPersisting({ kind: "message", message: append(2, 1, [1, 1], [b]) });
     expect([...first.messages, ...second.messages]).toEqual([]);

@@ -75,7 +75,7 @@ describe("a hanging disk", () => {
     disk.stall("pause");
     disk.stall("hang");
     disk.resume("pause");
-    await expect(operate()).rejects.toThrow("waits for ever");
+    await expect(operate()).rejects.toThrow("can never settle");
   });
 
   test("does not wake a paused process when the hang ends", async () => {
@@ -83,7 +83,7 @@ describe("a hanging disk", () => {
     disk.stall("hang");
     disk.stall("pause");
     disk.resume("hang");
-    await expect(operate()).rejects.toThrow("waits for ever");
+    await expect(operate()).rejects.toThrow("can never settle");
   });
 
   test("completes stalled operations once every cause is removed", async () => {

@@ -246,17 +246,17 @@ const minimum: fc.Arbitrary<MinAllocatable> = fc.array(
 );
 
 type RequirementsStep =
-  | { readonly kind: "facts"; readonly agent: number; readonly facts: AgentProperties }
+  | { readonly kind: "properties"; readonly agent: number; readonly facts: AgentProperties }
   | {
-      readonly kind: "ask";
+      readonly kind: "requirements";
       readonly framework: number;
       readonly role: string;
       readonly asked: Requirements | null;
     };
 const requirementsStep: fc.Arbitrary<RequirementsStep> = fc.oneof(
-  fc.record({ kind: fc.constant("facts" as const), agent: fc.nat({ max: 6 }), facts: agentProperties }),
+  fc.record({ kind: fc.constant("properties" as const), agent: fc.nat({ max: 6 }), facts: agentProperties }),
   fc.record({
-    kind: fc.constant("ask" as const),
+    kind: fc.constant("requirements" as const),
     framework: fc.nat({ max: 5 }),
     role: fc.constantFrom(...ROLES),
     asked: fc.option(fc.record({ constraints: fc.option(constraints), minimum: fc.option(minimum) })),
@@ -277,7 +277,7 @@ interface RequirementsModel {
 const UNKNOWN: AgentProperties = { hostname: "", region: null, zone: null, attributes: [] };
 const CLUSTER_MINIMUM: MinAllocatable = [{ cpus: 500 }];
 
-/** A naive implementation of the semantics, using JavaScript's regex engine. */
+/** A naive implementation of the requirement semantics, using JavaScript's regex engine. */
 function naive({ asked: requirements, facts }: RequirementsModel, offer: Offer): boolean {
   const wanted = requirements.get(`${offer.framework} ${offer.role}`);
   const least = wanted?.minimum ?? CLUSTER_MINIMUM;
@@ -315,8 +315,8 @@ describe("over random histories", () => {
         const cache = new ConstraintCache({ bytesMax: bytes });
         const begin = ["agent", "framework", "agent", "framework", "agent"].map((kind) => ({ kind }) as Step);
         for (const step of [...begin, ...all]) {
-          if (step.kind === "facts") wishes.facts.set(step.agent, step.facts);
-          else if (step.kind === "ask") {
+          if (step.kind === "properties") wishes.facts.set(step.agent, step.facts);
+          else if (step.kind === "requirements") {
             if (step.asked === null) wishes.asked.delete(`${step.framework} ${step.role}`);
             else wishes.asked.set(`${step.framework} ${step.role}`, step.asked);
           } else apply(state, facts, world, step);

@@ -109,7 +109,7 @@ describe("with optimistic offers disabled", () => {
   it("the cycle does not read the outstanding offers", () => {
     const world = hoarded(5, 3);
     const outstanding = () => {
-      throw new Error("asked");
+      throw new Error("outstanding must not be called");
     };
     expect(allocate(world.state, at(OPTIMISTIC_AFTER_MS), { outstanding })).toEqual([]);
     expect(allocate(world.state, at(OPTIMISTIC_AFTER_MS), { outstanding, optimisticAfterMs: null })).toEqual(

@@ -63,7 +63,7 @@ describe("tie-breaking in the role tree", () => {
   function offerSequence(state: AllocatorState, count: number): string[] {
     return Array.from({ length: count }, () => {
       const [offer] = cycle(state, 0, 1);
-      if (offer === undefined) return "nobody";
+      if (offer === undefined) return "none";
       recoverResources(state, offer.frameworkId, offer.role, offer.agentId, offer.resources);
       return offer.role;
     });

@@ -74,7 +74,7 @@ function optionsOf({ wishes: requirements, minimum, whitelist }: World): Allocat
 function verdictOn(world: World, id: FrameworkId, agentId: AgentId): AgentVerdict["verdict"] {
   const { agents } = explain(world.state, at(world.now), id, [], optionsOf(world));
   const found = agents.find((each) => each.agentId === agentId);
-  if (found === undefined) throw new Error("every agent has a verdict");
+  if (found === undefined) throw new Error("the agent has no verdict");
   return found.verdict;
 }
 
@@ -153,7 +153,7 @@ function removeObstacle(world: World, id: FrameworkId, agentId: AgentId, { role,
       }
       return world;
     default:
-      throw new Error(`${reason.kind} is none of one framework's own`);
+      throw new Error(`${reason.kind} is not specific to one framework`);
   }
 }
 
@@ -166,7 +166,7 @@ function release(state: AllocatorState, agentId: AgentId): void {
 
 function withCapability(world: World, id: FrameworkId, what: "gpu" | "regionAware"): World {
   const known = [...world.facts.frameworks].find(([number]) => framework(number) === id)?.[1];
-  if (known === undefined) throw new Error("the framework is known");
+  if (known === undefined) throw new Error("the framework is unknown");
   known[what] = true;
   const { gpu, regionAware, special } = known;
   const clients = [...(world.state.frameworks.get(id)?.clients ?? [])].filter(
@@ -190,7 +190,7 @@ function makePlain(state: AllocatorState, agentId: AgentId): void {
 
 function change(state: AllocatorState, role: RoleName, what: "limits" | "guarantees", name: string): void {
   const quota = state.roles.get(role)?.quota;
-  if (quota === null || quota === undefined) throw new Error(`${role} has a quota`);
+  if (quota === null || quota === undefined) throw new Error(`${role} has no quota`);
   const rest = new Map([...quota[what]].filter(([each]) => each !== name));
   setQuota(state, role, { ...quota, [what]: rest });
 }
@@ -327,7 +327,7 @@ function checkAlone(world: World, id: FrameworkId, agentId: AgentId, seen: Set<s
  */
 function checkWithCompetitors(crowd: World, id: FrameworkId, agentId: AgentId): void {
   const verdict = verdictOn(crowd, id, agentId);
-  const said = `in the crowd ${id} ${agentId} ${JSON.stringify(verdict)}`;
+  const said = `with competitors: ${id} ${agentId} ${JSON.stringify(verdict)}`;
   const obstacles = obstaclesIn(verdict);
   if (
     verdict.kind === "offered" ||

@@ -17,9 +17,9 @@ class Rig {
   readonly slices: number[] = [];
   readonly schedule: AllocationSchedule;
   readonly #timers = new Set<{ readonly at: number; readonly action: () => void }>();
-  readonly #makes: (time: number) => SliceResult | "refused" | "nothing yet";
+  readonly #makes: (time: number) => SliceResult | "rejected" | "pending";
 
-  constructor(makes: (time: number) => SliceResult | "refused" | "nothing yet") {
+  constructor(makes: (time: number) => SliceResult | "rejected" | "pending") {
     this.#makes = makes;
     const clock = {
       monotonicMs: () => asMillis(this.now),
@@ -39,11 +39,11 @@ class Rig {
   #slice(): void {
     this.slices.push(this.now);
     const made = this.#makes(this.now);
-    if (made === "refused") this.schedule.onSliceRejected();
-    else if (made !== "nothing yet") this.schedule.onSliceDone(made);
+    if (made === "rejected") this.schedule.onSliceRejected();
+    else if (made !== "pending") this.schedule.onSliceDone(made);
   }
 
-  /** @param each called for every millisecond that passes */
+  /** @param onMs called for every millisecond that passes */
   run(ms: number, each: () => void = () => undefined): void {
     const end = this.now + ms;
     while (this.now < end) {
@@ -113,7 +113,7 @@ describe("allocation cycles", () => {
   });
 
   it("are retried after overload, even in mid-cycle", () => {
-    const answers = [{ ...quick, isUnderWay: true }, "refused", "refused", quick] as const;
+    const answers = [{ ...quick, isUnderWay: true }, "rejected", "rejected", quick] as const;
     let at = 0;
     const rig = new Rig(() => answers[at++] ?? quick);
     rig.schedule.request();
@@ -122,7 +122,7 @@ describe("allocation cycles", () => {
   });
 
   it("schedule only one slice at a time, and none after stop", () => {
-    const rig = new Rig(() => "nothing yet");
+    const rig = new Rig(() => "pending");
     rig.schedule.request();
     rig.run(1_000, () => rig.schedule.request());
     expect(rig.slices).toHaveLength(1);

@@ -60,7 +60,7 @@ test("a policy change on the leader is written to the log once", async () => {
 test("a master restarted with other flags applies them, and one without a policy keeps the stored one", async () => {
   const cluster = await startedWith(() => policyOf({ roleSorter: "random" }));
   const [only] = cluster.members;
-  if (only === undefined) throw new Error("there is one");
+  if (only === undefined) throw new Error("the cluster has no member");
   for (const [given, held] of [
     [() => policyOf({ offerTimeoutMs: 5_000 }), policyOf({ offerTimeoutMs: 5_000 })],
     [undefined, policyOf({ offerTimeoutMs: 5_000 })],

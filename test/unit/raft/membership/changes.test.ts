@@ -24,8 +24,8 @@ const remove = (number: number): MembershipChange => ({ kind: "remove", id: memb
 
 function change(cluster: CoreCluster, leader: number, request: MembershipChange): string {
   const { change: answer } = cluster.input(leader, { kind: "change-membership", change: request });
-  if (answer === null) throw new Error("no answer");
-  return answer.ok ? "begun" : answer.reason;
+  if (answer === null) throw new Error("no change outcome");
+  return answer.ok ? "started" : answer.reason;
 }
 
 function bootstrapped(size: number): CoreCluster {
@@ -64,7 +64,7 @@ describe("a change", () => {
     expect(change(cluster, 1, add(MEMBERS_MAX + 1))).toBe("too-many");
   });
 
-  it("is rejected until the previous change and the leader's no-op are committed (bug 4)", () => {
+  it("is rejected until the previous change and the leader's no-op are committed", () => {
     const core = new SingleCore({ term: 1, entries: entriesOfTerms(1) });
     core.becomeLeader();
     const ask = (request: MembershipChange) =>
@@ -90,7 +90,7 @@ describe("a change", () => {
     const cluster = joined(3);
     for (const { core } of cluster.members.values())
       expect(core.membership.contacts).toEqual({ m4: contact });
-    expect(change(cluster, 1, remove(4))).toBe("begun");
+    expect(change(cluster, 1, remove(4))).toBe("started");
     runTicks(cluster, 4);
     expect(cluster.core(2).membership.contacts).toEqual({});
   });
@@ -112,7 +112,7 @@ describe("promotion", () => {
     expect(change(cluster, 1, promote(4))).toBe("not-caught-up");
     cluster.restart(4);
     runTicks(cluster, 4);
-    expect(change(cluster, 1, promote(4))).toBe("begun");
+    expect(change(cluster, 1, promote(4))).toBe("started");
     runTicks(cluster, 4);
     for (const { core } of cluster.members.values()) {
       expect(core.membership).toMatchObject({ voters: ["m1", "m2", "m3", "m4"], outgoing: [], learners: [] });
@@ -121,16 +121,16 @@ describe("promotion", () => {
 
   it("is rejected for a member that was removed and re-added empty, despite earlier acknowledgments", () => {
     const cluster = joined(3);
-    expect(change(cluster, 1, remove(4))).toBe("begun");
+    expect(change(cluster, 1, remove(4))).toBe("started");
     cluster.settle();
     cluster.wipe(4);
     cluster.isolated = memberId(4);
-    expect(change(cluster, 1, add(4))).toBe("begun");
+    expect(change(cluster, 1, add(4))).toBe("started");
     cluster.settle();
     expect(change(cluster, 1, promote(4))).toBe("not-caught-up");
     cluster.isolated = null;
     runTicks(cluster, 6);
-    expect(change(cluster, 1, promote(4))).toBe("begun");
+    expect(change(cluster, 1, promote(4))).toBe("started");
     expect(cluster.core(4).healing).toBeNull();
   });
 
@@ -193,7 +193,7 @@ describe("a configuration", () => {
     expect(core.state.membership).toEqual(joint);
   });
 
-  it("is stored in a snapshot as of the snapshot's index (bug 12)", () => {
+  it("is stored in a snapshot as of the snapshot's index", () => {
     const entries = [
       entry(1, 1, "a"),
       membershipEntry(2, 1, joint),
@@ -239,7 +239,7 @@ describe("removal", () => {
     expect(reads).toEqual([{ ok: true, id: 7, index: 2 }]);
   });
 
-  it("of the leader commits without counting the leader (bug 23), which then steps down", () => {
+  it("of the leader commits without counting the leader, which then steps down", () => {
     const core = new SingleCore({ term: 1, entries: entriesOfTerms(1), members: 2 });
     core.becomeLeader();
     core.receive(accepted(2, 2, 2));
@@ -274,7 +274,7 @@ describe("removal", () => {
 
   it("completes even if the leader crashes while it has the only copy of the entry", () => {
     const cluster = bootstrapped(2);
-    expect(change(cluster, 1, remove(1))).toBe("begun");
+    expect(change(cluster, 1, remove(1))).toBe("started");
     cluster.settle();
     cluster.tick(1);
     expect(formatMembership(cluster.core(1).membership)).toBe("{m2}");

@@ -82,7 +82,7 @@ describe("idle ticks", () => {
     ["alone", 1],
   ])("also apply to an initial member whose bootstrap is blocked: %s", (_, members) => {
     const core = new SingleCore({ amnesiac: true, members });
-    core.step({ kind: "founded-elsewhere", by: memberId(2) });
+    core.step({ kind: "existing-group", by: memberId(2) });
     core.timeOut();
     expect(core.state.role.kind).toBe("follower");
     expect(idleTicks(core.state)).toBeGreaterThanOrEqual(core.state.tuning.electionMinTicks - 1);

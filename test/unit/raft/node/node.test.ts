@@ -461,7 +461,7 @@ describe("unknown peers", () => {
     const cluster = await started();
     for (const frame of [bytes("GET / HTTP/1.1\r\n"), new Uint8Array(0), new Uint8Array(9)]) {
       let closed = false;
-      const connection = cluster.network.host("stranger").dial("m1", {
+      const connection = cluster.network.host("unknown").dial("m1", {
         onOpen: () => connection.send(frame),
         onFrame: () => undefined,
         onClose: () => {

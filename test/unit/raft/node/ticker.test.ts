@@ -105,7 +105,7 @@ describe("a ticker", () => {
     expect(seen).toMatchObject({ ticks: 22, looks: 1, skipped: 0 });
   });
 
-  it("wakes earlier when the deadline moves forward", async () => {
+  it("wakes earlier when the deadline becomes earlier", async () => {
     const { clock, ticker, seen } = rig(20);
     ticker.start();
     await clock.advance(3 * TICK_MS);

@@ -463,7 +463,7 @@ it("invalid, partial and missing handshakes are limited and disconnected", async
   const one = await startPeer(1, [2]);
   let closed = 0;
   const dial = (frame: Uint8Array | null) => {
-    const connection = network.host("stranger").dial("m1", {
+    const connection = network.host("unknown").dial("m1", {
       onOpen: () => {
         if (frame !== null) connection.send(frame);
       },

@@ -9,7 +9,7 @@ const SEEDS = 30;
 const STEPS = 1500;
 
 /** @returns the outcome */
-function run(name: string): "kept by all" | "stopped" {
+function run(name: string): "repaired" | "stopped" {
   const random = seededRandom(name);
   const cluster = new CoreCluster(3, { seed: name });
   stabilize(cluster);
@@ -43,11 +43,11 @@ function run(name: string): "kept by all" | "stopped" {
   runTicks(cluster, 100);
   for (const { core } of cluster.members.values())
     expect(logOf(core).slice(0, promised.length), `${name} ${core.self}`).toEqual(promised);
-  return "kept by all";
+  return "repaired";
 }
 
 it("entries known to be committed survive, or the members stop", () => {
   const ends = Array.from({ length: SEEDS }, (_, seed) => run(`lost ends ${seed}`));
-  expect(ends.filter((end) => end === "kept by all").length).toBeGreaterThan(SEEDS / 10);
+  expect(ends.filter((end) => end === "repaired").length).toBeGreaterThan(SEEDS / 10);
   expect(ends.filter((end) => end === "stopped").length).toBeGreaterThan(SEEDS / 10);
 });

@@ -73,14 +73,14 @@ export class CoreCluster {
   readonly membership: Membership;
   readonly tuning: CoreTuning;
   readonly random: Random;
-  /** Persist every write at once, as most tests want. */
+  /** Whether every write becomes durable immediately. */
   autoPersist = true;
   /** All messages to and from this member are dropped. */
   isolated: MemberId | null = null;
   /** Called with every output before its messages go out. */
   watch: (member: Member, output: Output) => void = () => undefined;
 
-  /** @param options.founded start with GROUP as the group id, as if it came from a compacted log */
+  /** @param options.bootstrapped start with GROUP as the group id, as if it came from a compacted log */
   constructor(
     size: number,
     options: { seed?: number | string; tuning?: Partial<CoreTuning>; founded?: boolean } = {},
@@ -95,7 +95,7 @@ export class CoreCluster {
   /** Starts a member with no membership. */
   join(number: number): void {
     const id = memberId(number);
-    if (this.members.has(id)) throw new Error(`member ${number} is there already`);
+    if (this.members.has(id)) throw new Error(`member ${number} already exists`);
     this.members.set(id, this.boot(id, emptyDisk()));
   }
 
@@ -189,7 +189,7 @@ export class CoreCluster {
     for (let i = 0; i < 10_000; i++) {
       if (!this.deliverOne(filter)) return;
     }
-    throw new Error("the cluster does not come to rest");
+    throw new Error("messages are still in flight after 10,000 deliveries");
   }
 
   drop(filter: (message: Message) => boolean): number {
@@ -271,7 +271,8 @@ export class CoreCluster {
       member.appliedTo = output.restore.index;
     }
     for (const entry of output.committed) {
-      if (entry.index !== member.appliedTo + 1) throw new Error("entries are applied once and in order");
+      if (entry.index !== member.appliedTo + 1)
+        throw new Error("entries must be applied in order, exactly once");
       member.applied.push(entry);
       member.appliedTo = entry.index;
     }
@@ -390,7 +391,7 @@ export function applyWrite(disk: DiskImage, write: Write): void {
   disk.entries.push(...write.entries);
 }
 
-/** The newest position that the disk has ever held. */
+/** Returns the later of the log's last position and the previously recorded `lostEnd`. */
 function furtherEnd({ entries, snapshot, lostEnd }: DiskImage): LostEnd | undefined {
   const end = entries.at(-1) ?? snapshot ?? { index: asIndex(0), term: asTerm(0) };
   const isOlder =

@@ -28,7 +28,8 @@ function keep(count: number): void {
       entries: [entry],
     });
     const decoded = decodeMessage(frame, from, to);
-    if (!decoded.ok || decoded.value.kind !== "append") throw new Error("an append is decoded");
+    if (!decoded.ok || decoded.value.kind !== "append")
+      throw new Error("the frame did not decode to an append");
     appendEntries(log, decoded.value.entries);
   }
 }

@@ -62,7 +62,8 @@ export class Invariants {
     let before = this.founders;
     for (const index of [...this.memberships.keys()].sort((a, b) => a - b)) {
       const next = this.memberships.get(index) ?? before;
-      if (!follows(before, next)) this.fail(`the membership at ${index} does not follow from the one before`);
+      if (!follows(before, next))
+        this.fail(`the membership at ${index} is not a valid successor of the previous one`);
       before = next;
     }
   }

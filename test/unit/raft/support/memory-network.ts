@@ -114,14 +114,14 @@ export class MemoryNetwork {
     this.pairs.add(pair);
     const connection = this.connection(near, far, pair);
     if (pair.frozen) {
-      this.clock.after(DIAL_TIMEOUT_MS, () => pair.breakUp("no answer"));
+      this.clock.after(DIAL_TIMEOUT_MS, () => pair.breakUp("connect timeout"));
       return connection;
     }
     this.clock.after(this.delayMs, () => {
       if (near.closed) return;
       const accept = this.listeners.get(to);
       if (accept === undefined || this.cuts.has(key(from, to))) {
-        pair.breakUp("no connection", !this.cuts.has(key(from, to)));
+        pair.breakUp("connection failed", !this.cuts.has(key(from, to)));
         return;
       }
       far.handler = accept(this.connection(far, near, pair));

@@ -28,7 +28,7 @@ export interface InitialState {
 
 export class SingleCore {
   readonly state: RaftState;
-  /** The outputs of the last call of `take`, in order. */
+  /** The outputs since the last call of `step`, in order. */
   private outputs: Output[] = [];
 
   constructor(initial: InitialState = {}) {

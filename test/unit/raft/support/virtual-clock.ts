@@ -64,7 +64,7 @@ export class VirtualClock implements Clock {
   async until(condition: () => boolean, limitMs = 20_000): Promise<number> {
     const start = this.now;
     while (!condition()) {
-      if (this.now - start > limitMs) throw new Error(`not so within ${limitMs} ms`);
+      if (this.now - start > limitMs) throw new Error(`the condition was not met within ${limitMs} ms`);
       await this.advance(1);
     }
     return this.now - start;
