@@ -6,7 +6,7 @@ const WARNING_INTERVAL_MS = 60_000;
 
 export type Warn = (key: string, event: string, fields: Readonly<Record<string, unknown>>) => void;
 
-/** A line has the field `suppressed` if warnings with its key were dropped since the previous line. */
+/** A log line has the field `suppressed` if warnings with its key were dropped since the previous line. */
 export function throttledWarnings(logger: Pick<Logger, "warn">, nowMs: () => number): Warn {
   // Oldest first, so expired keys are found without a scan.
   const logged = new Map<string, { readonly atMs: number; suppressed: number }>();

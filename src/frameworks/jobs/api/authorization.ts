@@ -8,7 +8,7 @@ import type { JobsState } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import type { RunSpec } from "../definitions/types.ts";
 
-/** Thrown past the handlers, whose error responses are Metronome's and Chronos' own. */
+/** An exception, so that it bypasses the handlers, which build Metronome's and Chronos' own error responses. */
 export class JobForbidden extends Error {
   readonly rejection: Rejection;
 

@@ -4,7 +4,7 @@ import type { ApiRequest } from "../../services/api/request.ts";
 import type { RunningJobs } from "../core/ports.ts";
 
 export interface JobsApiContext {
-  /** Undefined while this master leads but the jobs framework has not started yet. */
+  /** Undefined while this process is the leader but the jobs framework has not started yet. */
   readonly jobs?: RunningJobs;
 }
 

@@ -56,7 +56,7 @@ function routeOf([method, path, handle]: Row): JobsRoute {
     body: "any",
     handle: ({ jobs }, request) =>
       jobs === undefined
-        ? message(503, "The jobs framework has not started on this master yet")
+        ? message(503, "The jobs framework has not started on the leader yet")
         : handle(jobs, request),
   };
 }

@@ -54,10 +54,10 @@ export type TaskPlacement =
 export type JobsInput =
   | { readonly kind: "subscribed"; readonly frameworkId: string }
   | { readonly kind: "offers"; readonly offers: readonly Offer[] }
-  /** Acknowledge the update after the promise from `take` has resolved. */
+  /** Acknowledge the update after the promise from `handle` has resolved. */
   | { readonly kind: "status"; readonly status: TaskStatus };
 
-/** The jobs core on the leading master. A write resolves after it has been persisted. */
+/** The jobs core on the leader. A write resolves after it has been persisted. */
 export interface RunningJobs {
   /** Callers must not modify the result. */
   state(): JobsState;

@@ -19,7 +19,7 @@ export interface ProxyOptions {
   readonly body: Uint8Array;
 }
 
-/** `connectionError` means that nothing was sent, so a retry is safe. */
+/** `connect-failed` means that nothing was sent, so a retry is safe. */
 export type ProxyResult =
   | { readonly kind: "answered" }
   | { readonly kind: "unreached" | "broken"; readonly reason: string };

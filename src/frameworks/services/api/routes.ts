@@ -46,7 +46,7 @@ import type { ApiRequest } from "./request.ts";
 
 export type Method = "GET" | "HEAD" | "POST" | "PUT" | "PATCH" | "DELETE";
 
-/** `see` covers reads. `change` covers changes to services and to the server itself. */
+/** `view` covers reads. `change` covers changes to services and to the server itself. */
 export type Permission = "see" | "change";
 
 export type Handler = (context: ApiContext, request: ApiRequest) => Reply | Promise<Reply>;

@@ -1,4 +1,4 @@
-// The address at which an instance's host ports are dialed. An agent's hostname need not resolve on other machines.
+// The address at which an instance's host ports are reached. An agent's hostname may not resolve on other machines.
 import type { InstanceTask, Place, RunSpec } from "../model.ts";
 import { isHostNetwork } from "./spec-ports.ts";
 

@@ -107,7 +107,8 @@ async function started(run: Partial<RunSpec> = {}) {
 
 describe("a retry", () => {
   it.each<[TaskState, Partial<TaskStatus>, boolean, boolean]>([
-    // State, more fields, the task had started, is retried with `retries: 0`.
+    // Columns: the state, further status fields, whether the task had started, and whether it is retried with `retries:
+    // 0`.
     ["TASK_FAILED", {}, true, false],
     ["TASK_KILLED", {}, true, false],
     ["TASK_GONE", {}, true, true],
@@ -216,7 +217,7 @@ describe("a run", () => {
     [{}, { message: "" }, /^TASK_FAILED$/],
     [{ timeLimitSeconds: 7 }, { reason: "REASON_MAX_COMPLETION_TIME_REACHED" }, /limit of 7 s/],
     [{ instances: 3 }, { message: "exit 3" }, /^1 of 3 tasks .*task 2: exit 3$/],
-  ])("names its first failure: %j %j", async (work, more, message) => {
+  ])("reports the first task failure in its message: %j %j", async (work, more, message) => {
     const { core, tasks } = await started(work);
     for (const taskId of tasks.slice(0, -1)) await core.status(taskId, "TASK_FINISHED");
     await core.status(tasks.at(-1), "TASK_FAILED", more);
@@ -250,7 +251,7 @@ describe("a run", () => {
     [{ cmd: "echo " }, ["a b", "it's; id"], { cmd: "echo 'a b' 'it'\\''s; id'" }],
     [{ cmd: "echo " }, [], { cmd: "echo " }],
     [{ args: ["x"] }, ["a b"], { args: ["x", "a b"] }],
-  ])("of %j gets the arguments %j", async (command, args, expected) => {
+  ])("appends arguments to the command %j: %j", async (command, args, expected) => {
     const { cmd: _, ...work } = job("a").run;
     const core = await defined({ ...job("a"), run: { ...work, ...command } });
     expect(await core.jobs.start("a", args)).toMatchObject({ value: { work: expected } });
@@ -425,7 +426,7 @@ describe("a schedule", () => {
     [{}, { id: "other" }, 0],
     [{ enabled: false }, {}, 0],
     [{}, { enabled: false }, 0],
-  ])("makes up a missed run only if its times are unchanged: %j to %j", async (before, after, runs) => {
+  ])("catches up on a missed run only if its times are unchanged: %j to %j", async (before, after, runs) => {
     const core = await defined(everyMinute(before));
     core.clock.pause(5 * MINUTE);
     await core.jobs.define(everyMinute(after), "replace");

@@ -121,7 +121,7 @@ test("a process restarted at the same address takes over without probing itself"
   expect(await group.clock.until(() => group.names()[0] === "one:1")).toBeLessThan(1_100);
 });
 
-test("after a release the other processes go first, and the lease does not stay vacant", async () => {
+test("after a release the other processes get a head start, and the lease does not stay vacant", async () => {
   const { group, one, two } = await groupOfTwo();
   await one.lease.release(1_000);
   await group.clock.advance(0);

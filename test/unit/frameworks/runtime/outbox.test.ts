@@ -1,4 +1,4 @@
-// Persist, then act.
+// The outbox sends a step's actions only after its entries are persisted.
 import { setImmediate as tick } from "node:timers/promises";
 import { expect, it } from "vitest";
 import { Outbox } from "../../../../src/frameworks/runtime/outbox.ts";

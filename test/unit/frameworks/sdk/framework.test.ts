@@ -108,9 +108,9 @@ test("resubscribes after an invalid event", async () => {
 
 test("rejects start() and does not retry when the subscription is rejected", async () => {
   const master = await newMaster();
-  master.rejectWith = { status: 403, text: "not you" };
+  master.rejectWith = { status: 403, text: "forbidden" };
   const framework = createFramework(master.address);
-  await expect(framework.start()).rejects.toMatchObject({ code: "refused", status: 403, message: "not you" });
+  await expect(framework.start()).rejects.toMatchObject({ code: "refused", status: 403, message: "forbidden" });
   await expect(framework.revive()).rejects.toMatchObject({ code: "stopped" });
   expect(master.calls).toHaveLength(1);
 });
@@ -143,7 +143,7 @@ test("acknowledges an update after its handlers finish, and not if one throws", 
   framework.on("error", (error) => void errors.push(error));
   framework.on("update", async () => {
     await new Promise((resolve) => setImmediate(resolve));
-    if (fails) throw new Error("not now");
+    if (fails) throw new Error("handler failed");
     order.push("handled");
   });
   master.respond = ({ type }) => {

@@ -108,7 +108,7 @@ test("keeps updated preferences, and ignores a rejected update", async () => {
   expect(update?.framework_info).toMatchObject({ id: { value: "f-1" }, roles: ["a"] });
   expect(update?.framework_info.offer_filters?.a).toBeDefined();
   expect(update?.offer_constraints?.role_constraints?.a?.groups).toHaveLength(1);
-  master.respond = () => ({ status: 400, text: "not these" });
+  master.respond = () => ({ status: 400, text: "invalid roles" });
   await expect(framework.updatePreferences({ roles: ["b"] })).rejects.toMatchObject({ code: "refused" });
   const subscribe = await resubscribe(master);
   expect(subscribe?.framework_info.roles).toEqual(["a"]);

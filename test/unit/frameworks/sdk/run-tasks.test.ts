@@ -178,10 +178,10 @@ test("a callback that throws fails the run instead of losing its tasks", async (
   await setUp();
   const run = runTasks(framework, [task("t")], {
     onLaunch: () => {
-      throw new Error("no room for notes");
+      throw new Error("callback failed");
     },
   });
-  const outcome = expect(run).rejects.toThrow("no room for notes");
+  const outcome = expect(run).rejects.toThrow("callback failed");
   offer(1);
   await outcome;
 });

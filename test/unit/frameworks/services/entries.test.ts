@@ -94,7 +94,7 @@ test("names the key of a corrupt entry", () => {
   expect(() => decodeEntries([{ key: "instance/x", value: "{", version: 1 }])).toThrow('"instance/x"');
 });
 
-test("many entries are several changes, in their order", async () => {
+test("splits many entries into several changes, in order", async () => {
   const store = new MemoryStore();
   await store.change({ put: { lease: "{}" } });
   const entries = Array.from({ length: CHANGE_KEYS_MAX + 1 }, (_, i): StateEntry => {

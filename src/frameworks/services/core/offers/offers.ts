@@ -37,7 +37,7 @@ interface OfferPlan {
   readonly tooManyCpus: Map<string, number>;
 }
 
-/** Offers that arrived together, partitioned once by whether their agent is leaving. */
+/** Offers that arrived together, partitioned once by whether their agent is draining or scheduled for maintenance. */
 interface Batch {
   readonly plans: readonly OfferPlan[];
   readonly staying: readonly OfferPlan[];
@@ -121,7 +121,7 @@ function groupByConfig(core: Core, ids: Iterable<string>): Iterable<readonly [Ru
   return groups.values();
 }
 
-/** @param waiting queued instances that have the same configuration */
+/** @param queued instances that have the same configuration */
 function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], batch: Batch): void {
   const { plans, staying, leaving } = batch;
   const peers = peersOf(core, spec);

@@ -14,7 +14,10 @@ export type StateEntry =
       readonly version: string;
       readonly value: RunSpec | undefined;
     }
-  /** The desired version of a run spec. Always written after that version's `spec` entry. */
+  /**
+   * The desired version of a run spec. Always written after that version's `spec` entry. `wanted` is part of the stored
+   * key.
+   */
   | { readonly kind: "wanted"; readonly id: PathId; readonly value: string | undefined }
   | { readonly kind: "instance"; readonly id: string; readonly value: Instance | undefined }
   /** The run specs in `before` and `after` have their own `spec` entries, so only their versions need to be stored. */

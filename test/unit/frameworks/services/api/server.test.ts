@@ -132,8 +132,8 @@ it("rejects a definition that is too large to store, and changes nothing", async
 it("enforces the masters' authorization verdicts", async () => {
   const services = new FakeServices(stateOf([app("/web")]));
   const port = await listen(new FakeLeadership({ services }), async ({ authorization }, [permission]) => {
-    if (authorization === undefined) return { status: 401, isAllowed: false, reason: "say who you are" };
-    return { status: 200, isAllowed: permission === "view_frameworks", reason: "viewers see" };
+    if (authorization === undefined) return { status: 401, isAllowed: false, reason: "authentication required" };
+    return { status: 200, isAllowed: permission === "view_frameworks", reason: "view permission only" };
   });
   const headers = { Authorization: "Bearer t" };
   const statuses = [

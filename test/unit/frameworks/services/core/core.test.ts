@@ -151,7 +151,7 @@ describe("an instance", () => {
   });
 });
 
-test("has one result per health check, and is healthy only if all pass", async () => {
+test("an instance has one result per health check, and is healthy only if all pass", async () => {
   const healthChecks = [{ protocol: "HTTP" }, { protocol: "MESOS_TCP" }] as const;
   const world = new World();
   await world.change(web({ healthChecks }));

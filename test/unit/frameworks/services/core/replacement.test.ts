@@ -34,7 +34,8 @@ function worldWithRole(): World {
 }
 
 test.each([
-  // The app, its bounds, and the old and new instances while no new instance is healthy.
+  // Columns: a label, the app's fields, its two bounds, and the old and new instance counts while no new instance is
+  // healthy.
   ["on every agent", { labels }, 1, 0.34, 3, 1],
   ["on every agent", { labels }, 1, 1, 3, 3],
   ["on every agent", { labels }, 0.5, 0, 2, 1],

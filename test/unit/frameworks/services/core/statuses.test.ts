@@ -20,7 +20,8 @@ const firstTask = (world: World): string => taskIdsOf(world)[0] ?? "";
 const killsOf = (world: World) => world.cluster.calls.filter(({ kind }) => kind === "kill");
 
 test.each<[TaskState, Partial<TaskStatus>, string, boolean, boolean]>([
-  // State, more fields, condition, is recorded as a failure, starts the backoff.
+  // Columns: the state, further status fields, the condition, whether it counts as a failure, and whether it starts the
+  // backoff.
   ["TASK_FAILED", {}, "Failed", true, true],
   ["TASK_FINISHED", {}, "Finished", true, true],
   ["TASK_KILLED", {}, "Killed", false, false],

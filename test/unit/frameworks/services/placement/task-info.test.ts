@@ -131,7 +131,7 @@ test("a plain command has no container", () => {
   expect(taskOf(app({ container: { type: "MESOS" } }))).not.toHaveProperty("container");
 });
 
-test("sets Marathon's variables, which an app's own override", () => {
+test("sets Marathon's variables, and lets the app's own variables override them", () => {
   const labels = { "my-label": "v", long: "x".repeat(512) };
   const task = taskOf(app({ container: docker, labels, env: { HOST: "mine", A: "1" } }));
   expect(variablesOf(task)).toEqual({
