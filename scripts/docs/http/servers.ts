@@ -212,12 +212,12 @@ function servicesRoutes(): Routes {
   const unversioned = ({ path }: { readonly path: string }): boolean => path.startsWith("/scheduler/");
   const routes = [...ROUTES, ...JOB_ROUTES].filter((each) => !unversioned(each));
   // The server handles /ping and /v2/events before it consults the table.
-  const events = { method: "GET", path: "/v2/events", permission: "see" };
+  const events = { method: "GET", path: "/v2/events", permission: "view" };
   return new Map<string, Route>(
     [...routes, events].map(({ method, path, permission }) => [
       `${method} ${path.replaceAll("+}", "}")}`,
       {
-        permissions: [permission === "see" ? "view_services" : "change_services"],
+        permissions: [permission === "view" ? "view_services" : "change_services"],
         responses: {
           401: ["Not authenticated."],
           403: ["Not authorized.", typed("Message")],

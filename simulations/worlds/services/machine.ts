@@ -43,7 +43,7 @@ export class ServicesMachine extends Machine {
       scheduler: { masters, outside },
       place: newPlacement(),
       secrets: { find: () => undefined, ready: Promise.resolve() },
-      probeTask: async () => ({ kind: "none", error: "nobody checks here" }),
+      probeTask: async () => ({ kind: "failed", error: "the simulation has no probes" }),
       fetchPrincipal: async () => undefined,
     });
     this.#process = new FrameworkRuntime(services, {

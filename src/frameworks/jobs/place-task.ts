@@ -2,6 +2,7 @@
 // that jobs and services share the code that builds tasks.
 import type { TaskInfo } from "../../contract/types.ts";
 import type { AppDefinition, AppVolume, Container } from "../services/definitions/types.ts";
+import { formatDouble } from "../services/definitions/validation/common.ts";
 import { Constraints } from "../services/placement/constraints.ts";
 import { placeOf } from "../services/placement/place-of.ts";
 import { takeScalars } from "../services/placement/resources/requests.ts";
@@ -29,13 +30,13 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     apps.set(runSpec, app);
     return app;
   };
-  return ({ offer, resources: left = [] }, request) => {
+  return ({ offer, resources = [] }, request) => {
     const app = appOf(request.work);
     if (!constraints.areMet({ kind: "app", definition: app }, placeOf(offer), NO_PEERS))
-      return { kind: "refused" };
-    const rest = new ResourcePool(left, resourcePreference);
+      return { kind: "rejected" };
+    const rest = new ResourcePool(resources, resourcePreference);
     const taken = takeScalars(rest, [request.work]);
-    if (typeof taken === "string") return { kind: "refused" };
+    if (typeof taken === "string") return { kind: "rejected" };
     const task: TaskInfo = {
       ...taskOf(app, request, offer.hostname, secretsOf(app.secrets, secret)),
       agent_id: offer.agent_id,
@@ -113,11 +114,6 @@ function chronosVariables(request: TaskToPlace): Readonly<Record<string, string>
     CHRONOS_RESOURCE_MEM: formatDouble(runSpec.mem),
     CHRONOS_RESOURCE_DISK: formatDouble(runSpec.disk),
   };
-}
-
-/** Formats a number as Java formats a double. */
-function formatDouble(amount: number): string {
-  return Number.isInteger(amount) ? amount.toFixed(1) : String(amount);
 }
 
 /** Converts a run spec to the parts of an app definition that are needed to build a task. */

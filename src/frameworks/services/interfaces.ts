@@ -127,7 +127,7 @@ export interface PlacementRequest {
 }
 
 export type Placement =
-  | { readonly kind: "refused"; readonly reason: RejectReason }
+  | { readonly kind: "rejected"; readonly reason: RejectReason }
   | {
       readonly kind: "placed";
       /** RESERVE and CREATE for new volumes, then LAUNCH or LAUNCH_GROUP. */

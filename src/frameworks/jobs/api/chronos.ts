@@ -26,9 +26,9 @@ export function searchJobs(jobs: RunningJobs, { query }: ApiRequest): Reply {
   return json(found.slice(offset, offset + Number(param("limit") || found.length)).map(renderChronosJob));
 }
 
-export function getJob(jobs: RunningJobs, { params: named }: ApiRequest): Reply {
-  const job = jobs.state().jobs.get(named.id ?? "");
-  return job === undefined ? jobNotFound(named.id) : json(renderChronosJob(job));
+export function getJob(jobs: RunningJobs, { params }: ApiRequest): Reply {
+  const job = jobs.state().jobs.get(params.id ?? "");
+  return job === undefined ? jobNotFound(params.id) : json(renderChronosJob(job));
 }
 
 export function postScheduled(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
@@ -46,7 +46,7 @@ async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" |
   if (!definition.ok) return textResponse(400, definition.error);
   if (kind === "parents" && definition.value.dependencies.length === 0)
     return textResponse(400, "parents is missing");
-  const defined = await jobs.define(definition.value, "either");
+  const defined = await jobs.define(definition.value, "upsert");
   if (defined.ok) return NO_CONTENT;
   const { error } = defined;
   if (error.kind === "unknown-dependencies")
@@ -54,10 +54,10 @@ async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" |
   return textResponse(400, "parents would create a dependency cycle");
 }
 
-export async function runJob(jobs: RunningJobs, { params: named, query }: ApiRequest): Promise<Reply> {
+export async function runJob(jobs: RunningJobs, { params, query }: ApiRequest): Promise<Reply> {
   const args = splitArguments(query.get("arguments") ?? "");
-  const started = await jobs.start(named.id ?? "", args);
-  return started.ok ? NO_CONTENT : jobNotFound(named.id);
+  const started = await jobs.start(params.id ?? "", args);
+  return started.ok ? NO_CONTENT : jobNotFound(params.id);
 }
 
 /** Splits at whitespace outside quotes. */
@@ -66,19 +66,19 @@ function splitArguments(line: string): readonly string[] {
   return tokens.map((word) => word.replaceAll(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
-export async function markSuccess(jobs: RunningJobs, { params: named }: ApiRequest): Promise<Reply> {
-  return json((await jobs.markSucceeded(named.id ?? "")).ok);
+export async function markSuccess(jobs: RunningJobs, { params }: ApiRequest): Promise<Reply> {
+  return json((await jobs.markSucceeded(params.id ?? "")).ok);
 }
 
-export async function deleteJob(jobs: RunningJobs, { params: named }: ApiRequest): Promise<Reply> {
-  const removed = await jobs.remove(named.id ?? "", { stopRuns: true });
+export async function deleteJob(jobs: RunningJobs, { params }: ApiRequest): Promise<Reply> {
+  const removed = await jobs.remove(params.id ?? "", { stopRuns: true });
   if (removed.ok) return NO_CONTENT;
-  if (removed.error.kind !== "has-dependents") return jobNotFound(named.id);
+  if (removed.error.kind !== "has-dependents") return jobNotFound(params.id);
   return textResponse(400, `other jobs depend on this job: ${removed.error.dependents.join(", ")}`);
 }
 
-export async function killTasks(jobs: RunningJobs, { params: named }: ApiRequest): Promise<Reply> {
-  const { id = "" } = named;
+export async function killTasks(jobs: RunningJobs, { params }: ApiRequest): Promise<Reply> {
+  const { id = "" } = params;
   if (!jobs.state().jobs.has(id)) return jobNotFound(id);
   await Promise.all(activeRuns(jobs.state(), id).map(({ run }) => jobs.stopRun(id, run.id)));
   return NO_CONTENT;

@@ -12,7 +12,7 @@ export interface JobsApiContext {
 export interface JobsRoute {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly path: string;
-  readonly permission: "see" | "change";
+  readonly permission: "view" | "change";
   readonly handle: (context: JobsApiContext, request: ApiRequest) => Reply | Promise<Reply>;
   readonly body?: "json" | "any";
 }

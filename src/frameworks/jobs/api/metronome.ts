@@ -190,8 +190,8 @@ export function getQueue(jobs: RunningJobs): Reply {
   return json([...queued].map(([jobId, ids]) => ({ jobId, runs: ids })));
 }
 
-function idOf({ params: named }: ApiRequest): string {
-  return named.id ?? "";
+function idOf({ params }: ApiRequest): string {
+  return params.id ?? "";
 }
 
 function jobView(jobs: RunningJobs, job: Job, embed: ReadonlySet<string>): object {
@@ -212,8 +212,8 @@ function jobNotFound(request: ApiRequest): Reply {
   return json({ id: idOf(request), message: "Job not found" }, 404);
 }
 
-function scheduleNotFound({ params: named }: ApiRequest): Reply {
-  return json({ id: named.schedule, message: "Schedule not found" }, 404);
+function scheduleNotFound({ params }: ApiRequest): Reply {
+  return json({ id: params.schedule, message: "Schedule not found" }, 404);
 }
 
 function runNotFound(request: ApiRequest): Reply {
@@ -226,13 +226,13 @@ function validationError(path: string, error: string): Reply {
 
 function rejectionResponse(rejection: JobRejection, request: ApiRequest): Reply {
   switch (rejection.kind) {
-    case "no-job":
+    case "job-not-found":
       return jobNotFound(request);
-    case "no-run":
+    case "run-not-found":
       return runNotFound(request);
-    case "exists":
+    case "already-exists":
       return message(409, "Job with this id already exists");
-    case "runs":
+    case "has-active-runs":
       return message(409, "There are active job runs. Override with stopCurrentJobRuns=true");
     case "has-dependents":
       return message(409, `Other jobs depend on this job: ${rejection.dependents.join(", ")}`);

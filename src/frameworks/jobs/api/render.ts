@@ -85,8 +85,8 @@ function summaryOf({ successCount, failureCount, lastSuccessAt, lastFailureAt }:
 }
 
 /** Newest first. */
-function finishedRuns({ runs, runsByJob: runsOf }: JobsState, jobId: string): object {
-  const all = [...(runsOf.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
+function finishedRuns({ runs, runsByJob }: JobsState, jobId: string): object {
+  const all = [...(runsByJob.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
   const finished = all.filter(({ run }) => run.end !== undefined);
   const isSuccess = ({ run }: RunState): boolean => run.end?.outcome === "succeeded";
   return {

@@ -52,7 +52,7 @@ function routeOf([method, path, handle]: Row): JobsRoute {
   return {
     method,
     path,
-    permission: method === "GET" ? "see" : "change",
+    permission: method === "GET" ? "view" : "change",
     body: "any",
     handle: ({ jobs }, request) =>
       jobs === undefined

@@ -20,13 +20,13 @@ export function handleAlarms(step: Step): void {
 
 function handleAlarm(step: Step, alarm: Alarm): void {
   if (alarm.kind === "schedule") runDueSchedule(step, alarm.jobId, alarm.scheduleId);
-  else if (alarm.kind === "ask-again") reconcileUnconfirmed(step);
-  else if (alarm.kind === "revive-again") retryRevive(step);
-  else if (alarm.kind === "tidy") deleteOrphanedTasks(step);
+  else if (alarm.kind === "reconcile") reconcileUnconfirmed(step);
+  else if (alarm.kind === "revive") retryRevive(step);
+  else if (alarm.kind === "delete-orphans") deleteOrphanedTasks(step);
   else {
     const runState = step.state.runs.get(alarm.runId);
     if (runState === undefined) return;
-    if (alarm.kind === "launch-by") handleLaunchTimeout(step, runState);
+    if (alarm.kind === "launch-deadline") handleLaunchTimeout(step, runState);
     else handleTaskAlarm(step, runState, alarm);
   }
 }
@@ -50,9 +50,9 @@ function retryRevive(step: Step): void {
   if (step.state.waiting.size > 0) reviveOffers(step);
 }
 
-function deleteOrphanedTasks({ state, writes: kept, nowMs }: Step): void {
+function deleteOrphanedTasks({ state, writes, nowMs }: Step): void {
   for (const { runId, index } of state.orphanedTasks.splice(0, ORPHAN_DELETES_PER_STEP_MAX)) {
-    kept.push({ kind: "task", runId, index, value: undefined });
+    writes.push({ kind: "task", runId, index, value: undefined });
   }
-  if (state.orphanedTasks.length > 0) setAlarm(state, { at: nowMs + 1, kind: "tidy" });
+  if (state.orphanedTasks.length > 0) setAlarm(state, { at: nowMs + 1, kind: "delete-orphans" });
 }

@@ -113,9 +113,9 @@ export type TaskPhase = "live" | "waiting" | "succeeded" | "failed" | "stopped";
 
 export type Alarm =
   | { readonly at: number; readonly kind: "schedule"; readonly jobId: string; readonly scheduleId: string }
-  | { readonly at: number; readonly kind: "launch-by"; readonly runId: string }
+  | { readonly at: number; readonly kind: "launch-deadline"; readonly runId: string }
   | { readonly at: number; readonly kind: "retry"; readonly runId: string; readonly index: number }
   | { readonly at: number; readonly kind: "unreachable"; readonly runId: string; readonly index: number }
-  | { readonly at: number; readonly kind: "ask-again" }
-  | { readonly at: number; readonly kind: "revive-again" }
-  | { readonly at: number; readonly kind: "tidy" };
+  | { readonly at: number; readonly kind: "reconcile" }
+  | { readonly at: number; readonly kind: "revive" }
+  | { readonly at: number; readonly kind: "delete-orphans" };

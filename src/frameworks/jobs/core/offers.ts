@@ -76,7 +76,7 @@ function launchNext(
     if (candidate === undefined) return undefined;
     if ((candidate.offer.allocation_info?.role ?? role) !== role) continue;
     const placement = step.ports.place(candidate.rest, request);
-    if (placement.kind === "refused") continue;
+    if (placement.kind === "rejected") continue;
     candidate.rest = placement.rest;
     pushAll(candidate.operations, placement.operations);
     saveTask(step, runState, newLaunchedTask(step, candidate.offer, request, previous));

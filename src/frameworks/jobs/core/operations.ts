@@ -10,18 +10,18 @@ import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
 export function defineJob(
   step: Step,
   requested: JobDefinition,
-  mode: "create" | "replace" | "either",
+  mode: "create" | "replace" | "upsert",
 ): Result<Job, JobRejection> {
-  const { state, writes: kept, ports, nowMs } = step;
+  const { state, writes, ports, nowMs } = step;
   const schedules = requested.schedules.map((schedule) => ports.calendar.resolveStart(schedule, nowMs));
   const definition = { ...requested, schedules };
   const { id } = definition;
   const existing = state.jobs.get(id);
-  if (existing !== undefined && mode === "create") return err({ kind: "exists" });
-  if (existing === undefined && mode === "replace") return err({ kind: "no-job" });
+  if (existing !== undefined && mode === "create") return err({ kind: "already-exists" });
+  if (existing === undefined && mode === "replace") return err({ kind: "job-not-found" });
   const rejection = validateDependencies(state, definition);
   if (rejection !== null) return err(rejection);
-  kept.push({ kind: "job", id, value: definition });
+  writes.push({ kind: "job", id, value: definition });
   const job = { definition, progress: existing?.progress ?? NO_PROGRESS };
   linkJob(state, job);
   const next = saveProgress(step, job, {
@@ -97,15 +97,15 @@ function validateDependencies({ jobs }: JobsState, { id, dependencies }: JobDefi
 }
 
 export function removeJob(step: Step, id: string, stopRuns: boolean): Result<Job, JobRejection> {
-  const { state, writes: kept } = step;
+  const { state, writes } = step;
   const job = state.jobs.get(id);
-  if (job === undefined) return err({ kind: "no-job" });
+  if (job === undefined) return err({ kind: "job-not-found" });
   const dependents = [...(state.dependents.get(id) ?? [])];
   if (dependents.length > 0) return err({ kind: "has-dependents", dependents });
   const active = activeRuns(state, id);
-  if (active.length > 0 && !stopRuns) return err({ kind: "runs" });
+  if (active.length > 0 && !stopRuns) return err({ kind: "has-active-runs" });
   unlinkJob(state, id);
-  kept.push({ kind: "job", id, value: undefined }, { kind: "progress", id, value: undefined });
+  writes.push({ kind: "job", id, value: undefined }, { kind: "progress", id, value: undefined });
   for (const runState of active)
     stopRun(step, runState, { outcome: "stopped", message: "the job was deleted" });
   for (const runId of [...(state.runsByJob.get(id) ?? [])]) {
@@ -120,7 +120,7 @@ export function startJob(
   extraArgs: readonly string[] = [],
 ): Result<Run, JobRejection> {
   const job = step.state.jobs.get(id);
-  if (job === undefined) return err({ kind: "no-job" });
+  if (job === undefined) return err({ kind: "job-not-found" });
   const definition = { ...job.definition, run: withArguments(job.definition.run, extraArgs) };
   return ok(createRun(step, { ...job, definition }, { cause: { kind: "request" } }));
 }
@@ -135,16 +135,16 @@ function withArguments(runSpec: RunSpec, args: readonly string[]): RunSpec {
 
 export function markSucceeded(step: Step, id: string): Result<Job, JobRejection> {
   const job = step.state.jobs.get(id);
-  if (job === undefined) return err({ kind: "no-job" });
+  if (job === undefined) return err({ kind: "job-not-found" });
   recordResult(step, job, { outcome: "succeeded" });
   startDependents(step, id);
   return ok(job);
 }
 
 export function stopJobRun(step: Step, jobId: string, runId: string): Result<Run, JobRejection> {
-  if (!step.state.jobs.has(jobId)) return err({ kind: "no-job" });
+  if (!step.state.jobs.has(jobId)) return err({ kind: "job-not-found" });
   const runState = step.state.runs.get(runId);
-  if (runState?.run.jobId !== jobId) return err({ kind: "no-run" });
+  if (runState?.run.jobId !== jobId) return err({ kind: "run-not-found" });
   stopRun(step, runState, { outcome: "stopped", message: "stopped by a user" });
   return ok(runState.run);
 }

@@ -44,7 +44,7 @@ export interface TaskToPlace {
 }
 
 export type TaskPlacement =
-  | { readonly kind: "refused" }
+  | { readonly kind: "rejected" }
   | {
       readonly kind: "placed";
       readonly operations: Extract<SchedulerAction, { kind: "accept" }>["operations"];
@@ -62,10 +62,10 @@ export interface RunningJobs {
   /** Callers must not modify the result. */
   state(): JobsState;
   take(input: JobsInput): Promise<void>;
-  /** @param mode "create" fails if the job exists, "replace" fails if it does not, and "either" upserts */
+  /** @param mode "create" fails if the job exists, "replace" fails if it does not, and "upsert" allows both */
   define(
     definition: JobDefinition,
-    mode: "create" | "replace" | "either",
+    mode: "create" | "replace" | "upsert",
   ): Promise<Result<Job, JobRejection>>;
   remove(jobId: string, options?: { readonly stopRuns?: boolean }): Promise<Result<Job, JobRejection>>;
   /** @param args appended to the command of this run */
@@ -83,10 +83,10 @@ export interface RunningJobs {
 }
 
 export type JobRejection =
-  | { readonly kind: "exists" }
-  | { readonly kind: "no-job" }
-  | { readonly kind: "no-run" }
-  | { readonly kind: "runs" }
+  | { readonly kind: "already-exists" }
+  | { readonly kind: "job-not-found" }
+  | { readonly kind: "run-not-found" }
+  | { readonly kind: "has-active-runs" }
   | { readonly kind: "has-dependents"; readonly dependents: readonly string[] }
   | { readonly kind: "unknown-dependencies"; readonly ids: readonly string[] }
   | { readonly kind: "cycle"; readonly ids: readonly string[] };

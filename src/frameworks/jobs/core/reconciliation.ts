@@ -9,15 +9,15 @@ export function expectStatusUpdate({ state, nowMs }: Pick<Step, "state" | "nowMs
   state.unconfirmedTasks.add(taskId);
   if (state.isReconciling) return;
   state.isReconciling = true;
-  setAlarm(state, { at: nowMs + RECONCILE_INTERVAL_MS, kind: "ask-again" });
+  setAlarm(state, { at: nowMs + RECONCILE_INTERVAL_MS, kind: "reconcile" });
 }
 
 /** Resends the framework's state, because earlier calls may have been lost and earlier offers are invalid. */
 export function onSubscribed(step: Step, frameworkId: string): void {
-  const { state, writes: kept, actions } = step;
+  const { state, writes, actions } = step;
   if (state.frameworkId !== frameworkId) {
     state.frameworkId = frameworkId;
-    kept.push({ kind: "framework", value: frameworkId });
+    writes.push({ kind: "framework", value: frameworkId });
   }
   const tasks = [];
   for (const runState of state.runs.values()) {
@@ -51,7 +51,7 @@ export function reconcileUnconfirmed(step: Step): void {
   if (tasks.length > 0) actions.push({ kind: "reconcile", tasks });
   if (state.unconfirmedTasks.size === 0) return;
   state.isReconciling = true;
-  setAlarm(state, { at: nowMs + RECONCILE_INTERVAL_MS, kind: "ask-again" });
+  setAlarm(state, { at: nowMs + RECONCILE_INTERVAL_MS, kind: "reconcile" });
 }
 
 function findLiveTask({ runs }: JobsState, taskId: string): Task | undefined {

@@ -34,7 +34,7 @@ export function restoreJobsState(
   for (const [id, runState] of state.runs) if (canLaunch(state, runState)) state.waiting.add(id);
   for (const job of state.jobs.values())
     for (const schedule of job.definition.schedules) setScheduleAlarm({ state, ports }, job, schedule);
-  setAlarm(state, { at: nowMs, kind: "tidy" });
+  setAlarm(state, { at: nowMs, kind: "delete-orphans" });
   return state;
 }
 

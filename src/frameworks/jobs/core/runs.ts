@@ -50,13 +50,13 @@ export function addRun(state: JobsState, run: Run): RunState {
   state.runs.set(run.id, runState);
   const runs = state.runsByJob.get(run.jobId) ?? new Set();
   state.runsByJob.set(run.jobId, runs.add(run.id));
-  if (run.end === undefined) setAlarm(state, { at: run.launchBy, kind: "launch-by", runId: run.id });
+  if (run.end === undefined) setAlarm(state, { at: run.launchBy, kind: "launch-deadline", runId: run.id });
   return runState;
 }
 
 /** Returns the job's unfinished runs, oldest first. */
-export function activeRuns({ runs, runsByJob: runsOf }: JobsState, jobId: string): readonly RunState[] {
-  const all = [...(runsOf.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []);
+export function activeRuns({ runs, runsByJob }: JobsState, jobId: string): readonly RunState[] {
+  const all = [...(runsByJob.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []);
   return all.filter(({ run }) => run.end === undefined);
 }
 
@@ -83,7 +83,7 @@ export function reviveOffers({ state, actions, nowMs }: Step): void {
   actions.push({ kind: "revive", roles: [] });
   if (state.isReviving) return;
   state.isReviving = true;
-  setAlarm(state, { at: nowMs + REVIVE_INTERVAL_MS, kind: "revive-again" });
+  setAlarm(state, { at: nowMs + REVIVE_INTERVAL_MS, kind: "revive" });
 }
 
 export function canLaunch(state: JobsState, { run, live, ready, tasks }: RunState): boolean {
@@ -118,10 +118,10 @@ export function killTasks(step: Step, { run, tasks }: RunState): void {
 
 /** Call this whenever one of the run's tasks terminates. */
 export function finishRunIfDone(step: Step, runState: RunState): void {
-  const { run, live, finished: over, failed } = runState;
+  const { run, live, finished, failed } = runState;
   if (run.end !== undefined || live > 0) return;
   if (run.stopping !== undefined) finishRun(step, runState, run.stopping);
-  else if (over >= run.work.instances) finishRun(step, runState, resultOf(runState, failed));
+  else if (finished >= run.work.instances) finishRun(step, runState, resultOf(runState, failed));
 }
 
 function resultOf({ run, tasks }: RunState, failed: number): RunResult {
@@ -168,8 +168,8 @@ export function startDependents(step: Step, jobId: string): void {
 }
 
 function pruneHistory(step: Step, jobId: string): void {
-  const { runs, runsByJob: runsOf } = step.state;
-  const finished = [...(runsOf.get(jobId) ?? [])].filter((id) => runs.get(id)?.run.end !== undefined);
+  const { runs, runsByJob } = step.state;
+  const finished = [...(runsByJob.get(jobId) ?? [])].filter((id) => runs.get(id)?.run.end !== undefined);
   const succeeded = finished.filter((id) => runs.get(id)?.run.end?.outcome === "succeeded");
   const others = finished.filter((id) => !succeeded.includes(id));
   for (const list of [succeeded, others]) {
@@ -179,7 +179,7 @@ function pruneHistory(step: Step, jobId: string): void {
 
 /** Deletes the run. Its task keys are deleted in batches, because they may not fit into one transaction. */
 export function deleteRun(step: Step, runId: string): void {
-  const { state, writes: kept, nowMs } = step;
+  const { state, writes, nowMs } = step;
   const runState = state.runs.get(runId);
   if (runState === undefined) return;
   state.runs.delete(runId);
@@ -187,9 +187,9 @@ export function deleteRun(step: Step, runId: string): void {
   const others = state.runsByJob.get(runState.run.jobId);
   others?.delete(runId);
   if (others?.size === 0) state.runsByJob.delete(runState.run.jobId);
-  kept.push({ kind: "run", id: runId, value: undefined });
+  writes.push({ kind: "run", id: runId, value: undefined });
   for (const index of runState.tasks.keys()) state.orphanedTasks.push({ runId, index });
-  if (runState.tasks.size > 0) setAlarm(state, { at: nowMs, kind: "tidy" });
+  if (runState.tasks.size > 0) setAlarm(state, { at: nowMs, kind: "delete-orphans" });
 }
 
 /** Fails the run if it has launched no task by its launch deadline. */

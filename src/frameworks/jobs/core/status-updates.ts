@@ -28,7 +28,7 @@ export function handleStatusUpdate(step: Step, status: TaskStatus): void {
     return;
   }
   step.state.unconfirmedTasks.delete(taskId);
-  const { hand: runState, task } = found;
+  const { runState, task } = found;
   if (isFinished) handleTerminalStatus(step, runState, task, status);
   else if (status.state === "TASK_UNREACHABLE") markUnreachable(step, runState, task);
   else {
@@ -39,12 +39,12 @@ export function handleStatusUpdate(step: Step, status: TaskStatus): void {
 }
 
 /** Matches only the latest attempt, and only while it is live. */
-function findTask({ state }: Step, taskId: string): { hand: RunState; task: Task } | undefined {
+function findTask({ state }: Step, taskId: string): { runState: RunState; task: Task } | undefined {
   const parsed = parseTaskId(taskId);
   const runState = parsed && state.runs.get(parsed.runId);
   const task = parsed && runState?.tasks.get(parsed.index);
   if (runState === undefined || task?.phase !== "live" || task.attempt !== parsed?.attempt) return undefined;
-  return { hand: runState, task };
+  return { runState, task };
 }
 
 function killAction({ task_id, agent_id }: TaskStatus) {

@@ -49,17 +49,17 @@ export function isEarlier(a: Alarm, b: Alarm): boolean {
   return a.at < b.at;
 }
 
-export function saveProgress({ state, writes: kept }: Step, job: Job, changed: Partial<JobProgress>): Job {
+export function saveProgress({ state, writes }: Step, job: Job, changed: Partial<JobProgress>): Job {
   const { id } = job.definition;
   const next = { ...job, progress: { ...job.progress, ...changed } };
   state.jobs.set(id, next);
-  kept.push({ kind: "progress", id, value: next.progress });
+  writes.push({ kind: "progress", id, value: next.progress });
   return next;
 }
 
-export function saveRun({ writes: kept }: Step, runState: RunState, run: Run): void {
+export function saveRun({ writes }: Step, runState: RunState, run: Run): void {
   runState.run = run;
-  kept.push({ kind: "run", id: run.id, value: run });
+  writes.push({ kind: "run", id: run.id, value: run });
 }
 
 /** Persists the task and updates the run's counters. */

@@ -21,20 +21,20 @@ type ValueOf<Of> = Of extends Schema<infer Value> ? Value : never;
 export type ChronosJob = ValueOf<typeof chronosJob>;
 export type ChronosContainer = ValueOf<typeof container>;
 
-function converted<Value>(reader: Schema<Value>, convert: (json: unknown) => unknown): Schema<Value> {
-  return { read: (json, path, notes) => reader.read(convert(json), path, notes) };
+function converted<Value>(schema: Schema<Value>, convert: (json: unknown) => unknown): Schema<Value> {
+  return { read: (json, path, issues) => schema.read(convert(json), path, issues) };
 }
 
-function numeric(reader: Schema<number>): Schema<number> {
-  return converted(reader, (json) => (typeof json === "string" && json.trim() !== "" ? Number(json) : json));
+function numeric(schema: Schema<number>): Schema<number> {
+  return converted(schema, (json) => (typeof json === "string" && json.trim() !== "" ? Number(json) : json));
 }
 
 /** Zero means the default in Chronos. */
 function amount(min: number, defaultValue: number) {
-  const reader = converted(numeric(double({ min })), (json) =>
+  const schema = converted(numeric(double({ min })), (json) =>
     json === 0 || json === "0" ? defaultValue : json,
   );
-  return withDefault(reader, defaultValue);
+  return withDefault(schema, defaultValue);
 }
 
 const BOOLEANS = new Map(Object.entries({ true: true, false: false, 1: true, 0: false }));
@@ -52,22 +52,22 @@ const readOnly = optional<true>({ read: () => true });
 /** Only the default value is accepted. */
 function unsupported(...defaults: readonly unknown[]) {
   return optional<true>({
-    read: (json, path, notes) =>
+    read: (json, path, issues) =>
       defaults.some((value) => [JSON.stringify(value), `"${value}"`].includes(JSON.stringify(json))) ||
-      fail(notes, path, "is not supported"),
+      fail(issues, path, "is not supported"),
   });
 }
 
 const constraint: Schema<{ attribute: string; operator: "IS" | "LIKE" | "UNLIKE"; value: string }> = {
-  read(json, path, notes) {
-    const parts = list(string).read(json, path, notes);
+  read(json, path, issues) {
+    const parts = list(string).read(json, path, issues);
     if (parts === undefined) return undefined;
     const [attribute = "", operatorName = "", value = ""] = parts;
     const operator = (["EQUALS", "LIKE", "UNLIKE"] as const).find(
       (name) => name === operatorName.toUpperCase(),
     );
     if (parts.length !== 3 || attribute === "" || operator === undefined)
-      return fail(notes, path, "must be [attribute, EQUALS or LIKE or UNLIKE, value]");
+      return fail(issues, path, "must be [attribute, EQUALS or LIKE or UNLIKE, value]");
     return { attribute, operator: operator === "EQUALS" ? "IS" : operator, value };
   },
 };

@@ -32,9 +32,9 @@ export function parseChronosJob(
   json: unknown,
   findExisting: (name: string) => JobDefinition | undefined = () => undefined,
 ): Result<JobDefinition, string> {
-  const notes = newIssues();
-  const job = chronosJob.read(json, "", notes);
-  const details = [...detailsOf(notes.violations), ...unknownFieldErrors(notes)];
+  const issues = newIssues();
+  const job = chronosJob.read(json, "", issues);
+  const details = [...detailsOf(issues.violations), ...unknownFieldErrors(issues)];
   if (job === undefined || details.length > 0) return err(formatErrors(details));
   const conflict = findConflict(job);
   if (conflict !== undefined) return err(conflict);

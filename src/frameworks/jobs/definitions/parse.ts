@@ -48,13 +48,13 @@ export function parseSchedule(json: unknown): Result<Schedule, Rejection> {
 }
 
 function parseAndValidate<Value>(
-  reader: Schema<Value>,
+  schema: Schema<Value>,
   json: unknown,
   validate: (value: Value) => readonly Detail[],
 ): Result<Value, Rejection> {
-  const notes = newIssues();
-  const value = reader.read(json, "", notes);
-  const details = [...schemaErrors(notes), ...unknownFieldErrors(notes)];
+  const issues = newIssues();
+  const value = schema.read(json, "", issues);
+  const details = [...schemaErrors(issues), ...unknownFieldErrors(issues)];
   if (value !== undefined) pushAll(details, validate(value));
   return value === undefined || details.length > 0 ? err(validationRejection(details)) : ok(value);
 }
@@ -63,16 +63,16 @@ export function validationRejection(details: readonly Detail[]): Rejection {
   return createRejection(422, "Object is not valid", details);
 }
 
-function schemaErrors({ violations: faults }: Issues): readonly Detail[] {
-  return detailsOf(faults).map(({ path, errors }) => ({ path, errors: errors.map(toErrorMessage) }));
+function schemaErrors({ violations }: Issues): readonly Detail[] {
+  return detailsOf(violations).map(({ path, errors }) => ({ path, errors: errors.map(toErrorMessage) }));
 }
 
 export function toErrorMessage(error: string): string {
   return ERROR_MESSAGES[error] ?? (error.includes(" is undefined on object") ? "is missing" : error);
 }
 
-export function unknownFieldErrors({ ignoredFields: unknown }: Issues): readonly Detail[] {
-  const unknownFields = unknown.filter(({ name }) => !RESPONSE_ONLY_FIELDS.has(name));
+export function unknownFieldErrors({ ignoredFields }: Issues): readonly Detail[] {
+  const unknownFields = ignoredFields.filter(({ name }) => !RESPONSE_ONLY_FIELDS.has(name));
   return toFieldWarnings(unknownFields).map(({ path, nearest, reason }) => {
     if (reason !== undefined) return { path, errors: [reason] };
     const hint = nearest === undefined ? "" : `; did you mean ${nearest}?`;

@@ -60,16 +60,16 @@ const scheduleFields = object<Omit<Schedule, "cronText"> & { readonly dayMatch?:
 });
 
 const schedule: Schema<Schedule> = {
-  read(json, path, notes) {
-    const read = scheduleFields.read(json, path, notes);
+  read(json, path, issues) {
+    const read = scheduleFields.read(json, path, issues);
     if (read === undefined) return undefined;
     const { id, cron, dayMatch, ...rest } = read;
     if (cron === undefined)
       return dayMatch === undefined
         ? { id, ...rest }
-        : fail(notes, `${path}/dayMatch`, "needs a cron expression");
+        : fail(issues, `${path}/dayMatch`, "needs a cron expression");
     const stored = parseCron(cron, dayMatch);
-    return stored.ok ? { id, ...stored.value, ...rest } : fail(notes, `${path}/cron`, stored.error);
+    return stored.ok ? { id, ...stored.value, ...rest } : fail(issues, `${path}/cron`, stored.error);
   },
 };
 
@@ -130,9 +130,9 @@ const volume = object<JobVolume>({
 });
 
 const operator: Schema<JobConstraint["operator"]> = {
-  read(json, path, notes) {
+  read(json, path, issues) {
     // `EQ` is Metronome's older name for `IS`.
-    return json === "EQ" ? "IS" : oneOf("IS", "LIKE", "UNLIKE").read(json, path, notes);
+    return json === "EQ" ? "IS" : oneOf("IS", "LIKE", "UNLIKE").read(json, path, issues);
   },
 };
 const constraint = object<JobConstraint>({

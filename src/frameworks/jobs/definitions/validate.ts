@@ -6,7 +6,7 @@ import { parseInterval } from "../schedule/interval.ts";
 import { isTimeZone } from "../schedule/time-zone.ts";
 import type { JobDefinition, RunSpec, Schedule } from "./types.ts";
 
-type Rule<Subject> = readonly [path: string, isBroken: (subject: Subject) => boolean, error: string];
+type Rule<Subject> = readonly [path: string, isViolated: (subject: Subject) => boolean, error: string];
 
 const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
   [

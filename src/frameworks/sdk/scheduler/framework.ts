@@ -224,16 +224,16 @@ export class Framework {
   }
 
   /** Waits until a master accepts the subscription or reports that the framework is removed. */
-  private nextSubscriptionOutcome(timeoutMs: number): Promise<"subscribed" | "fatal" | "nothing"> {
+  private nextSubscriptionOutcome(timeoutMs: number): Promise<"subscribed" | "fatal" | "timeout"> {
     return new Promise((resolve) => {
-      const finish = (outcome: "subscribed" | "fatal" | "nothing"): void => {
+      const finish = (outcome: "subscribed" | "fatal" | "timeout"): void => {
         timer.cancel();
         this.off("subscribed", onSubscribed).off("fatal", onFatal);
         resolve(outcome);
       };
       const onSubscribed = (): void => finish("subscribed");
       const onFatal = (): void => finish("fatal");
-      const timer = this.clock.after(timeoutMs, () => finish("nothing"));
+      const timer = this.clock.after(timeoutMs, () => finish("timeout"));
       this.on("subscribed", onSubscribed).on("fatal", onFatal);
     });
   }

@@ -92,11 +92,11 @@ export class Pipeline {
     this.#readBuffer = this.#readBuffer.length === 0 ? bytes : Buffer.concat([this.#readBuffer, bytes]);
     while (this.#readBuffer.length > 0 && !this.#socket.destroyed) {
       const response = parseResponse(this.#readBuffer);
-      if (response === "more") {
+      if (response === "incomplete") {
         if (this.#readBuffer.length > RESPONSE_BYTES_MAX) this.#fail("the response is too large");
         return;
       }
-      if (response === "unknown") {
+      if (response === "unsupported") {
         this.#fail("the response has no Content-Length");
         return;
       }
@@ -120,16 +120,18 @@ interface ParsedResponse {
 }
 
 /** Supports only responses with a Content-Length, which masters always send. */
-function parseResponse(bytes: Buffer): ParsedResponse | "more" | "unknown" {
+function parseResponse(bytes: Buffer): ParsedResponse | "incomplete" | "unsupported" {
   const headEnd = bytes.indexOf(HEAD_END);
-  if (headEnd < 0) return "more";
+  if (headEnd < 0) return "incomplete";
   const head = bytes.toString("latin1", 0, headEnd);
   const status = Number(STATUS_LINE.exec(head)?.[1] ?? 0);
   const size = findHeader(head, "content-length") ?? (status < 200 || status === 204 ? "0" : undefined);
-  if (status === 0 || size === undefined) return "unknown";
+  if (status === 0 || size === undefined) return "unsupported";
   const bodyStart = headEnd + HEAD_END.length;
   const length = bodyStart + Number(size);
-  return bytes.length < length ? "more" : { status, head, body: bytes.subarray(bodyStart, length), length };
+  return bytes.length < length
+    ? "incomplete"
+    : { status, head, body: bytes.subarray(bodyStart, length), length };
 }
 
 function findHeader(head: string, name: string): string | undefined {

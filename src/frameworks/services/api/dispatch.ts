@@ -61,7 +61,7 @@ export async function dispatch(
   if (badQuery !== undefined) return badQuery;
   const isByPath = SERVICE_PATHS.test(route.path) || JOB_PATHS.test(route.path);
   const admission = await gate?.admit(request, route.permission, isByPath);
-  if (admission?.kind === "refused") return admission.reply;
+  if (admission?.kind === "rejected") return admission.reply;
   const apiRequest = {
     method,
     path: url.split("?")[0] ?? "/",

@@ -21,8 +21,8 @@ export interface ProxyOptions {
 
 /** `connect-failed` means that nothing was sent, so a retry is safe. */
 export type ProxyResult =
-  | { readonly kind: "answered" }
-  | { readonly kind: "unreached" | "broken"; readonly reason: string };
+  | { readonly kind: "responded" }
+  | { readonly kind: "connect-failed" | "connection-lost"; readonly reason: string };
 
 export function proxyRequest(
   request: IncomingMessage,
@@ -37,12 +37,12 @@ export function proxyRequest(
     };
     const options = { method: request.method ?? "GET", headers, agent: false as const };
     const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, trust);
-    let kind: "unreached" | "broken" = "unreached";
+    let kind: "connect-failed" | "connection-lost" = "connect-failed";
     const timer = setTimeout(() => outgoing.destroy(new Error("connect timeout")), PROXY_CONNECT_TIMEOUT_MS);
     outgoing.once("socket", (socket) =>
       socket.once("connect", () => {
         clearTimeout(timer);
-        kind = "broken";
+        kind = "connection-lost";
       }),
     );
     outgoing.once("response", (upstream) => {
@@ -50,7 +50,7 @@ export function proxyRequest(
       response.flushHeaders();
       upstream.once("error", () => response.destroy());
       upstream.pipe(response);
-      resolve({ kind: "answered" });
+      resolve({ kind: "responded" });
     });
     outgoing.once("error", (error) => {
       clearTimeout(timer);

@@ -71,7 +71,7 @@ export function notValid(path: string, error: string): Reply {
 }
 
 export function errorReply(rejection: Rejection | DeploymentConflict): Reply {
-  if (rejection.kind === "refused") return json(rejection.body, rejection.status);
+  if (rejection.kind === "rejected") return json(rejection.body, rejection.status);
   return message(409, LOCKED, { deployments: rejection.deploymentIds.map((id) => ({ id })) });
 }
 

@@ -149,8 +149,8 @@ class HttpApi implements ServicesApi {
       return await dispatch(services, context, request, target, body, this.#gate);
     if (request.method !== "GET" || !accepts(request.headers.accept, "text/event-stream"))
       return { status: 405 };
-    const admission = await this.#gate?.admit(request, "see", true);
-    if (admission?.kind === "refused") return admission.reply;
+    const admission = await this.#gate?.admit(request, "view", true);
+    if (admission?.kind === "rejected") return admission.reply;
     if (admission?.rights.mayViewAll === false)
       return message(
         403,
@@ -186,9 +186,9 @@ class HttpApi implements ServicesApi {
       if (services !== undefined) return services;
       if (address !== undefined && !wasProxied) {
         const proxied = await proxyRequest(request, response, { to: address, trust, body });
-        if (proxied.kind === "answered") return null;
+        if (proxied.kind === "responded") return null;
         reason = `The leader at ${address} did not respond: ${proxied.reason}`;
-        if (proxied.kind === "broken") return message(502, reason);
+        if (proxied.kind === "connection-lost") return message(502, reason);
       }
       if (clock.monotonicMs() >= until) return message(502, reason);
       await new Promise<void>((resolve) => clock.after(limits.LEADER_POLL_MS, resolve));

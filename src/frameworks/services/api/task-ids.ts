@@ -11,8 +11,8 @@ export const INSTANCE_ID_ERROR =
   "must fully match regular expression '^(.+)\\.(instance-|marathon-)([^\\.]+)$'";
 
 export type TaskIdError =
-  | { readonly kind: "no-task-id"; readonly message: string }
-  | { readonly kind: "no-uuid"; readonly message: string };
+  | { readonly kind: "malformed"; readonly message: string }
+  | { readonly kind: "invalid-uuid"; readonly message: string };
 
 /** Returns the id of the task's instance, or Marathon's error message. */
 export function instanceOfTask(taskId: string): Result<string, TaskIdError> {
@@ -20,11 +20,11 @@ export function instanceOfTask(taskId: string): Result<string, TaskIdError> {
   const uuid = task?.[3] ?? LEGACY_TASK.exec(taskId)?.[2];
   if (uuid === undefined) {
     const message = `taskId ${taskId} no valid identifier (of class java.lang.String)`;
-    return err({ kind: "no-task-id", message });
+    return err({ kind: "malformed", message });
   }
   if (!UUID.test(uuid)) {
     const message = `Failure(java.lang.IllegalArgumentException: Invalid UUID string: ${uuid}) (of class scala.util.Failure)`;
-    return err({ kind: "no-uuid", message });
+    return err({ kind: "invalid-uuid", message });
   }
   return ok(task === null ? taskId : `${task[1]}.${task[2]}${task[3]}`);
 }

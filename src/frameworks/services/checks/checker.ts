@@ -153,7 +153,7 @@ export class Checker {
   #delay({ tracker, probe }: RunningCheck, hadPassed: boolean, { kind }: Verdict, attempt: number): number {
     const { intervalMs } = probe;
     if (tracker.hasPassed) return hadPassed ? intervalMs : this.#jitter(intervalMs);
-    return kind === "nothing" ? startupDelay(attempt, intervalMs) : intervalMs;
+    return kind === "ignored" ? startupDelay(attempt, intervalMs) : intervalMs;
   }
 
   async #probeReadiness(
@@ -173,7 +173,7 @@ export class Checker {
     for (const [at, probe] of probes.entries()) {
       const result = results[at];
       // Refused connections are normal during startup, so only probes at the full interval are logged.
-      if (result?.kind !== "none" || startupDelay(attempt, probe.intervalMs) < probe.intervalMs) continue;
+      if (result?.kind !== "failed" || startupDelay(attempt, probe.intervalMs) < probe.intervalMs) continue;
       this.#logFailure("readiness-check.failed", checked, probe, result.error);
     }
     const intervalMs = minOf(probes.map((probe) => probe.intervalMs));

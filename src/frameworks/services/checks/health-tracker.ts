@@ -6,7 +6,7 @@ import type { HealthProbe } from "./probes.ts";
 
 export type Verdict =
   /** The result is ignored: a failure during the grace period, or a 1xx status with `ignoreHttp1xx`. */
-  | { readonly kind: "nothing" }
+  | { readonly kind: "ignored" }
   | { readonly kind: "healthy" }
   | { readonly kind: "unhealthy"; readonly cause: string; readonly shouldKill: boolean };
 
@@ -27,14 +27,14 @@ export class HealthTracker {
 
   record(result: ProbeResult, wallMs: number): Verdict {
     const { failuresMax, graceMs, ignores1xx } = this.#probe;
-    if (result.kind === "status" && result.status < 200 && ignores1xx) return { kind: "nothing" };
+    if (result.kind === "status" && result.status < 200 && ignores1xx) return { kind: "ignored" };
     const cause = failureCause(result);
     if (cause === undefined) {
       this.hasPassed = true;
       this.#failures = 0;
       return { kind: "healthy" };
     }
-    if (!this.hasPassed && wallMs < this.#startedAt + graceMs) return { kind: "nothing" };
+    if (!this.hasPassed && wallMs < this.#startedAt + graceMs) return { kind: "ignored" };
     this.#failures++;
     return { kind: "unhealthy", cause, shouldKill: failuresMax > 0 && this.#failures >= failuresMax };
   }
@@ -42,7 +42,7 @@ export class HealthTracker {
 
 /** Returns undefined if the probe succeeded. */
 function failureCause(result: ProbeResult): string | undefined {
-  if (result.kind === "none") return result.error;
-  if (result.kind === "listens" || (result.status >= 200 && result.status < 400)) return undefined;
+  if (result.kind === "failed") return result.error;
+  if (result.kind === "connected" || (result.status >= 200 && result.status < 400)) return undefined;
   return `HTTP status ${result.status}`;
 }

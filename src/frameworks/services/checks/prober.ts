@@ -8,9 +8,9 @@ import { DNS_CACHE_MS, RESPONSE_BYTES_MAX, STATUS_LINE_CHARACTERS_MAX } from "./
 import type { Probe } from "./probes.ts";
 
 export type ProbeResult =
-  | { readonly kind: "listens" }
+  | { readonly kind: "connected" }
   | { readonly kind: "status"; readonly status: number }
-  | { readonly kind: "none"; readonly error: string };
+  | { readonly kind: "failed"; readonly error: string };
 
 export type Prober = (probe: Probe) => Promise<ProbeResult>;
 
@@ -32,7 +32,7 @@ export function createProber(): Prober {
     try {
       return await sendProbe(probe, await resolve(probe.host, probe.ipVersion));
     } catch (error) {
-      return { kind: "none", error: error instanceof Error ? error.message : String(error) };
+      return { kind: "failed", error: error instanceof Error ? error.message : String(error) };
     }
   };
 }
@@ -45,12 +45,12 @@ function sendProbe(probe: Probe, address: string): Promise<ProbeResult> {
     const close = (reason: string): void => {
       clearTimeout(timer);
       socket.destroy();
-      resolve({ kind: "none", error: reason });
+      resolve({ kind: "failed", error: reason });
     };
     socket.on("error", (error) => close(error.message));
     if (protocol === "TCP") {
       socket.once("connect", () => {
-        resolve({ kind: "listens" });
+        resolve({ kind: "connected" });
         close("");
       });
       return;
@@ -89,7 +89,7 @@ function parseStatusLine(text: string): ProbeResult | undefined {
   if (!text.includes("\n") && text.length < STATUS_LINE_CHARACTERS_MAX) return undefined;
   const status = STATUS_LINE.exec(text)?.[1];
   return status === undefined
-    ? { kind: "none", error: "the response is not HTTP" }
+    ? { kind: "failed", error: "the response is not HTTP" }
     : { kind: "status", status: Number(status) };
 }
 

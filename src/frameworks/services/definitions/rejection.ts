@@ -1,7 +1,7 @@
 // Error responses of Marathon's REST API: an HTTP status and a body with a message and optional per-field details.
 
 export interface Rejection {
-  readonly kind: "refused";
+  readonly kind: "rejected";
   readonly status: 400 | 403 | 404 | 409 | 422 | 500 | 503;
   /** Sent verbatim. */
   readonly body: RejectionBody;
@@ -23,5 +23,5 @@ export function createRejection(
   message: string,
   details?: RejectionBody["details"],
 ): Rejection {
-  return { kind: "refused", status, body: { message, ...(details === undefined ? {} : { details }) } };
+  return { kind: "rejected", status, body: { message, ...(details === undefined ? {} : { details }) } };
 }

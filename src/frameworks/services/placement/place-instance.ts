@@ -31,7 +31,7 @@ export function newPlacement(): PlaceInstance {
 }
 
 function reject(reason: RejectReason): Placement {
-  return { kind: "refused", reason };
+  return { kind: "rejected", reason };
 }
 
 /** Runs the checks that do not depend on resource amounts. */

@@ -2,7 +2,7 @@
 // resolve at launch. While any master runs an older release, tasks carry the values instead.
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import type { KeyStore, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
-import { type FindSecret, SECRET_PREFIX as PREFIX, referenceTo, secretNameOf } from "../placement/secrets.ts";
+import { type FindSecret, referenceTo, SECRET_PREFIX, secretNameOf } from "../placement/secrets.ts";
 
 const RETRY_MS = 1_000;
 
@@ -63,7 +63,7 @@ export class SecretCache {
     const { signal } = this.#stopped;
     while (!signal.aborted) {
       try {
-        for await (const event of store.watch(PREFIX, undefined, signal)) this.#apply(event);
+        for await (const event of store.watch(SECRET_PREFIX, undefined, signal)) this.#apply(event);
       } catch (error) {
         logger.warn("cannot read the secrets", {
           error: error instanceof Error ? error.message : String(error),
@@ -76,8 +76,8 @@ export class SecretCache {
   #apply(event: StoreWatchEvent): void {
     if (event.kind === "listing") this.#entries.clear();
     const [put, deleted] = event.kind === "listing" ? [event.entries, []] : [event.put, event.deleted];
-    for (const key of deleted) this.#entries.delete(secretNameOf(key.slice(PREFIX.length)));
-    for (const entry of put) this.#entries.set(secretNameOf(entry.key.slice(PREFIX.length)), entry);
+    for (const key of deleted) this.#entries.delete(secretNameOf(key.slice(SECRET_PREFIX.length)));
+    for (const entry of put) this.#entries.set(secretNameOf(entry.key.slice(SECRET_PREFIX.length)), entry);
     this.#onReady();
   }
 }

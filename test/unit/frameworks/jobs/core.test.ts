@@ -151,7 +151,7 @@ describe("dependencies", () => {
 
   it("must exist and must not form a cycle", async () => {
     const world = await worldWith([job("a"), job("b", { dependencies: [{ id: "a" }] })]);
-    const define = (definition: JobDefinition) => world.jobs?.define(definition, "either");
+    const define = (definition: JobDefinition) => world.jobs?.define(definition, "upsert");
     const answers = Promise.all([
       define(job("a", { dependencies: [{ id: "b" }] })),
       define(job("c", { dependencies: [{ id: "x" }] })),

@@ -352,7 +352,7 @@ describe("a job", () => {
   it("rejects requests that do not apply", async () => {
     const { core, runId } = await started();
     const { jobs } = core;
-    await jobs.define(job("b"), "either");
+    await jobs.define(job("b"), "upsert");
     const results = await Promise.all([
       jobs.define(job("a"), "create"),
       jobs.define(job("x"), "replace"),
@@ -365,15 +365,15 @@ describe("a job", () => {
       jobs.remove("a"),
     ]);
     expect(results.map((result) => (result.ok ? "ok" : result.error.kind))).toEqual([
-      "exists",
-      "no-job",
+      "already-exists",
+      "job-not-found",
       "cycle",
-      "no-job",
-      "no-job",
-      "no-job",
-      "no-job",
-      "no-run",
-      "runs",
+      "job-not-found",
+      "job-not-found",
+      "job-not-found",
+      "job-not-found",
+      "run-not-found",
+      "has-active-runs",
     ]);
   });
 

@@ -94,10 +94,10 @@ it("places a task only where its resources fit and its constraints are met", () 
   });
   const kinds = [{ mem: 101 }, { gpus: 1 }, rack("r1"), rack("r.", "UNLIKE"), rack("r2"), rack("r.", "LIKE")];
   expect(kinds.map((run) => placed(run).kind)).toEqual([
-    "refused",
-    "refused",
-    "refused",
-    "refused",
+    "rejected",
+    "rejected",
+    "rejected",
+    "rejected",
     "placed",
     "placed",
   ]);

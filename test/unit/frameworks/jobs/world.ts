@@ -285,9 +285,9 @@ export class JobsWorld {
 }
 
 /** Places tasks by CPU only, and encodes the request in the task name for the simulated cluster. */
-const place: PlaceTask = ({ offer, resources: left = [] }, request) => {
-  const free = left[0]?.scalar?.value ?? 0;
-  if (free < request.work.cpus) return { kind: "refused" };
+const place: PlaceTask = ({ offer, resources = [] }, request) => {
+  const free = resources[0]?.scalar?.value ?? 0;
+  if (free < request.work.cpus) return { kind: "rejected" };
   const info = {
     name: JSON.stringify(request),
     task_id: { value: request.taskId },

@@ -89,7 +89,7 @@ it("passes the master's events to the core", async () => {
 
 it.each([
   [{ status: 400 }, "warn", "scheduler call rejected"],
-  ["cut", "debug", "scheduler call lost"],
+  ["disconnect", "debug", "scheduler call lost"],
 ] as const)("logs the response %j at the level %s", async (response, level, message) => {
   const { master, scheduler, logger } = await subscribed();
   master.respond = () => response;

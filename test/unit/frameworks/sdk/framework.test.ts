@@ -110,7 +110,11 @@ test("rejects start() and does not retry when the subscription is rejected", asy
   const master = await newMaster();
   master.rejectWith = { status: 403, text: "forbidden" };
   const framework = createFramework(master.address);
-  await expect(framework.start()).rejects.toMatchObject({ code: "refused", status: 403, message: "forbidden" });
+  await expect(framework.start()).rejects.toMatchObject({
+    code: "refused",
+    status: 403,
+    message: "forbidden",
+  });
   await expect(framework.revive()).rejects.toMatchObject({ code: "stopped" });
   expect(master.calls).toHaveLength(1);
 });
@@ -188,13 +192,13 @@ test("keeps the stream after a rejected call, and resubscribes after a call with
   await expect(framework.revive()).rejects.toMatchObject({ code: "refused" });
   expect(master.subscribedAs).toHaveLength(1);
   const uncertain = [
-    { answer: { status: 503 }, code: "connection-lost" },
-    { answer: "cut", code: "connection-lost" },
-    { answer: { status: 307 }, code: "not-connected" },
-    { answer: { status: 403, text: "Framework is not subscribed" }, code: "not-connected" },
+    { response: { status: 503 }, code: "connection-lost" },
+    { response: "disconnect", code: "connection-lost" },
+    { response: { status: 307 }, code: "not-connected" },
+    { response: { status: 403, text: "Framework is not subscribed" }, code: "not-connected" },
   ] as const;
-  for (const [i, { answer, code }] of uncertain.entries()) {
-    master.respond = () => answer;
+  for (const [i, { response, code }] of uncertain.entries()) {
+    master.respond = () => response;
     const again = new Promise<void>((resolve) => void framework.on("subscribed", () => resolve()));
     await expect(framework.revive()).rejects.toMatchObject({ code });
     await again;
@@ -249,7 +253,7 @@ test("reports a call on a replaced stream as having no effect", async () => {
 
 test("does not send a call that was still queued when the stream broke", async () => {
   const { master, framework } = await subscribed();
-  master.respond = () => "cut";
+  master.respond = () => "disconnect";
   const calls = Array.from({ length: CALLS_AT_ONCE_MAX + 1 }, () => framework.reconcile());
   const settled = await Promise.allSettled(calls);
   expect(settled.at(-1)).toMatchObject({ status: "rejected", reason: { code: "not-connected" } });
@@ -263,7 +267,7 @@ test.each([
   "a REVIVE does not overtake the %s before it, and a new subscription waits for neither",
   async (older, call) => {
     const { master, framework } = await subscribed();
-    master.respond = ({ type }) => (type === older ? "silence" : { status: 202 });
+    master.respond = ({ type }) => (type === older ? "hang" : { status: 202 });
     const calls = Promise.allSettled([call(framework), framework.revive()]);
     await framework.reconcile();
     expect(master.ofType(older)).toHaveLength(1);
@@ -305,7 +309,7 @@ test("throws an uncaught exception for an error without a handler", async () => 
   const program = `
     import { Framework } from ${JSON.stringify(join(import.meta.dirname, "../../../../src/frameworks/sdk/index.ts"))};
     const framework = new Framework({ masters: process.argv[1], name: "throws" });
-    framework.on("subscribed", () => { throw new Error("as authors do"); });
+    framework.on("subscribed", () => { throw new Error("handler failed"); });
     await framework.start();
   `;
   const master = await new ScriptedMaster().start();
@@ -317,7 +321,7 @@ test("throws an uncaught exception for an error without a handler", async () => 
   const [code] = await once(child, "exit");
   await master.close();
   expect(code).toBe(1);
-  expect(errors).toContain("Error: as authors do");
+  expect(errors).toContain("Error: handler failed");
 });
 
 test("accepts one or several master addresses, and rejects an empty or invalid list", () => {
@@ -361,7 +365,7 @@ test("persists the framework id in a file until a teardown", async () => {
 test("repeats a teardown that was lost in a master failover", async () => {
   const { master, framework } = await subscribed();
   let calls = 0;
-  master.respond = ({ type }) => (type === "TEARDOWN" && ++calls === 1 ? "cut" : { status: 202 });
+  master.respond = ({ type }) => (type === "TEARDOWN" && ++calls === 1 ? "disconnect" : { status: 202 });
   await framework.stop({ teardown: true });
   expect(calls).toBe(2);
   expect(master.subscribedAs).toHaveLength(2);

@@ -17,13 +17,13 @@ afterEach(async () => {
   ports.length = 0;
 });
 
-async function serve(respond: (body: string) => { status: number; text: string; isCut?: boolean }) {
+async function serve(respond: (body: string) => { status: number; text: string; disconnects?: boolean }) {
   server = createServer(async (request, response) => {
     ports.push(request.socket.remotePort);
     let body = "";
     for await (const part of request) body += part;
-    const { status, text, isCut } = respond(body);
-    if (isCut === true) request.socket.destroy();
+    const { status, text, disconnects } = respond(body);
+    if (disconnects === true) request.socket.destroy();
     else response.writeHead(status, { "Content-Length": Buffer.byteLength(text) }).end(text);
   });
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
@@ -58,8 +58,8 @@ test("sends hundreds of calls on one connection and matches their responses", as
 });
 
 test("resends the calls of a broken connection", async () => {
-  let cuts = 0;
-  await serve((body) => ({ status: 202, text: "", isCut: body === "é100" && cuts++ === 0 }));
+  let broken = 0;
+  await serve((body) => ({ status: 202, text: "", disconnects: body === "é100" && broken++ === 0 }));
   // An unread response would block its connection for the next call.
   const summarize = (response: TransportResponse) => `${response.status}${readText(response)}`;
   expect(await Promise.all(bodies.map((body) => call(body).then(summarize)))).toEqual(

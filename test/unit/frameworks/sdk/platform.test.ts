@@ -21,7 +21,9 @@ class InMemoryMaster implements Transport {
     const call = JSON.parse(body) as SchedulerCall;
     this.calls.push(call);
     return Promise.resolve(
-      call.type === "SUBSCRIBE" ? this.#response(200, (reader) => this.#subscribe(reader)) : this.#take(call),
+      call.type === "SUBSCRIBE"
+        ? this.#response(200, (reader) => this.#subscribe(reader))
+        : this.#handleCall(call),
     );
   }
 
@@ -40,16 +42,16 @@ class InMemoryMaster implements Transport {
   #subscribe(reader: BodyReader): void {
     this.#reader = reader;
     const subscribed = { framework_id: { value: "f" }, heartbeat_interval_seconds: 100 };
-    this.#say({ type: "SUBSCRIBED", subscribed });
+    this.#sendEvent({ type: "SUBSCRIBED", subscribed });
   }
 
-  #take(call: SchedulerCall): TransportResponse {
+  #handleCall(call: SchedulerCall): TransportResponse {
     const [launch] = call.accept?.operations ?? [];
     const [task] = launch?.launch?.task_infos ?? [];
     if (call.type === "REVIVE" && this.count("SUBSCRIBE") > 1) this.#offer();
     if (task !== undefined) {
       const status = { task_id: task.task_id, state: "TASK_FINISHED" } as const;
-      this.#say({ type: "UPDATE", update: { status } });
+      this.#sendEvent({ type: "UPDATE", update: { status } });
     }
     return this.#response(202, (reader) => reader.onEnd(undefined));
   }
@@ -64,10 +66,10 @@ class InMemoryMaster implements Transport {
       hostname: "host",
       resources: [scalar("cpus", 1), scalar("mem", 100)],
     };
-    this.#say({ type: "OFFERS", offers: { offers: [offer] } });
+    this.#sendEvent({ type: "OFFERS", offers: { offers: [offer] } });
   }
 
-  #say(event: SchedulerEvent): void {
+  #sendEvent(event: SchedulerEvent): void {
     const text = JSON.stringify(event);
     queueMicrotask(() => this.#reader?.onBytes(Buffer.from(`${Buffer.byteLength(text)}\n${text}`)));
   }

@@ -97,7 +97,7 @@ test("retries a failed task under a new id, up to the attempt limit", async () =
 test("reconciles a launch whose response was lost instead of repeating it", async () => {
   await setUp();
   const outcome = runTasks(framework, [task("t")]);
-  master.respond = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
+  master.respond = ({ type }) => (type === "ACCEPT" ? "disconnect" : { status: 202 });
   offer(1);
   await master.until(() => reconciled().length > 0);
   expect(master.subscribedAs).toHaveLength(2);
@@ -111,7 +111,7 @@ test("reconciles a launch whose response was lost instead of repeating it", asyn
 test("repeats a lost launch under a new id", async () => {
   await setUp();
   const outcome = runTasks(framework, [task("t")]);
-  master.respond = ({ type }) => (type === "ACCEPT" ? "cut" : { status: 202 });
+  master.respond = ({ type }) => (type === "ACCEPT" ? "disconnect" : { status: 202 });
   offer(1);
   await master.until(() => reconciled().length > 0);
   master.respond = () => ({ status: 202 });
@@ -140,7 +140,7 @@ test("reconciles every active task after a broken stream until an update arrives
 
 test("repeats a lost REVIVE after the next subscription", async () => {
   await setUp();
-  master.respond = ({ type }) => (type === "REVIVE" ? "cut" : { status: 202 });
+  master.respond = ({ type }) => (type === "REVIVE" ? "disconnect" : { status: 202 });
   const outcome = runTasks(framework, [task("t")]);
   await master.until(() => master.ofType("REVIVE").length === 1);
   master.respond = () => ({ status: 202 });

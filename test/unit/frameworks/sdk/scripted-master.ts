@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import type { SchedulerCall, SchedulerEvent } from "../../../../src/contract/types.ts";
 
 /** The response to a call other than SUBSCRIBE: a status, a closed connection, or no response. */
-export type ScriptedResponse = { readonly status: number; readonly text?: string } | "cut" | "silence";
+export type ScriptedResponse = { readonly status: number; readonly text?: string } | "disconnect" | "hang";
 
 export class ScriptedMaster {
   readonly calls: SchedulerCall[] = [];
@@ -98,7 +98,7 @@ export class ScriptedMaster {
   }
 
   private reply(response: ServerResponse, scripted: ScriptedResponse): void {
-    if (scripted === "cut") response.destroy();
-    else if (scripted !== "silence") response.writeHead(scripted.status).end(scripted.text ?? "");
+    if (scripted === "disconnect") response.destroy();
+    else if (scripted !== "hang") response.writeHead(scripted.status).end(scripted.text ?? "");
   }
 }

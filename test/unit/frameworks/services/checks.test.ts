@@ -36,10 +36,10 @@ test("an HTTP probe requests the path and returns the status", async () => {
     response.writeHead(request.url === "/good" ? 204 : 503).end("x".repeat(10_000));
   });
   const port = await listening(server);
-  const ask = createProber();
-  const question = { ...local, port, protocol: "HTTP" } as const;
-  expect(await ask({ ...question, path: "/good" })).toEqual({ kind: "status", status: 204 });
-  expect(await ask({ ...question, path: "é a\r\nX: y" })).toEqual({ kind: "status", status: 503 });
+  const prober = createProber();
+  const probe = { ...local, port, protocol: "HTTP" } as const;
+  expect(await prober({ ...probe, path: "/good" })).toEqual({ kind: "status", status: 204 });
+  expect(await prober({ ...probe, path: "é a\r\nX: y" })).toEqual({ kind: "status", status: 503 });
   expect(paths).toEqual(["/good", "/%C3%A9%20a%0D%0AX:%20y"]);
 });
 
@@ -47,24 +47,24 @@ test("a TCP probe succeeds if the port accepts a connection", async () => {
   const server = createTcpServer((socket) => void socket.on("error", () => undefined));
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
   const { port } = server.address() as AddressInfo;
-  const ask = createProber();
-  expect(await ask({ ...local, port, protocol: "TCP" })).toEqual({ kind: "listens" });
+  const prober = createProber();
+  expect(await prober({ ...local, port, protocol: "TCP" })).toEqual({ kind: "connected" });
   await new Promise((resolve) => void server.close(resolve));
-  expect(await ask({ ...local, port, protocol: "TCP" })).toMatchObject({ kind: "none" });
+  expect(await prober({ ...local, port, protocol: "TCP" })).toMatchObject({ kind: "failed" });
 });
 
 const [up, down]: readonly ProbeResult[] = [
   { kind: "status", status: 200 },
-  { kind: "none", error: "connection refused" },
+  { kind: "failed", error: "connection refused" },
 ];
 
 /** A checker for one app instance, with scripted probe results and a record of its reports. */
 class CheckerHarness {
   readonly clock = new VirtualClock();
-  readonly asked: Probe[] = [];
-  readonly told: Input[] = [];
+  readonly probes: Probe[] = [];
+  readonly reports: Input[] = [];
   readonly logged: object[] = [];
-  answer: ProbeResult | undefined = up;
+  result: ProbeResult | undefined = up;
   #state: ServicesState;
   #listener: (event: MarathonEvent) => void = () => undefined;
   readonly checker: Checker;
@@ -81,12 +81,12 @@ class CheckerHarness {
       },
       clock: this.clock,
       random: { uint32: () => 2 ** 31 },
-      prober: (question) => {
-        this.asked.push(question);
-        return Promise.resolve(this.answer ?? { kind: "none", error: "?" });
+      prober: (probe) => {
+        this.probes.push(probe);
+        return Promise.resolve(this.result ?? { kind: "failed", error: "?" });
       },
       logger: { warn: (event, fields) => void this.logged.push({ event, ...fields }) },
-      report: (input) => void this.told.push(input),
+      report: (input) => void this.reports.push(input),
     });
   }
 
@@ -133,100 +133,102 @@ const http = {
 } as const;
 
 test("probes a starting task frequently until it passes, and then once per interval", async () => {
-  const checked = new CheckerHarness({ healthChecks: [http] });
-  checked.answer = down;
-  await checked.clock.advance(1_000);
-  expect(checked.told).toEqual([]);
-  checked.answer = up;
-  await checked.clock.advance(1_000);
-  expect(checked.told).toEqual([{ kind: "health", taskId: "t", check: 0, isHealthy: true }]);
-  expect(checked.asked[0]).toMatchObject({ host: "agent", port: 31_000, protocol: "HTTP", path: "/" });
-  const before = checked.asked.length;
-  await checked.clock.advance(100_000);
-  expect(checked.asked.length - before).toBe(10);
+  const harness = new CheckerHarness({ healthChecks: [http] });
+  harness.result = down;
+  await harness.clock.advance(1_000);
+  expect(harness.reports).toEqual([]);
+  harness.result = up;
+  await harness.clock.advance(1_000);
+  expect(harness.reports).toEqual([{ kind: "health", taskId: "t", check: 0, isHealthy: true }]);
+  expect(harness.probes[0]).toMatchObject({ host: "agent", port: 31_000, protocol: "HTTP", path: "/" });
+  const before = harness.probes.length;
+  await harness.clock.advance(100_000);
+  expect(harness.probes.length - before).toBe(10);
 });
 
 test("counts failures after the grace period, and kills the task at maxConsecutiveFailures", async () => {
-  const checked = new CheckerHarness({ healthChecks: [http] });
-  checked.answer = down;
-  await checked.clock.advance(60_000);
-  expect(checked.told).toEqual([]);
-  await checked.clock.advance(30_000);
-  expect(checked.told.map((input) => input.kind === "health" && input.shouldKill)).toEqual([
+  const harness = new CheckerHarness({ healthChecks: [http] });
+  harness.result = down;
+  await harness.clock.advance(60_000);
+  expect(harness.reports).toEqual([]);
+  await harness.clock.advance(30_000);
+  expect(harness.reports.map((input) => input.kind === "health" && input.shouldKill)).toEqual([
     false,
     false,
     true,
   ]);
-  expect(checked.told[0]).toMatchObject({ isHealthy: false, cause: "connection refused" });
+  expect(harness.reports[0]).toMatchObject({ isHealthy: false, cause: "connection refused" });
 });
 
 test("the grace period ends with the first success, even across a failover, and a success resets the failure count", async () => {
   const health = { isHealthy: true, consecutiveFailures: 0, firstSuccess: 1 };
-  const checked = new CheckerHarness({ healthChecks: [http] }, { health });
-  checked.answer = down;
-  await checked.clock.advance(16_000);
-  checked.answer = up;
-  await checked.clock.advance(10_000);
-  checked.answer = down;
-  await checked.clock.advance(20_000);
-  const told = checked.told.map((input) => input.kind === "health" && (input.shouldKill ?? input.isHealthy));
-  expect(told).toEqual([false, false, true, false, false]);
+  const harness = new CheckerHarness({ healthChecks: [http] }, { health });
+  harness.result = down;
+  await harness.clock.advance(16_000);
+  harness.result = up;
+  await harness.clock.advance(10_000);
+  harness.result = down;
+  await harness.clock.advance(20_000);
+  const outcomes = harness.reports.map(
+    (input) => input.kind === "health" && (input.shouldKill ?? input.isHealthy),
+  );
+  expect(outcomes).toEqual([false, false, true, false, false]);
 });
 
 test("probes move to the agent's address once it is known, and failures are logged once a minute", async () => {
   const healthChecks = [{ ...http, gracePeriodSeconds: 0, maxConsecutiveFailures: 0 }];
-  const checked = new CheckerHarness({ healthChecks, networks: [{ mode: "container/bridge" }] });
-  checked.change({
+  const harness = new CheckerHarness({ healthChecks, networks: [{ mode: "container/bridge" }] });
+  harness.change({
     place: { agentId: "a", host: "agent", address: "192.0.2.7", attributes: [], volumes: [] },
   });
-  checked.answer = down;
-  await checked.clock.advance(95_000);
-  expect(checked.asked.map(({ host }) => host)).toEqual(Array(9).fill("192.0.2.7"));
+  harness.result = down;
+  await harness.clock.advance(95_000);
+  expect(harness.probes.map(({ host }) => host)).toEqual(Array(9).fill("192.0.2.7"));
   const line = { event: "health-check.failed", app: "/web", taskId: "t", address: "192.0.2.7:31000" };
-  expect(checked.logged).toEqual([
+  expect(harness.logged).toEqual([
     { ...line, error: "connection refused" },
     { ...line, error: "connection refused", suppressed: 5 },
   ]);
 });
 
 test("ignores 1xx responses with ignoreHttp1xx", async () => {
-  const checked = new CheckerHarness({
+  const harness = new CheckerHarness({
     healthChecks: [{ ...http, ignoreHttp1xx: true, gracePeriodSeconds: 0 }],
   });
-  checked.answer = { kind: "status", status: 100 };
-  await checked.clock.advance(60_000);
-  expect(checked.told).toEqual([]);
+  harness.result = { kind: "status", status: 100 };
+  await harness.clock.advance(60_000);
+  expect(harness.reports).toEqual([]);
 });
 
 test("leaves Mesos health checks to the agent", async () => {
-  const checked = new CheckerHarness({ healthChecks: [{ ...http, protocol: "MESOS_HTTP" }] });
-  await checked.clock.advance(60_000);
-  expect(checked.asked).toEqual([]);
+  const harness = new CheckerHarness({ healthChecks: [{ ...http, protocol: "MESOS_HTTP" }] });
+  await harness.clock.advance(60_000);
+  expect(harness.probes).toEqual([]);
 });
 
 test("stops probing a terminated task and starts over for its replacement", async () => {
-  const checked = new CheckerHarness({ healthChecks: [http] });
-  await checked.clock.advance(1_000);
-  checked.change({ condition: "Killing" });
-  await checked.clock.advance(1_000);
-  const before = checked.asked.length;
-  await checked.clock.advance(60_000);
-  expect(checked.asked).toHaveLength(before);
-  const task = { id: "t2", hostPorts: [31_001], ipAddresses: [], startedAt: checked.clock.wallMs() };
-  checked.change({ condition: "Running", tasks: { _app: task } });
-  await checked.clock.advance(1_000);
-  expect(checked.asked.at(-1)?.port).toBe(31_001);
-  expect(checked.told.at(-1)).toMatchObject({ taskId: "t2", isHealthy: true });
+  const harness = new CheckerHarness({ healthChecks: [http] });
+  await harness.clock.advance(1_000);
+  harness.change({ condition: "Killing" });
+  await harness.clock.advance(1_000);
+  const before = harness.probes.length;
+  await harness.clock.advance(60_000);
+  expect(harness.probes).toHaveLength(before);
+  const task = { id: "t2", hostPorts: [31_001], ipAddresses: [], startedAt: harness.clock.wallMs() };
+  harness.change({ condition: "Running", tasks: { _app: task } });
+  await harness.clock.advance(1_000);
+  expect(harness.probes.at(-1)?.port).toBe(31_001);
+  expect(harness.reports.at(-1)).toMatchObject({ taskId: "t2", isHealthy: true });
 });
 
 test("probes the named port for readiness until the check passes", async () => {
   const portDefinitions = [{ port: 1 }, { port: 2, name: "api" }];
   const readinessChecks = [{ portName: "api", intervalSeconds: 5, httpStatusCodesForReady: [202] }];
-  const checked = new CheckerHarness({ portDefinitions, readinessChecks }, { hostPorts: [31_000, 31_005] });
-  await checked.clock.advance(20_000);
-  expect(checked.told).toEqual([{ kind: "readiness", taskId: "t", isReady: false }]);
-  checked.answer = { kind: "status", status: 202 };
-  await checked.clock.advance(20_000);
-  expect(checked.told.slice(1)).toEqual([{ kind: "readiness", taskId: "t", isReady: true }]);
-  expect(checked.asked[0]?.port).toBe(31_005);
+  const harness = new CheckerHarness({ portDefinitions, readinessChecks }, { hostPorts: [31_000, 31_005] });
+  await harness.clock.advance(20_000);
+  expect(harness.reports).toEqual([{ kind: "readiness", taskId: "t", isReady: false }]);
+  harness.result = { kind: "status", status: 202 };
+  await harness.clock.advance(20_000);
+  expect(harness.reports.slice(1)).toEqual([{ kind: "readiness", taskId: "t", isReady: true }]);
+  expect(harness.probes[0]?.port).toBe(31_005);
 });

@@ -34,12 +34,12 @@ interface MastersVerdict {
  * tasks.
  */
 const REQUIRED_ACTIONS: Readonly<Record<Permission, readonly (readonly string[])[]>> = {
-  see: [["view_frameworks", "marathon"]],
+  view: [["view_frameworks", "marathon"]],
   change: [["run_tasks"], ["teardown_frameworks", "marathon"]],
 };
 /** Actions with per-path rules, which take precedence over the actions above. */
 const PATH_ACTIONS: Readonly<Record<Permission, string>> = {
-  see: "view_services",
+  view: "view_services",
   change: "change_services",
 };
 
@@ -50,7 +50,7 @@ interface Verdict extends Grant {
 }
 
 export type Admission =
-  | { readonly kind: "refused"; readonly reply: Reply }
+  | { readonly kind: "rejected"; readonly reply: Reply }
   | { readonly kind: "admitted"; readonly rights: Rights };
 
 /** Used when a read request is allowed without consulting the `change_services` rules. */
@@ -73,17 +73,17 @@ export class Gate {
     const credential = credentialOf(request);
     const primary = await this.#verdict(credential, permission);
     const { rejection: reply, principal } = primary;
-    if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "refused", reply };
+    if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "rejected", reply };
     const needsOther = isByPath && (permission === "change" || reply !== null);
     const other = needsOther
-      ? await this.#verdict(credential, permission === "see" ? "change" : "see")
+      ? await this.#verdict(credential, permission === "view" ? "change" : "view")
       : undefined;
     const failure = other?.rejection ?? null;
-    if (failure !== null && failure.status !== 403) return { kind: "refused", reply: failure };
+    if (failure !== null && failure.status !== 403) return { kind: "rejected", reply: failure };
     const [view, change] =
-      permission === "see" ? [primary, other ?? NO_CHANGES] : [other ?? primary, primary];
+      permission === "view" ? [primary, other ?? NO_CHANGES] : [other ?? primary, primary];
     const allowsSome = [...primary.rules, ...change.rules].some(({ isAllowed }) => isAllowed);
-    if (reply !== null && !allowsSome) return { kind: "refused", reply };
+    if (reply !== null && !allowsSome) return { kind: "rejected", reply };
     const runAs = (user: string) => this.#checkRunAs(credential, user);
     return { kind: "admitted", rights: new Rights({ principal, view, change, runAs }) };
   }

@@ -1,7 +1,7 @@
 // What the submitter of a definition must be authorized for: the Unix users that its tasks run as, and the secrets that
 // they receive.
 import { taskUser } from "../../../../contract/auth/service-rules.ts";
-import type { RunSpec as Work } from "../../../jobs/definitions/types.ts";
+import type { RunSpec as JobRunSpec } from "../../../jobs/definitions/types.ts";
 import type { Secrets } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 
@@ -35,7 +35,7 @@ export function requirementsOfSpec({ kind, definition }: RunSpec): LaunchRequire
   };
 }
 
-export function requirementsOfJob({ user, docker, secrets, env, volumes }: Work): LaunchRequirements {
+export function requirementsOfJob({ user, docker, secrets, env, volumes }: JobRunSpec): LaunchRequirements {
   return {
     users: [taskUser(user || DEFAULT_USER, docker?.parameters)],
     secrets: sourcesOf(secrets, [...Object.values(env), ...volumes]),

@@ -14,16 +14,16 @@ const PATH = "/tepui/v1/can-i";
  * @param identity this process's own credential
  */
 export function createMasterAuthorizer(
-  outside: Platform,
+  platform: Platform,
   masters: readonly string[],
   identity: Identity = {},
 ): Authorizer {
   const trust = identityTrust(identity);
   // No client certificate: a request with the client's header must not be authenticated as this process.
-  const anonymous = outside.connect(
+  const anonymous = platform.connect(
     trust === null ? null : { ...(trust.ca === undefined ? {} : { ca: trust.ca }) },
   );
-  const authenticated = outside.connect(trust);
+  const authenticated = platform.connect(trust);
   const route = { next: 0 };
   return async ({ authorization, certificate }, words) => {
     const headers: Readonly<Record<string, string>> =
@@ -37,7 +37,7 @@ export function createMasterAuthorizer(
       masters,
       headers,
       transport,
-      platform: outside,
+      platform,
       timeoutMs: VERDICT_TIMEOUT_MS,
       route,
     });

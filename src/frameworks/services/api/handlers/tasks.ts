@@ -74,7 +74,8 @@ export async function killTaskOfApp(context: ApiContext, request: ApiRequest): P
   if (!options.ok) return options.error;
   const taskId = request.params.task ?? "";
   const instanceId = instanceOfTask(taskId);
-  if (!instanceId.ok && instanceId.error.kind === "no-uuid") return message(500, instanceId.error.message);
+  if (!instanceId.ok && instanceId.error.kind === "invalid-uuid")
+    return message(500, instanceId.error.message);
   const state = context.services.state();
   const id = idParam(request);
   if (appOf(state.desired, id) === undefined) return appNotFound(id, options.value);

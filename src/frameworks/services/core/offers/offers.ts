@@ -229,7 +229,7 @@ function tryPlace(core: Core, instance: Instance, peers: Instance[], offer: Offe
     ...(core.placement.principal === undefined ? {} : { principal: core.placement.principal }),
     ...(core.homeRegion === undefined ? {} : { homeRegion: core.homeRegion }),
   });
-  if (placement.kind === "refused") {
+  if (placement.kind === "rejected") {
     if (placement.reason === "InsufficientCpus" && cpus >= 0) offer.tooManyCpus.set(role, cpus);
     tally.recordRejected({ offer: offer.remaining.offer, reason: placement.reason, at: core.nowMs });
     return placement.reason;

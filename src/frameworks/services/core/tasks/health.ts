@@ -91,7 +91,7 @@ function applyResult(core: Core, instance: Instance, task: InstanceTask, result:
     const { id: instanceId, specId: appId } = instance;
     emitEvent(core, "failed_health_check_event", { appId, taskId: task.id, instanceId, healthCheck });
   }
-  const updated = next(core, healthOfCheck(task, check), result);
+  const updated = nextHealth(core, healthOfCheck(task, check), result);
   if (definitions.length < 2) return { ...task, health: updated };
   const checks = definitions.map((_, at) => (at === check ? updated : (healthOfCheck(task, at) ?? null)));
   const { health: _, ...rest } = task;
@@ -106,7 +106,7 @@ function combineHealth(checks: readonly (Health | null)[]): Health | undefined {
   return worst.isHealthy && results.length < checks.length ? undefined : worst;
 }
 
-function next(core: Core, previous: Health | undefined, { isHealthy, cause }: HealthResult): Health {
+function nextHealth(core: Core, previous: Health | undefined, { isHealthy, cause }: HealthResult): Health {
   const { nowMs } = core;
   if (isHealthy) {
     return {

@@ -19,7 +19,7 @@ afterEach(async () => {
 async function listen(): Promise<number> {
   leadership = new FakeLeadership({ services });
   api = createServicesApi({
-    leadership: leadership,
+    leadership,
     settings: defaultSettings,
     serverInfo: { version: "0.0.0", masters: [] },
     clock: nodeClock,

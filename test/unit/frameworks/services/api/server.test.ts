@@ -18,7 +18,7 @@ afterEach(async () => {
 
 async function listen(leadership: FakeLeadership, authorizer?: Authorizer): Promise<number> {
   const api = createServicesApi({
-    leadership: leadership,
+    leadership,
     settings: defaultSettings,
     serverInfo: { version: "0.0.0", masters: ["127.0.0.1:5050"] },
     clock: nodeClock,
@@ -34,7 +34,7 @@ async function startLeader(state = stateOf([app("/web")], [running("/web", 1)]))
   const leadership = new FakeLeadership({ services });
   const port = await listen(leadership);
   leadership.leader = { services, address: `127.0.0.1:${port}` };
-  return { services, turn: leadership, port };
+  return { services, leadership, port };
 }
 
 it.each<[string, TestRequest, number, string?]>([
@@ -99,7 +99,7 @@ it("rejects JSON that is nested too deeply and names the limit", async () => {
 });
 
 it("a standby proxies requests to the leader but handles /ping itself", async () => {
-  const { port, turn: leadership } = await startLeader();
+  const { port, leadership } = await startLeader();
   const other = await listen(new FakeLeadership({ address: `127.0.0.1:${port}` }));
   const here = await sendRequest(port, { path: "/v2/apps/web" });
   expect((await sendRequest(other, { path: "/v2/apps/web" })).text).toBe(here.text);
@@ -132,7 +132,8 @@ it("rejects a definition that is too large to store, and changes nothing", async
 it("enforces the masters' authorization verdicts", async () => {
   const services = new FakeServices(stateOf([app("/web")]));
   const port = await listen(new FakeLeadership({ services }), async ({ authorization }, [permission]) => {
-    if (authorization === undefined) return { status: 401, isAllowed: false, reason: "authentication required" };
+    if (authorization === undefined)
+      return { status: 401, isAllowed: false, reason: "authentication required" };
     return { status: 200, isAllowed: permission === "view_frameworks", reason: "view permission only" };
   });
   const headers = { Authorization: "Bearer t" };

@@ -104,9 +104,9 @@ function randomApp(random: Random, id: string): RunSpec {
 
 /** Asserts that each app has its desired number of tasks, that the core knows all of them, and that no others run. */
 function expectConverged(world: World): void {
-  const { desired: wanted, instances } = world.services.state();
+  const { desired, instances } = world.services.state();
   for (const id of IDS) {
-    const spec = wanted.specs.get(id);
+    const spec = desired.specs.get(id);
     const count = spec?.kind === "app" ? spec.definition.instances : 0;
     expect(
       world.tasksOf(id).map(({ info }) => info.task_id.value),

@@ -60,14 +60,14 @@ const cases: readonly Case[] = [
 ];
 
 test.each(cases)("%j with peers in %j: %s", (constraint, racks, isMet) => {
-  const neighbours = inRacks(...racks);
+  const peers = inRacks(...racks);
   const expected = isMet ? { kind: "placed" } : { reason: "UnfulfilledConstraint" };
   const [fieldName, operator, value] = constraint;
   const own = constraint.filter((part) => part !== undefined);
-  expect(place(app({ constraints: [own] }), offer, { peers: neighbours })).toMatchObject(expected);
+  expect(place(app({ constraints: [own] }), offer, { peers })).toMatchObject(expected);
   const same: Constraint = { fieldName, operator, ...(value === undefined ? {} : { value }) };
   const spec = pod({ scheduling: { placement: { constraints: [same] } } });
-  expect(place(spec, offer, { peers: neighbours })).toMatchObject(expected);
+  expect(place(spec, offer, { peers })).toMatchObject(expected);
 });
 
 test("ignores instances of an older configuration, but counts those from before a scaling", () => {
@@ -78,9 +78,9 @@ test("ignores instances of an older configuration, but counts those from before 
       version: "2026-12-21T11:00:00.000Z",
       versionInfo: { lastConfigChangeAt, lastScalingAt: "2026-12-21T11:00:00.000Z" },
     });
-  const neighbours = old === undefined ? [] : [old];
-  expect(place(spec("2026-12-21T11:00:00.000Z"), offer, { peers: neighbours }).kind).toBe("placed");
-  expect(place(spec(VERSION), offer, { peers: neighbours }).kind).toBe("refused");
+  const peers = old === undefined ? [] : [old];
+  expect(place(spec("2026-12-21T11:00:00.000Z"), offer, { peers }).kind).toBe("placed");
+  expect(place(spec(VERSION), offer, { peers }).kind).toBe("rejected");
 });
 
 test("uses remote regions only for run specs with a region constraint", () => {

@@ -52,15 +52,12 @@ const rejections: readonly (readonly [RejectReason, Parameters<typeof place>])[]
 ];
 
 test.each(rejections)("rejects an offer with %s", (reason, args) => {
-  expect(place(...args)).toEqual({ kind: "refused", reason });
+  expect(place(...args)).toEqual({ kind: "rejected", reason });
 });
 
-test("takes exactly the requested amounts and leaves the rest of the offer unchanged", () => {
-  const { remaining: rest } = placed(
-    app({ cpus: 0.1, mem: 32.5 }),
-    offered([...PLAIN, scalar("bandwidth", 7)]),
-  );
-  expect(rest.resources).toEqual([
+test("takes exactly the requested amounts and leaves the remaining of the offer unchanged", () => {
+  const { remaining } = placed(app({ cpus: 0.1, mem: 32.5 }), offered([...PLAIN, scalar("bandwidth", 7)]));
+  expect(remaining.resources).toEqual([
     scalar("cpus", 3.9),
     scalar("mem", 4_063.5),
     scalar("disk", 10_000),
@@ -70,14 +67,14 @@ test("takes exactly the requested amounts and leaves the rest of the offer uncha
 });
 
 test("fills an offer until one resource is exhausted, without accumulating rounding errors", () => {
-  let rest: RemainingOffer = offered([scalar("cpus", 1), scalar("mem", 999), ports(1, 100)]);
+  let remaining: RemainingOffer = offered([scalar("cpus", 1), scalar("mem", 999), ports(1, 100)]);
   const used: number[] = [];
   for (let count = 0; count < 10; count++) {
-    const next = placed(app({ cpus: 0.1, portDefinitions: [{}] }), rest);
+    const next = placed(app({ cpus: 0.1, portDefinitions: [{}] }), remaining);
     used.push(...(next.tasks._app?.hostPorts ?? []));
-    rest = next.remaining;
+    remaining = next.remaining;
   }
-  expect(place(app({ cpus: 0.001 }), rest)).toEqual({ kind: "refused", reason: "InsufficientCpus" });
+  expect(place(app({ cpus: 0.001 }), remaining)).toEqual({ kind: "rejected", reason: "InsufficientCpus" });
   expect(new Set(used).size).toBe(10);
 });
 

@@ -42,7 +42,7 @@ export function offered(
     resources,
     ...overrides,
   };
-  return { offer, resources: resources };
+  return { offer, resources };
 }
 
 export function app(overrides: Partial<AppDefinition> = {}): RunSpec {
@@ -124,7 +124,7 @@ export function place(spec: RunSpec, rest = offered(), overrides: Partial<Placem
 /** @throws if the offer is rejected */
 export function placed(...args: Parameters<typeof place>): Extract<Placement, { kind: "placed" }> {
   const placement = place(...args);
-  if (placement.kind === "refused") throw new Error(placement.reason);
+  if (placement.kind === "rejected") throw new Error(placement.reason);
   return placement;
 }
 

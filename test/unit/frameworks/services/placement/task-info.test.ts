@@ -12,12 +12,12 @@ const mesos = { type: "MESOS", docker: { image: "nginx" } } as const;
 
 const handover = (value: string) => ({ key: "TEPUI_HANDOVER_SECONDS", value });
 
-type Case = readonly [what: string, more: Partial<AppDefinition>, task: object];
+type Case = readonly [title: string, overrides: Partial<AppDefinition>, task: object];
 
 const cases: readonly Case[] = [
   ["a command line", {}, { name: "web.shop", command: { shell: true, value: "./serve" } }],
   [
-    "words",
+    "an argument vector",
     { cmd: "", args: ["/bin/sleep", "5"] },
     { command: { shell: false, value: "/bin/sleep", arguments: ["/bin/sleep", "5"] } },
   ],
@@ -29,7 +29,7 @@ const cases: readonly Case[] = [
   ["an image's default command", { cmd: "", container: docker }, { command: { shell: false } }],
   ["a user", { user: "nobody" }, { command: { user: "nobody" } }],
   [
-    "files",
+    "artifacts",
     { fetch: [{ uri: "http://x/a.tgz", extract: false, executable: true, cache: true, destPath: "a" }] },
     {
       command: {
@@ -49,7 +49,7 @@ const cases: readonly Case[] = [
     { labels: { labels: [{ key: "TEPUI_EVERY_AGENT", value: "true" }] } },
   ],
   [
-    "grace",
+    "a kill grace period",
     { taskKillGracePeriodSeconds: 7 },
     { kill_policy: { grace_period: { nanoseconds: 7_000_000_000n } } },
   ],

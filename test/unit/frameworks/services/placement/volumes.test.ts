@@ -96,7 +96,7 @@ const cases: readonly (readonly [string, object, Resource | null])[] = [
 test.each(cases)("disk for a volume: %s", (_, persistent, disk) => {
   const placement = place(withVolume(persistent), offered(disks, toDb));
   if (disk === null) {
-    expect(placement).toEqual({ kind: "refused", reason: "InsufficientDisk" });
+    expect(placement).toEqual({ kind: "rejected", reason: "InsufficientDisk" });
   } else {
     const [reserve] = placement.kind === "placed" ? placement.operations : [];
     expect(reserve?.reserve?.resources?.at(-1)).toMatchObject(disk);
