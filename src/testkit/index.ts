@@ -1,17 +1,6 @@
 // `tepui/simulation`: test a scheduler against a simulated cluster.
 import { setUpGlobals } from "./process/virtual-globals.ts";
 
-export type {
-  AgentShape,
-  FaultAt,
-  ShownAgent,
-  ShownContainer,
-  ShownFramework,
-  ShownOffer,
-  ShownTask,
-  Span,
-  TaskConduct,
-} from "./deprecated.ts";
 export { simulate } from "./simulate.ts";
 export type {
   AgentSpec,
@@ -33,5 +22,19 @@ export type {
   TaskView,
   UntilOptions,
 } from "./types.ts";
+
+// Deprecated names from earlier releases.
+
+export type {
+  AgentShape,
+  FaultAt,
+  ShownAgent,
+  ShownContainer,
+  ShownFramework,
+  ShownOffer,
+  ShownTask,
+  Span,
+  TaskConduct,
+} from "./deprecated.ts";
 
 setUpGlobals();

@@ -1,6 +1,6 @@
 // The SDK's deprecated names keep working beside their replacements.
-import { readFileSync } from "node:fs";
-import { expect, test } from "vitest";
+import { expect, expectTypeOf, test } from "vitest";
+import type * as Sdk from "../../../../src/frameworks/sdk/index.ts";
 import { Framework, Store, type TransportRequest } from "../../../../src/frameworks/sdk/index.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
 
@@ -51,19 +51,15 @@ test.each([
   expect(error).toMatchObject({ code: "connection-lost" });
 });
 
-// Types have no runtime value, so this test reads the export list.
-test.each([
-  "Given",
-  "HealthQuestion",
-  "OfferWishes",
-  "Outside",
-  "OutsideClock",
-  "OutsideFiles",
-  "OutsideTimer",
-  "StoreNews",
-  "StoreRefusal",
-  "TransportAnswer",
-])("the type %s is still exported", (name) => {
-  const index = readFileSync(new URL("../../../../src/frameworks/sdk/index.ts", import.meta.url), "utf8");
-  expect(index).toMatch(new RegExp(`(?:[{,]|\\bas|\\btype)\\s+${name}\\s*[,}]`));
+test("each deprecated type name is an alias of its replacement", () => {
+  expectTypeOf<Sdk.Given<Sdk.KillPolicy>>().toEqualTypeOf<Sdk.MessageInit<Sdk.KillPolicy>>();
+  expectTypeOf<Sdk.HealthQuestion>().toEqualTypeOf<Sdk.HealthCheckProbe>();
+  expectTypeOf<Sdk.OfferWishes>().toEqualTypeOf<Sdk.OfferPreferences>();
+  expectTypeOf<Sdk.Outside>().toEqualTypeOf<Sdk.Platform>();
+  expectTypeOf<Sdk.OutsideClock>().toEqualTypeOf<Sdk.PlatformClock>();
+  expectTypeOf<Sdk.OutsideFiles>().toEqualTypeOf<Sdk.PlatformFiles>();
+  expectTypeOf<Sdk.OutsideTimer>().toEqualTypeOf<Sdk.PlatformTimer>();
+  expectTypeOf<Sdk.StoreNews>().toEqualTypeOf<Sdk.StoreWatchEvent>();
+  expectTypeOf<Sdk.StoreRefusal>().toEqualTypeOf<Sdk.StoreRejection>();
+  expectTypeOf<Sdk.TransportAnswer>().toEqualTypeOf<Sdk.TransportResponse>();
 });
