@@ -1,5 +1,7 @@
 // Parses Mesos' ACL file, which says which principals may perform which actions on which objects. An invalid rule is an
 // error that gives its position, because skipping it could allow what it was meant to deny.
+
+import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { ACTIONS, type Action, isAction } from "./actions.ts";
 
@@ -95,10 +97,6 @@ function parseWildcard(name: string): Entity | null {
 }
 
 type JsonObject = Readonly<Record<string, unknown>>;
-
-function isObject(value: unknown): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
-}
 
 /** Formats an entity for messages: its values, `ANY` or `NONE`. */
 export function formatEntity(entity: Entity): string {

@@ -1,4 +1,6 @@
 // Per-principal rate limits. Calls above the rate are delayed, and rejected once too many are queued.
+
+import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 
 export interface Rate {
@@ -47,10 +49,6 @@ function parseRate(qps: unknown, capacity: unknown): Result<Rate | null, string>
   const calls = capacity === undefined ? DEFAULT_CAPACITY : Number(capacity);
   if (!Number.isSafeInteger(calls) || calls < 0) return err('"capacity" must be a whole number');
   return ok({ qps, capacity: calls });
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Spaces out calls according to the rate limits. */

@@ -1,5 +1,7 @@
 // Removes from a response the objects that the client may not view. Works on the protobuf messages of masters and
 // agents and on the JSON of the legacy endpoints, which use the same field names.
+
+import { isMessageObject } from "../kernel/is-object.ts";
 import type { AclObject, Permission } from "./actions.ts";
 import { executorAclObject, pathInId, taskAclObject } from "./workloads.ts";
 
@@ -62,13 +64,13 @@ function filterValue(viewer: Viewer, value: unknown, name: string, parent: AclOb
       .map((item) => filterValue(viewer, item, "", parent));
   if (Array.isArray(value)) {
     return value.flatMap((item: unknown) => {
-      if (!isObject(item)) return [filterValue(viewer, item, "", parent)];
+      if (!isMessageObject(item)) return [filterValue(viewer, item, "", parent)];
       const object = aclObjectOf(viewer, item, FILTERED_LISTS.get(name), parent);
       const isVisible = permissionsFor(name, item).every((permission) => viewer.canView(permission, object));
       return isVisible ? [filterValue(viewer, item, "", object)] : [];
     });
   }
-  if (!isObject(value)) return value;
+  if (!isMessageObject(value)) return value;
   if (isReservedForHidden(viewer, value)) return withoutInstance(value);
   const isFieldVisible = (field: string): boolean =>
     MAPS_BY_ROLE.has(name)
@@ -143,10 +145,10 @@ function withoutInstance({ disk: _disk, reservation: _reservation, ...resource }
  * Returns the roles that a resource is reserved for or allocated to, in any resource format. Empty for a free resource.
  */
 function rolesOf(resource: unknown): readonly string[] {
-  if (!isObject(resource)) return [];
+  if (!isMessageObject(resource)) return [];
   const { reservations, role } = resource;
   const holders = [...(Array.isArray(reservations) ? reservations : []), resource.allocation_info, { role }];
-  const roles = holders.map((each) => (isObject(each) ? stringField(each, "role") : undefined));
+  const roles = holders.map((each) => (isMessageObject(each) ? stringField(each, "role") : undefined));
   return roles.filter((each) => each !== undefined && each !== "*") as readonly string[];
 }
 
@@ -170,13 +172,7 @@ function stringField(item: JsonObject, name: string): string | undefined {
 
 function objectField(item: JsonObject, name: string): JsonObject | undefined {
   const value = item[name];
-  return isObject(value) ? value : undefined;
-}
-
-function isObject(value: unknown): value is JsonObject {
-  return (
-    typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
-  );
+  return isMessageObject(value) ? value : undefined;
 }
 
 function withPermission(

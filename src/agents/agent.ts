@@ -2,6 +2,7 @@
 // inputs changed are checkpointed together, and only then are the batch's effects performed, so that tasks survive a
 // crash of the agent.
 import type { ExecutorCall, ResourceStatistics } from "../contract/types.ts";
+import { errorMessage } from "../kernel/errors.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import { replaceAll } from "../kernel/lists.ts";
 import type { Timer } from "../kernel/ports.ts";
@@ -17,7 +18,6 @@ import {
 import { type Change, type Checkpoints, openCheckpoints } from "./checkpoints/checkpoints.ts";
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { Checker } from "./checks/checker.ts";
-import { errorMessage } from "./errors.ts";
 import { FetchQueue } from "./fetcher/fetch-queue.ts";
 import { LaunchQueue } from "./launch-queue.ts";
 import { FULL_DISK_RETRY_MS, LAUNCH_BATCH_MS, SECRETS_PURGE_MS, TIMER_MS_MAX } from "./limits.ts";

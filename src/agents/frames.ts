@@ -10,6 +10,7 @@ import {
 import { readTaskInfo } from "../contract/codec/encoded.ts";
 import { encodeReports } from "../contract/codec/status-reports.ts";
 import type { FrameworkInfo, TaskInfo } from "../contract/types.ts";
+import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 
 const packr = new Packr({ useRecords: false });
@@ -62,7 +63,7 @@ function unpack(bytes: Uint8Array): Readonly<Record<string, unknown>> | null {
   if (bytes.length > AGENT_FRAME_BYTES_MAX) return null;
   try {
     const value: unknown = packr.unpack(bytes);
-    return isMap(value) ? value : null;
+    return isObject(value) ? value : null;
   } catch {
     return null;
   }
@@ -74,29 +75,27 @@ const isString: Check = (value) => typeof value === "string";
 const isNumber: Check = (value) => typeof value === "number";
 const isOptionalNumber: Check = (value) => value === undefined || isNumber(value);
 const isBytes: Check = (value) => value instanceof Uint8Array;
-const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === "object" && value !== null && !Array.isArray(value);
-const isId: Check = (value) => isMap(value) && isString(value.value);
-const isTask: Check = (value) => isMap(value) && isId(value.task_id);
-const isExecutor: Check = (value) => isMap(value) && isId(value.executor_id);
+const isId: Check = (value) => isObject(value) && isString(value.value);
+const isTask: Check = (value) => isObject(value) && isId(value.task_id);
+const isExecutor: Check = (value) => isObject(value) && isId(value.executor_id);
 const isGroup: Check = (value) => Array.isArray(value) && value.length > 0 && value.every(isTask);
-const isFramework: Check = (value) => isMap(value) && isId(value.id);
+const isFramework: Check = (value) => isObject(value) && isId(value.id);
 const isStrings: Check = (value) => Array.isArray(value) && value.every(isString);
 const isStringOrNull: Check = (value) => value === null || isString(value);
 
 const isVolumes: Check = (value) => Array.isArray(value) && value.every(isVolume);
 const isVolume = (value: unknown): boolean =>
-  isMap(value) &&
+  isObject(value) &&
   isString(value.role) &&
   isString(value.id) &&
   isNumber(value.since) &&
   (value.source === null ||
-    (isMap(value.source) && isString(value.source.type) && isString(value.source.root)));
+    (isObject(value.source) && isString(value.source.type) && isString(value.source.root)));
 const isOptionalString: Check = (value) => value === undefined || isString(value);
 const isOptionalBoolean: Check = (value) => value === undefined || typeof value === "boolean";
-const isDuration: Check = (value) => isMap(value) && typeof value.nanoseconds === "bigint";
+const isDuration: Check = (value) => isObject(value) && typeof value.nanoseconds === "bigint";
 const isDrainConfig: Check = (value) =>
-  isMap(value) &&
+  isObject(value) &&
   typeof value.markGone === "boolean" &&
   (value.maxGracePeriod === undefined || isDuration(value.maxGracePeriod));
 
@@ -110,7 +109,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     statusesMax: isOptionalNumber,
     drain: (value) => value === undefined || isDrainConfig(value),
     names: (value) =>
-      value === undefined || (isMap(value) && isString(value.domain) && isStrings(value.servers)),
+      value === undefined || (isObject(value) && isString(value.domain) && isStrings(value.servers)),
   },
   redirect: {
     leader: isStringOrNull,

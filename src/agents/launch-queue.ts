@@ -1,9 +1,9 @@
 // The queue of launches, with limited concurrency. A launch creates the sandbox, joins the network, then calls the
 // runtime. Each result becomes a supervisor input.
 
+import { errorMessage } from "../kernel/errors.ts";
 import type { AgentOptions } from "./agent-types.ts";
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
-import { errorMessage } from "./errors.ts";
 import { LAUNCHES_IN_FLIGHT_MAX } from "./limits.ts";
 import { withNetwork } from "./networks/joined-spec.ts";
 import type { Networks, Sandboxes } from "./ports.ts";

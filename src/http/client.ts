@@ -4,6 +4,7 @@ import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type * as Https from "node:https";
 import { createRequire } from "node:module";
 import type { ConnectionOptions } from "node:tls";
+import { errorMessage } from "../kernel/errors.ts";
 import { request } from "./node-http.ts";
 
 /** Certificates and keys are PEM. */
@@ -41,7 +42,7 @@ function readPem(name: string, value: string): string {
   try {
     return readFileSync(value.trim(), "utf8");
   } catch (error) {
-    throw new Error(`${name}: ${error instanceof Error ? error.message : String(error)}`);
+    throw new Error(`${name}: ${errorMessage(error)}`);
   }
 }
 

@@ -9,6 +9,7 @@ import {
   REQUEST_TIMEOUT_MS,
   SILENT_PEER_PROBE_MS,
 } from "../contract/limits.ts";
+import { hasCode } from "../kernel/errors.ts";
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
 const HTTPS_ONLY =
@@ -168,7 +169,7 @@ class HttpServer extends Server {
   }
 
   #ignoresTimeout([error, socket]: readonly unknown[]): boolean {
-    const timedOut = error instanceof Error && "code" in error && error.code === "ERR_HTTP_REQUEST_TIMEOUT";
+    const timedOut = hasCode(error, "ERR_HTTP_REQUEST_TIMEOUT");
     return timedOut && socket instanceof Socket && (socket.bytesRead === 0 || this.isLongLived(socket));
   }
 }

@@ -1,5 +1,6 @@
 // The log's fatal errors. They cannot be retried. Corruption needs an operator or a peer's copy. After an I/O
 // failure the process must exit, because a failed fsync leaves the disk's contents unknown.
+import { errorMessage } from "../kernel/errors.ts";
 
 /** Durable data differs from what was written. Opening the log fails instead of guessing (design invariant 1). */
 export class LogCorruptionError extends Error {
@@ -37,7 +38,7 @@ export class LogIoError extends Error {
   readonly operation: string;
 
   constructor(operation: string, cause: unknown) {
-    super(`log ${operation} failed: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    super(`log ${operation} failed: ${errorMessage(cause)}`, { cause });
     this.name = "LogIoError";
     this.operation = operation;
   }

@@ -1,5 +1,7 @@
 // Encodes and decodes log entries: format version, timestamps, events. Decoding never throws. Corruption, unsupported
 // formats and unknown event kinds are returned as errors.
+
+import { errorMessage } from "../kernel/errors.ts";
 import { asWallMillis, type Millis, type WallMillis } from "../kernel/ids.ts";
 import { pushAll } from "../kernel/lists.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
@@ -166,7 +168,7 @@ function unpackVersioned(
   try {
     value = unpackValue(bytes);
   } catch (cause) {
-    return err(malformed(cause instanceof Error ? cause.message : String(cause)));
+    return err(malformed(errorMessage(cause)));
   }
   const [version, ...parts] = Array.isArray(value) ? (value as readonly unknown[]) : [];
   if (typeof version !== "number" || !Number.isSafeInteger(version) || version < 1) {

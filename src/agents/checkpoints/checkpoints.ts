@@ -5,9 +5,9 @@
 // null]. A torn final frame is discarded; corruption before it is an error. The file ends with preallocated zeros, so
 // that task status changes can still be checkpointed on a full disk.
 import { Packr } from "msgpackr";
+import { hasCode } from "../../kernel/errors.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import type { Disk, DiskFile } from "../../kernel/ports.ts";
-import { hasCode } from "../errors.ts";
 import {
   CHECKPOINT_COMPACT_BYTES_MIN,
   CHECKPOINT_FRAME_BYTES_MAX,

@@ -1,8 +1,9 @@
 // Runs the checks that are due: command checks in a debug container inside the task's container, HTTP and TCP checks
 // over the network. Each outcome becomes a supervisor input.
+
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import type { ContainerEndpoint } from "../agent-types.ts";
-import { errorMessage } from "../errors.ts";
 import type { Networks, Probes } from "../ports.ts";
 import { pause } from "../runtimes/pause.ts";
 import type { ContainerLaunchRequest } from "../supervisor/container-call-types.ts";

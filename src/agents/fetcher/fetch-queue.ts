@@ -1,8 +1,9 @@
 // The queue of fetches, with limited concurrency. Each fetch starts with a fresh sandbox, which discards partial files
 // from a crashed agent. Each result becomes a supervisor input.
+
+import { errorMessage } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
-import { errorMessage } from "../errors.ts";
 import type { Fetcher, Sandboxes } from "../ports.ts";
 import type { Input } from "../supervisor/effects.ts";
 import { FETCHES_IN_FLIGHT_MAX } from "./limits.ts";

@@ -5,7 +5,7 @@ import { stat } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { redactUri } from "../../contract/redact-uri.ts";
 import type { CommandInfoURI } from "../../contract/types.ts";
-import { errorMessage } from "../errors.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Fetcher, FetchRequest } from "../ports.ts";
 import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";

@@ -1,7 +1,7 @@
 // Streams a program's stdout. The stream fails if the program does.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { hasCode } from "../errors.ts";
+import { hasCode } from "../../kernel/errors.ts";
 import { FETCH_STDERR_LENGTH_MAX } from "./limits.ts";
 
 /**

@@ -2,7 +2,7 @@
 // writes through a symlink.
 import { link, lstat, lutimes, mkdir, open, symlink, unlink } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../errors.ts";
+import { hasCode } from "../../kernel/errors.ts";
 import { FETCHED_FILE_BYTES_MIN } from "./limits.ts";
 import type { WriteBudget } from "./write-budget.ts";
 

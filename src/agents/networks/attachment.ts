@@ -1,9 +1,9 @@
 // Attaches one container interface to one network by running the network's CNI plugins in order, and detaches it in
 // reverse.
 import { hostAddressLabel } from "../../contract/host-address-label.ts";
+import { isObject } from "../../kernel/is-object.ts";
 import {
   isAtLeast,
-  isObject,
   type JsonObject,
   MESOS_ARGS,
   type NetworkConfiguration,

@@ -1,7 +1,8 @@
 // Reads CNI network configurations from a directory of .conf, .json and .conflist files. Nothing is cached.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { errorMessage, hasCode } from "../errors.ts";
+import { errorMessage, hasCode } from "../../kernel/errors.ts";
+import { isObject } from "../../kernel/is-object.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -93,8 +94,4 @@ function newestFirst(a: string, b: string): number {
 
 export function isAtLeast(version: string, minimum: string): boolean {
   return version.localeCompare(minimum, "en", { numeric: true }) >= 0;
-}
-
-export function isObject(value: unknown): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

@@ -1,5 +1,6 @@
 // Parses `--default-container-dns` in Mesos' format: DNS settings per network, used unless the CNI result has its own.
-import { isObject } from "./configurations.ts";
+
+import { isObject } from "../../kernel/is-object.ts";
 import { type Dns, readDns } from "./results.ts";
 import type { NetworkRequest } from "./types.ts";
 

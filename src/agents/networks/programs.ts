@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../errors.ts";
+import { hasCode } from "../../kernel/errors.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import { PLUGIN_MS_MAX, PLUGIN_OUTPUT_BYTES_MAX } from "./limits.ts";
 

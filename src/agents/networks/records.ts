@@ -1,7 +1,7 @@
 // The on-disk record of a container's network, one directory per container. It is written before setup starts.
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../errors.ts";
+import { hasCode } from "../../kernel/errors.ts";
 import type { Attachment } from "./attachment.ts";
 import type { JoinedNetwork } from "./types.ts";
 

@@ -1,7 +1,8 @@
 // Reads addresses, gateways and DNS settings from a CNI result of any version.
 import type { NetworkInfoIPAddress } from "../../contract/types.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
-import { isObject, type JsonObject } from "./configurations.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import type { JsonObject } from "./configurations.ts";
 
 export function addressesIn(result: JsonObject = {}): readonly NetworkInfoIPAddress[] {
   const listed = Array.isArray(result.ips) ? result.ips.map((ip: unknown) => isObject(ip) && ip.address) : [];

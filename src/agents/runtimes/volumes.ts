@@ -2,8 +2,8 @@
 // sandbox. Tasks control the contents of sandboxes and volumes, so symlinks in them are never followed.
 import { constants } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readlink, stat, symlink, unlink } from "node:fs/promises";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { SandboxMount } from "../container-options/types.ts";
-import { errorMessage } from "../errors.ts";
 import { type ContainerSpec, RuntimeFailure, type VolumeMount } from "../runtime.ts";
 import type { Account } from "./accounts.ts";
 import { isMountPoint } from "./mount-points.ts";

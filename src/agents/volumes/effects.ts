@@ -1,6 +1,6 @@
 // Performs the supervisor's volume effects and turns each result into an input.
 import { assertNever } from "../../kernel/assert.ts";
-import { errorMessage } from "../errors.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
 import { CANNOT_ATTACH, type Runtime } from "../runtime.ts";
 import type { Effect, Input } from "../supervisor/effects.ts";

@@ -2,7 +2,7 @@
 // are relative to open directory handles, and symlinks are never followed.
 import { constants } from "node:fs";
 import { type FileHandle, open, readdir, rename, rmdir, unlink } from "node:fs/promises";
-import { hasCode } from "../errors.ts";
+import { hasCode } from "../../kernel/errors.ts";
 import { VOLUME_EMPTYING_ROUNDS_MAX } from "../limits.ts";
 
 const DIR_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;

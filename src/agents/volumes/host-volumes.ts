@@ -2,7 +2,7 @@
 import { constants } from "node:fs";
 import { lstat, mkdir, open, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
-import { errorMessage, hasCode } from "../errors.ts";
+import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
 import { isMountPoint } from "../runtimes/mount-points.ts";
 import { emptyDir } from "./empty-dir.ts";

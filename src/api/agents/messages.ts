@@ -9,6 +9,7 @@ import { decodeReports, isReportsFrame, type ReceivedReport } from "../../contra
 import { messageTypes } from "../../contract/message-types.ts";
 import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/types.ts";
 import { enumNumbers } from "../../contract/types.ts";
+import { isMessageObject } from "../../kernel/is-object.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import type { DrainConfig } from "../../state/model.ts";
 import { bytesOf } from "../convert/uuids.ts";
@@ -31,7 +32,7 @@ const unpackr = new Unpackr({ useRecords: false, mapsAsObjects: true, copyBuffer
 export function decodeAgentFrame(frame: Uint8Array): AgentReport | null {
   if (isReportsFrame(frame)) return decodeReportsFrame(frame);
   const value = tryUnpack(frame);
-  if (!isPlainObject(value) || !isFromAgent(value)) return null;
+  if (!isMessageObject(value) || !isFromAgent(value)) return null;
   return value.kind === "register" ? normalizeRegister(value) : value;
 }
 
@@ -160,10 +161,10 @@ function isRegister(value: PlainObject): boolean {
     (value.agentId === undefined || isNonEmptyString(value.agentId)) &&
     (value.instance === undefined || isNonEmptyString(value.instance)) &&
     (value.moved === undefined || typeof value.moved === "boolean") &&
-    isPlainObject(value.info) &&
+    isMessageObject(value.info) &&
     isNonEmptyString(value.info.hostname) &&
-    isListOf(value.info.resources ?? [], isPlainObject) &&
-    isListOf(value.info.attributes ?? [], isPlainObject) &&
+    isListOf(value.info.resources ?? [], isMessageObject) &&
+    isListOf(value.info.attributes ?? [], isMessageObject) &&
     typeof value.version === "string" &&
     (value.takesVolumes === undefined || typeof value.takesVolumes === "boolean") &&
     (value.takesRevoked === undefined || typeof value.takesRevoked === "boolean") &&
@@ -177,7 +178,7 @@ function isRegister(value: PlainObject): boolean {
 
 function isTaskRow(row: unknown): boolean {
   return (
-    isPlainObject(row) &&
+    isMessageObject(row) &&
     isNonEmptyString(row.frameworkId) &&
     isNonEmptyString(row.taskId) &&
     isTaskState(row.state)
@@ -186,15 +187,15 @@ function isTaskRow(row: unknown): boolean {
 
 function isExecutorRow(row: unknown): boolean {
   return (
-    isPlainObject(row) &&
+    isMessageObject(row) &&
     isNonEmptyString(row.frameworkId) &&
-    isPlainObject(row.executor) &&
+    isMessageObject(row.executor) &&
     isIdMessage(row.executor.executor_id)
   );
 }
 
 function isIdMessage(id: unknown): boolean {
-  return isPlainObject(id) && isNonEmptyString(id.value);
+  return isMessageObject(id) && isNonEmptyString(id.value);
 }
 
 function isTaskState(state: unknown): boolean {
@@ -207,10 +208,4 @@ function isNonEmptyString(value: unknown): value is string {
 
 function isListOf(list: unknown, isItem: (item: unknown) => boolean): boolean {
   return Array.isArray(list) && list.every(isItem);
-}
-
-function isPlainObject(value: unknown): value is PlainObject {
-  return (
-    typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
-  );
 }

@@ -1,6 +1,7 @@
 // Parses and validates store requests. Checks that need the cluster's state are left to `decide`.
 
 import type { Principal } from "../../contract/auth/permissions.ts";
+import { isObject } from "../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX, type UserRequest } from "../../kernel/user-request.ts";
 import type { ChangeStore } from "../../state/commands.ts";
@@ -177,10 +178,6 @@ function parseObject(body: string): Readonly<Record<string, unknown>> | null {
   } catch {
     return null;
   }
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function malformed(message: string): { readonly ok: false; readonly error: StoreRequestError } {

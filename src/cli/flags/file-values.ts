@@ -2,7 +2,8 @@
 import { InvalidArgumentError } from "commander";
 import { parseLenientJson } from "../../host/config/lenient-json.ts";
 import { contentLines, type Line, readText, toFilePath } from "../../host/config/text-files.ts";
-import { longName, messageOf, type Setting } from "./setting-values.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { longName, type Setting } from "./setting-values.ts";
 
 interface Content {
   readonly parts: readonly string[];
@@ -25,7 +26,7 @@ export async function resolveFileValue(setting: Setting, raw: unknown): Promise<
   try {
     return setting.parse(text, undefined);
   } catch (error) {
-    throw path === null ? error : new InvalidArgumentError(`${path}: ${messageOf(error)}`);
+    throw path === null ? error : new InvalidArgumentError(`${path}: ${errorMessage(error)}`);
   }
 }
 
@@ -47,7 +48,7 @@ async function readReferencedFile(path: string): Promise<string> {
   try {
     return await readText(path);
   } catch (error) {
-    throw new InvalidArgumentError(`cannot read the file: ${messageOf(error)}`);
+    throw new InvalidArgumentError(`cannot read the file: ${errorMessage(error)}`);
   }
 }
 
@@ -73,7 +74,7 @@ function splitLine(setting: Setting, { text, number }: Line, path: string): read
   try {
     for (const part of parts) setting.parse?.(part, undefined);
   } catch (error) {
-    throw new InvalidArgumentError(`${path}:${number}: ${messageOf(error)}`);
+    throw new InvalidArgumentError(`${path}:${number}: ${errorMessage(error)}`);
   }
   return parts;
 }

@@ -117,10 +117,6 @@ export function parseBoolean(text: string): boolean {
   throw new InvalidArgumentError("It must be true or false.");
 }
 
-export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
-}
-
 /** Validates a setting that stays a string. @throws the error of `read` */
 export function validated(text: string, read: (text: string) => unknown): string {
   read(text);

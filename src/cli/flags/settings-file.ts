@@ -2,9 +2,10 @@
 import { InvalidArgumentError } from "commander";
 import { fieldLineNumbers, parseLenientJson } from "../../host/config/lenient-json.ts";
 import { readText, toFilePath } from "../../host/config/text-files.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
 import { isPlainList, resolveFileValue } from "./file-values.ts";
-import { longName, messageOf, parseBoolean, type Setting, toOption } from "./setting-values.ts";
+import { longName, parseBoolean, type Setting, toOption } from "./setting-values.ts";
 
 /**
  * Returns the file's values, keyed by the options' attribute names.
@@ -16,7 +17,7 @@ export async function readSettingsFile(
 ): Promise<ReadonlyMap<string, unknown>> {
   const file = toFilePath(path);
   const text = await readText(file).catch((error: unknown) => {
-    throw new Error(`cannot read the settings file: ${messageOf(error)}`);
+    throw new Error(`cannot read the settings file: ${errorMessage(error)}`);
   });
   const fields = await parseLenientJson(text, file);
   if (typeof fields !== "object" || fields === null || Array.isArray(fields))
@@ -31,7 +32,7 @@ export async function readSettingsFile(
       if (value !== null) values.set(key, await readValue(setting, value));
     } catch (error) {
       const line = lines.get(name);
-      throw new Error(`${line === undefined ? file : `${file}:${line}`}: ${messageOf(error)}`);
+      throw new Error(`${line === undefined ? file : `${file}:${line}`}: ${errorMessage(error)}`);
     }
   }
   return values;
@@ -65,7 +66,7 @@ async function readValue(setting: Setting, value: unknown): Promise<unknown> {
     );
     return setting.file === undefined ? read : await resolveFileValue(setting, read);
   } catch (error) {
-    throw new Error(`"${longName(setting)}": ${messageOf(error)}`);
+    throw new Error(`"${longName(setting)}": ${errorMessage(error)}`);
   }
 }
 

@@ -1,8 +1,9 @@
 // Command settings. In order of precedence, a value comes from a flag, a TEPUI_… environment variable, the settings
 // file or the default. Each setting is declared once, and `--help` is generated from the declaration.
 import { type Command, Option } from "commander";
+import { errorMessage } from "../../kernel/errors.ts";
 import { resolveFileValue } from "./file-values.ts";
-import { messageOf, parseBoolean, type Setting, toFormerOption, toOption } from "./setting-values.ts";
+import { parseBoolean, type Setting, toFormerOption, toOption } from "./setting-values.ts";
 import { readSettingsFile } from "./settings-file.ts";
 
 export { positiveNumber, type Setting, validated, wholeNumber } from "./setting-values.ts";
@@ -61,7 +62,7 @@ async function readValuesInFiles(command: Command, settings: readonly Setting[])
     const source = command.getOptionValueSource(name);
     if (source === undefined || source === "default") continue;
     const value = await resolveFileValue(setting, command.getOptionValue(name)).catch((error: unknown) =>
-      command.error(`error: option '${setting.flags}': ${messageOf(error)}`),
+      command.error(`error: option '${setting.flags}': ${errorMessage(error)}`),
     );
     command.setOptionValueWithSource(name, value, source);
   }
@@ -71,7 +72,7 @@ async function applySettingsFile(command: Command, settings: readonly Setting[])
   const file: unknown = command.getOptionValue("config");
   if (typeof file !== "string") return;
   const values = await readSettingsFile(file.trim(), settings).catch((error: unknown) =>
-    command.error(`error: ${messageOf(error)}`),
+    command.error(`error: ${errorMessage(error)}`),
   );
   for (const [name, value] of values) {
     const source = command.getOptionValueSource(name);
@@ -90,6 +91,6 @@ function parseOrExit<Value>(command: Command, source: string, read: () => Value)
   try {
     return read();
   } catch (error) {
-    return command.error(`error: ${source}: ${messageOf(error)}`);
+    return command.error(`error: ${source}: ${errorMessage(error)}`);
   }
 }

@@ -1,4 +1,5 @@
 // An error with several messages. Each is printed on a line of its own, while a line break inside a message stays escaped.
+import { errorMessage } from "../../kernel/errors.ts";
 
 export class MultiError extends Error {
   readonly lines: readonly string[];
@@ -11,5 +12,5 @@ export class MultiError extends Error {
 
 export function errorLines(error: unknown): readonly string[] {
   if (error instanceof MultiError) return error.lines;
-  return [error instanceof Error ? error.message : String(error)];
+  return [errorMessage(error)];
 }

@@ -1,7 +1,8 @@
 // `--watch`: reruns a command periodically. On a terminal the output is redrawn; in a pipe it is printed again when it
 // changes.
 import { setTimeout as sleep } from "node:timers/promises";
-import { messageOf, type Setting } from "../flags/setting-values.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import type { Setting } from "../flags/setting-values.ts";
 import { captureOutput, printNotice, redraw } from "./terminal.ts";
 
 const REFRESH_MS = 1_000;
@@ -38,7 +39,7 @@ async function watch(render: () => Promise<void>): Promise<never> {
       before = now;
     } catch (error) {
       // Keep watching: a leader election may be in progress.
-      printNotice(messageOf(error));
+      printNotice(errorMessage(error));
       before = "";
     }
     durationMs = performance.now() - startedMs;

@@ -2,6 +2,7 @@
 import { createSocket, type RemoteInfo, type Socket as UdpSocket } from "node:dgram";
 import { createServer, type Server, type Socket } from "node:net";
 import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Transport } from "../forwarding/forwarder.ts";
 import { TCP_CONNECTIONS_MAX, TCP_IDLE_MS_MAX } from "../limits.ts";
 import { frameTcpMessage, TcpMessageReader } from "./tcp-framing.ts";
@@ -33,7 +34,7 @@ export async function startDnsListener(
   const opened = await Promise.all(
     hosts.map((host) =>
       openBoth(host, port, respond).catch((error: unknown) => {
-        onBindError(formatAddress({ host, port }), error instanceof Error ? error.message : String(error));
+        onBindError(formatAddress({ host, port }), errorMessage(error));
         return null;
       }),
     ),

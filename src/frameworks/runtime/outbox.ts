@@ -1,6 +1,7 @@
 // Persist, then act: a step's actions are sent, and its client gets a response, only after its entries are in the store.
 // The core keeps stepping during a write, and the output of those steps is batched into the next write.
 import { type Deferred, deferred } from "../../kernel/deferred.ts";
+import { toError } from "../../kernel/errors.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 
 export interface StepOutput<Entry, Action> {
@@ -99,7 +100,7 @@ export class Outbox<Entry, Action> {
     try {
       if (groups.length > 0) await this.#options.persist(groups, this.#auditRequests.splice(0));
     } catch (error) {
-      this.close(error instanceof Error ? error : new Error(String(error)));
+      this.close(toError(error));
     }
   }
 }

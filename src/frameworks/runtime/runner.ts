@@ -1,9 +1,11 @@
 // Runs one framework while this process is the leader: recovers the core from the store, then connects it to the masters.
+
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Random, Timer } from "../../kernel/ports.ts";
 import type { FrameworkError, KeyStore, StoreEntry } from "../sdk/index.ts";
 import type { RunningCore, RuntimePorts } from "./core.ts";
 import { RESTART_DELAY_MS } from "./limits.ts";
-import { errorMessage, Scheduler, type SchedulerSettings } from "./scheduler.ts";
+import { Scheduler, type SchedulerSettings } from "./scheduler.ts";
 import { type KeyWrite, LeaseLost, StoreWriter } from "./store-writer.ts";
 
 /** A core must persist the id from the `subscribed` input under this key, as JSON. */

@@ -1,9 +1,10 @@
 // The runtime of the built-in frameworks. Several processes may run it; the holder of the lease is the leader and runs all frameworks.
 // The lease is in the primary framework's store. If the primary fails, the process abdicates; any other framework restarts alone.
+
+import { errorMessage } from "../../kernel/errors.ts";
 import { Lease, type LeaseOptions } from "./lease.ts";
 import { ABDICATION_PAUSE_MS, STOP_TIMEOUT_MS } from "./limits.ts";
 import { type BuiltInFramework, FrameworkRunner, type RunnerOptions } from "./runner.ts";
-import { errorMessage } from "./scheduler.ts";
 
 export type RuntimeOptions = Omit<RunnerOptions, "abdicate"> &
   Pick<LeaseOptions, "address" | "newId" | "probe">;

@@ -1,5 +1,6 @@
 // Adapts the SDK to a core: scheduler events become the core's inputs, and the core's actions become scheduler calls.
 import { assertNever } from "../../kernel/assert.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { Framework, FrameworkError, type FrameworkOptions } from "../sdk/index.ts";
 import type { RunningCore, SchedulerAction, TaskRef } from "./core.ts";
@@ -99,10 +100,6 @@ export class Scheduler {
         return assertNever(action);
     }
   }
-}
-
-export function errorMessage(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 function toOfferIds({ offerIds }: { readonly offerIds: readonly string[] }) {

@@ -1,5 +1,6 @@
 // Parses the `--domain` flag of a master or agent: the machine's fault domain, as JSON.
 import type { DomainInfo } from "../../contract/types.ts";
+import { isObject } from "../../kernel/is-object.ts";
 import type { FaultDomain } from "../../state/model.ts";
 
 export const DOMAIN_NAME_CHARACTERS_MAX = 256;
@@ -39,8 +40,4 @@ function parseName(domain: Fields, part: "region" | "zone"): string {
   throw new Error(
     `--domain: the ${part} must be a name of 1 to ${DOMAIN_NAME_CHARACTERS_MAX} characters; expected ${EXAMPLE}`,
   );
-}
-
-function isObject(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

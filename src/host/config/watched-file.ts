@@ -1,6 +1,7 @@
 // A text file that is reloaded when it changes. If it becomes unreadable or invalid, the previous content stays in
 // effect.
 import { setTimeout as sleep } from "node:timers/promises";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { readText } from "./text-files.ts";
 
@@ -42,7 +43,7 @@ export async function watchFile<Content>(
       }
       lastError = "";
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       if (reason === lastError) return;
       lastError = reason;
       logger.error("failed to reload a file; keeping its previous content", { path, reason });

@@ -1,5 +1,6 @@
 // Starts a master's consensus thread and connects the main thread to it.
 import { Worker } from "node:worker_threads";
+import { errorStack } from "../../kernel/errors.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Channel } from "../../master/consensus/channel.ts";
 import type { ToDecider, ToMember } from "../../master/consensus/messages.ts";
@@ -57,9 +58,7 @@ export async function startConsensus(
       resolve({ kind: "failed", note: { kind: "other", message: reason } });
       if (!isTerminating) onExit(reason);
     };
-    worker.once("error", (error) =>
-      reportExit(error instanceof Error ? (error.stack ?? error.message) : String(error)),
-    );
+    worker.once("error", (error) => reportExit(errorStack(error)));
     worker.once("exit", (code) => reportExit(`the consensus thread exited with code ${code}`));
   });
   const opening = new Promise<StartupResult>((resolve) => void worker.once("message", resolve));

@@ -6,6 +6,7 @@ import type { DnsContact } from "../../contract/agent-protocol.ts";
 import type { ZoneChange } from "../../dns/changes.ts";
 import type { DnsSettings } from "../../dns/server.ts";
 import { type Address, formatAddress, ipVersionOf } from "../../kernel/address.ts";
+import { errorStack } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
@@ -84,7 +85,7 @@ function startThread(
   });
   let reason = "";
   worker.once("error", (error) => {
-    reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+    reason = errorStack(error);
   });
   worker.once("exit", (code) => {
     stopFeed();

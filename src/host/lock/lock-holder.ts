@@ -5,6 +5,7 @@ import { readFile, readlink, rm } from "node:fs/promises";
 import { connect, createServer } from "node:net";
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { hasCode } from "../../kernel/errors.ts";
 
 export interface LockHolder {
   readonly pid: number;
@@ -53,7 +54,7 @@ export async function isHolderAlive(dir: string, holder: LockHolder): Promise<bo
   try {
     process.kill(holder.pid, 0);
   } catch (error) {
-    return error instanceof Error && "code" in error && error.code === "EPERM";
+    return hasCode(error, "EPERM");
   }
   return holder.startTicks === (await startTicks(holder.pid));
 }

@@ -9,6 +9,7 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { type FileHandle, lstat, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { hasCode } from "../../kernel/errors.ts";
 import {
   ChunkCompressor,
   type Compressor,
@@ -118,7 +119,7 @@ async function openAll(dir: string): Promise<readonly OpenFile[]> {
       }
     } catch (error) {
       await closeAll(opened);
-      if (tries < OPEN_ATTEMPTS_MAX && isMissing(error)) continue;
+      if (tries < OPEN_ATTEMPTS_MAX && hasCode(error, "ENOENT")) continue;
       throw error;
     }
     if (opened.length === 0) throw new Error(`${dir} contains no log`);
@@ -128,10 +129,6 @@ async function openAll(dir: string): Promise<readonly OpenFile[]> {
 
 async function closeAll(opened: readonly OpenFile[]): Promise<void> {
   await Promise.all(opened.map(({ handle }) => handle.close()));
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "ENOENT";
 }
 
 /**

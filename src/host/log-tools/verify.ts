@@ -2,6 +2,7 @@
 // hard state, and every snapshot. It also replays the entries between snapshots and compares the state with the digests
 // that the cluster recorded.
 import { applyEntry, stateFromSnapshot } from "../../debugger/index.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { LogPoint } from "../../log/index.ts";
 import { LogCorruptionError, openSnapshot, readHardStateFile } from "../../log/index.ts";
@@ -200,7 +201,7 @@ class Replayer {
     try {
       content = decodeLogEntry(record.entry);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       this.#report(record.entry.index, `its content cannot be read: ${reason}`);
     }
     if (content !== null) applyEntry(state, content);

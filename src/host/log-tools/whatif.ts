@@ -1,6 +1,7 @@
 // Reads the input of `tepui whatif` from a master's log: the encoded state at an index, and the entries after it.
 import { stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Entry } from "../../state/codec.ts";
 import { encodeSnapshot } from "../../state/snapshot.ts";
 import { decodeLogEntry, effectiveEntries, LOG_DIR, stateBefore } from "./log-dir.ts";
@@ -39,7 +40,7 @@ async function stateAfter(dataDirectory: string, index: number) {
   try {
     return await stateBefore(dataDirectory, index + 1);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw new Error(
       `the state at entry ${index} cannot be rebuilt: ${reason}; "tepui log ls ${dataDirectory}" shows what is retained`,
     );

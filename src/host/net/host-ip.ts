@@ -1,6 +1,7 @@
 // Resolves a host name to the IP address that a master or agent advertises.
 import { lookup } from "node:dns/promises";
 import { ipVersionOf } from "../../kernel/address.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 
 const ANY_ADDRESS: ReadonlySet<string> = new Set(["0.0.0.0", "::"]);
 /** If the lookup takes longer, the master starts without an IP address. Milliseconds. */
@@ -27,7 +28,7 @@ export async function advertisedIp(
     const { address } = await lookup(host);
     return configured !== undefined && isLoopbackAlias(host, address) ? null : address;
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     throw new Error(
       `cannot resolve "${host}" to an address to advertise to tasks (${reason}): set one with --ip`,
     );

@@ -5,6 +5,7 @@ import type { FileHandle } from "node:fs/promises";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join, relative, resolve, sep } from "node:path";
 import { assert } from "../../kernel/assert.ts";
+import { hasCode } from "../../kernel/errors.ts";
 import type { Disk, DiskFile } from "../../kernel/ports.ts";
 
 /** Not world-readable, because the files may contain task secrets. */
@@ -56,7 +57,7 @@ async function openOrCreate(path: string): Promise<FileHandle> {
   try {
     return await open(path, "r+");
   } catch (error) {
-    if (!isMissing(error)) throw error;
+    if (!hasCode(error, "ENOENT")) throw error;
     return open(path, "wx+", FILE_MODE);
   }
 }
@@ -120,13 +121,9 @@ async function orIfMissing<Value, Fallback>(
   try {
     return await action;
   } catch (error) {
-    if (isMissing(error)) return fallback;
+    if (hasCode(error, "ENOENT")) return fallback;
     throw error;
   }
-}
-
-function isMissing(error: unknown): boolean {
-  return error instanceof Error && "code" in error && error.code === "ENOENT";
 }
 
 /** Returns a plain Uint8Array, because Buffer's `slice` does not copy. */

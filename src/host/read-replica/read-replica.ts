@@ -6,6 +6,7 @@ import type { Feed, HistoryResponse, HistoryService, ListReader, ListRequest } f
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { ChangeNotification, HistoryRequest, LoggedEntry } from "../../history/index.ts";
 import type { DeflatedChunk } from "../../http/gzip-chunks.ts";
+import { errorStack } from "../../kernel/errors.ts";
 import { asIndex } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
@@ -161,7 +162,7 @@ class ReplicaThread {
     let reason = "";
     this.#worker.on("message", (message: FromThread) => this.#onMessage(master, message));
     this.#worker.once("error", (error) => {
-      reason = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      reason = errorStack(error);
     });
     this.#worker.once("exit", (code) => {
       for (const id of [...this.#waiting.keys()])

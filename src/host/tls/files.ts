@@ -3,6 +3,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { decodeText } from "../../contract/decode-text.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 
 export interface TlsPaths {
   readonly cert: string;
@@ -88,7 +89,7 @@ async function read(flag: string, path: string): Promise<Buffer> {
   try {
     return Buffer.from(decodeText(await readFile(path)));
   } catch (error) {
-    throw new Error(`${flag} ${path} cannot be read: ${messageOf(error)}`);
+    throw new Error(`${flag} ${path} cannot be read: ${errorMessage(error)}`);
   }
 }
 
@@ -96,10 +97,6 @@ function parseOrThrow<Value>(flag: string, path: string, parse: () => Value): Va
   try {
     return parse();
   } catch (error) {
-    throw new Error(`${flag} ${path} is not usable: ${messageOf(error)}`);
+    throw new Error(`${flag} ${path} is not usable: ${errorMessage(error)}`);
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

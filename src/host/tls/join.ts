@@ -7,6 +7,7 @@ import { detectMachine } from "../../agents/detect-machine.ts";
 import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
 import { certificateInfo } from "../../contract/auth/certificate-info.ts";
 import { requestCluster, type Trust } from "../../http/client.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { readTlsFiles, type TlsPaths } from "./files.ts";
 import { type Invitation, parseInvitation } from "./invitation.ts";
@@ -134,7 +135,7 @@ async function renewIfDue(
     await renew(tls, masters, await withPreviousName(self, tls.cert), { ca, cert, key }, {});
   } catch (error) {
     logger.warn("certificate not renewed", {
-      reason: error instanceof Error ? error.message : String(error),
+      reason: errorMessage(error),
     });
   }
 }
@@ -182,7 +183,7 @@ async function tryEachMaster(
     try {
       return await attempt(master);
     } catch (error) {
-      failures.push(error instanceof Error ? error.message : String(error));
+      failures.push(errorMessage(error));
     }
   }
   throw new Error(`failed to join the cluster: ${failures.join("; ")}`);

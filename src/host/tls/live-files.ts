@@ -1,5 +1,7 @@
 // Reloads certificate files, so that renewal needs no restart. Invalid or partially written files are logged and
 // ignored.
+
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { TlsFiles } from "./files.ts";
 
@@ -33,7 +35,7 @@ export async function watchTlsFiles(
       for (const listener of listeners) listener(files);
       logger.info("certificates renewed");
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       if (reason !== lastError)
         logger.warn("failed to reload the certificates; keeping the previous ones", { reason });
       lastError = reason;

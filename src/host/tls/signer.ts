@@ -4,6 +4,7 @@ import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { isIP } from "node:net";
 import type { CertificateSigner } from "../../api/index.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { err, ok } from "../../kernel/result.ts";
 import type { KeyPair } from "./ca.ts";
 import type { LiveTlsFiles } from "./live-files.ts";
@@ -52,7 +53,7 @@ export async function openSigner(
         const ca = await loadCa();
         return ok(await signRequest(ca, request, { name, role: ROLE, hosts }, Date.now()));
       } catch (error) {
-        return err(`the request cannot be signed: ${error instanceof Error ? error.message : String(error)}`);
+        return err(`the request cannot be signed: ${errorMessage(error)}`);
       }
     },
   };

@@ -1,5 +1,7 @@
 // Tracks the health of the archive. After an error it schedules retries indefinitely, with exponential backoff. Failure
 // and recovery are each logged once.
+
+import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 import { ARCHIVE_RETRY_MS_MAX, ARCHIVE_RETRY_MS_MIN } from "../limits.ts";
 
@@ -52,7 +54,7 @@ export class ArchiveHealthTracker {
   }
 
   recordFailure(error: unknown): void {
-    const why = error instanceof Error ? error.message : String(error);
+    const why = errorMessage(error);
     const isNoSpace = isNoSpaceError(error);
     if (this.#failing === undefined) {
       this.#failing = { sinceMs: this.#clock.wallMs(), why, isNoSpace, tries: 0 };

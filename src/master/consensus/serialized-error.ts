@@ -1,5 +1,6 @@
 // Serializes errors between threads, because structured cloning loses their class and fields.
 import { InvariantError } from "../../kernel/assert.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { LogCorruptionError, LogIoError } from "../../log/index.ts";
 import { MembershipError, type MembershipRejection } from "../../raft/index.ts";
 
@@ -18,13 +19,13 @@ export type SerializedError =
 export function serializeError(error: unknown): SerializedError {
   if (error instanceof MembershipError) return { kind: "membership", reason: error.reason };
   if (error instanceof LogIoError) {
-    return { kind: "log-io", operation: error.operation, cause: messageOf(error.cause) };
+    return { kind: "log-io", operation: error.operation, cause: errorMessage(error.cause) };
   }
   if (error instanceof LogCorruptionError) {
     const { file, offset, why, advice } = error;
     return { kind: "log-corruption", file, offset, why, advice };
   }
-  return { kind: error instanceof InvariantError ? "bug" : "other", message: messageOf(error) };
+  return { kind: error instanceof InvariantError ? "bug" : "other", message: errorMessage(error) };
 }
 
 export function deserializeError(serialized: SerializedError): Error {
@@ -40,8 +41,4 @@ export function deserializeError(serialized: SerializedError): Error {
     default:
       return new Error(serialized.message);
   }
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

@@ -2,6 +2,7 @@
 import { pack, unpack } from "msgpackr";
 import { assert, assertDefined } from "../../kernel/assert.ts";
 import { asId, compareText, type GroupId, type LogIndex, type MemberId } from "../../kernel/ids.ts";
+import { isObject } from "../../kernel/is-object.ts";
 import { ADDRESS_UNITS_MAX, MEMBERS_MAX, NAME_UNITS_MAX } from "../limits.ts";
 import {
   type Contact,
@@ -83,7 +84,7 @@ export function unpackMembership(bytes: Uint8Array): Membership | null {
 }
 
 function asMembership(value: unknown): Membership | null {
-  if (!isRecord(value)) return null;
+  if (!isObject(value)) return null;
   const parts: Partial<Record<keyof Membership, unknown>> = value;
   const voters = asMembers(parts.voters);
   const outgoing = asMembers(parts.outgoing);
@@ -109,13 +110,13 @@ function asMembers(value: unknown): readonly MemberId[] | null {
 }
 
 function asContacts(value: unknown): Readonly<Record<string, Contact>> | null {
-  if (!isRecord(value)) return null;
+  if (!isObject(value)) return null;
   const contacts: Record<string, Contact> = {};
   // Reject a membership that could not be encoded again.
   if (Object.keys(value).length > CONTACTS_MAX) return null;
   for (const id of Object.keys(value).sort(compareText)) {
     const contact = value[id];
-    if (!isRecord(contact)) return null;
+    if (!isObject(contact)) return null;
     const { raftAddress, apiAddress } = contact as { raftAddress?: unknown; apiAddress?: unknown };
     if (!isAddress(raftAddress) || !isAddress(apiAddress)) return null;
     contacts[id] = { raftAddress, apiAddress };
@@ -125,8 +126,4 @@ function asContacts(value: unknown): Readonly<Record<string, Contact>> | null {
 
 function isAddress(value: unknown): value is string {
   return typeof value === "string" && value.length <= ADDRESS_UNITS_MAX;
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }

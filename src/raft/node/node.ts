@@ -1,6 +1,7 @@
 // The driver: feeds the core with inputs from the clock, network, storage and API, and executes its effects in the
 // order that io.ts specifies. Inputs are processed one at a time, and inputs caused by effects are queued.
 import { assert, assertDefined } from "../../kernel/assert.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { asIndex, type GroupId, type LogIndex, type MemberId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import { step } from "../core.ts";
@@ -430,7 +431,7 @@ class Node implements RaftNode {
     if (this.isStopped()) return;
     this.halt();
     void this.peers.stop();
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = errorMessage(error);
     this.options.logger.error("raft.fatal", { reason });
     this.options.onFatal(reason, error);
   }

@@ -1,5 +1,7 @@
 // Decodes a snapshot one chunk at a time, so that only the state and one chunk are in memory and the caller can do other
 // work between chunks.
+
+import { errorMessage } from "../../kernel/errors.ts";
 import { asWallMillis } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { unpackValue } from "../codec/packing.ts";
@@ -58,7 +60,7 @@ export function createSnapshotDecoder(): SnapshotDecoder {
       for (let i = 0; i < units.length; i += 2) addUnit(draft, units[i], units[i + 1]);
       return null;
     } catch (cause) {
-      return cause instanceof Error ? cause.message : String(cause);
+      return errorMessage(cause);
     }
   }
 

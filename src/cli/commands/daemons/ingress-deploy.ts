@@ -4,11 +4,11 @@
 import { EVERY_AGENT_LABEL } from "../../../frameworks/services/core/run-spec.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { request } from "../../client/http.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
-import { messageOf } from "../../flags/setting-values.ts";
 import { applyItems } from "../service/apply.ts";
 
 const ID = "/ingress";
@@ -63,7 +63,9 @@ async function storeNewToken(client: ServicesClient, flags: OperatorFlags): Prom
   const body = { principal: PRINCIPAL, role: "viewer", seconds: null };
   const response = await sendToLeader(clusterTarget(flags), "POST", TOKENS_PATH, body).catch(
     (error: unknown) => {
-      throw new Error(`cannot create a token for the ingress (requires the admin role): ${messageOf(error)}`);
+      throw new Error(
+        `cannot create a token for the ingress (requires the admin role): ${errorMessage(error)}`,
+      );
     },
   );
   const { id, token } = JSON.parse(response) as { readonly id: string; readonly token: string };

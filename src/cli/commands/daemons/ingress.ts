@@ -7,11 +7,11 @@ import { INGRESS_POLL_MS } from "../../../frameworks/services/ingress/limits.ts"
 import { INGRESS_PATH, type IngressApp, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { logSettings, parseHost } from "../../flags/common-settings.ts";
-import { messageOf } from "../../flags/setting-values.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { deployIngress } from "./ingress-deploy.ts";
@@ -69,7 +69,7 @@ async function run(flags: IngressFlags): Promise<void> {
       // Without a valid credential, the ingress would appear to run but never open a port.
       if (error instanceof AccessDeniedError && !hasRoutes) throw error;
       // The open ports keep their last known backends.
-      logger.warn("ingress.no-services", { error: messageOf(error) });
+      logger.warn("ingress.no-services", { error: errorMessage(error) });
       await sleep(INGRESS_POLL_MS);
     }
   }

@@ -9,7 +9,7 @@ import {
   parseSubnet,
   type Subnet,
 } from "../../../host/containers/networks.ts";
-import { messageOf } from "../../flags/setting-values.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { type Setting, validated } from "../../flags/settings.ts";
 
 export const networkSettings: readonly Setting[] = [
@@ -43,7 +43,7 @@ function parseSubnetFlag(text: string): Subnet {
   try {
     return parseSubnet(text);
   } catch (error) {
-    throw new InvalidArgumentError(`${messageOf(error)}.`);
+    throw new InvalidArgumentError(`${errorMessage(error)}.`);
   }
 }
 

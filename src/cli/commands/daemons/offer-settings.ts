@@ -7,6 +7,7 @@ import {
   type Sorter,
 } from "../../../allocator/index.ts";
 import { parseListedRoles } from "../../../host/config/listed-roles.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { DEFAULT_POLICY, type Policy, policyOf } from "../../../state/policy.ts";
 import { positiveNumber, type Setting, validated, wholeNumber } from "../../flags/settings.ts";
 
@@ -161,7 +162,7 @@ function parseRoles(text: string): ReadonlySet<string> {
   try {
     return parseListedRoles(text);
   } catch (error) {
-    throw new InvalidArgumentError(error instanceof Error ? error.message : String(error));
+    throw new InvalidArgumentError(errorMessage(error));
   }
 }
 

@@ -4,7 +4,7 @@ import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import { createInterface, type Interface } from "node:readline";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { messageOf } from "../../flags/setting-values.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { clearInput, printNotice } from "../../output/terminal.ts";
 import { completeLine, findDebugCommand, runDebugCommand } from "./dispatch.ts";
 import type { Cancellation, DebugSession, Reply } from "./session.ts";
@@ -69,7 +69,7 @@ async function tryCommand(
     show(await runDebugCommand(session, line));
     return true;
   } catch (error) {
-    printNotice(messageOf(error));
+    printNotice(errorMessage(error));
     return false;
   }
 }

@@ -4,10 +4,10 @@ import { createInterface } from "node:readline";
 import { Command } from "commander";
 import { uiFiles } from "../../../host/ui-files.ts";
 import { packageVersion } from "../../../host/version.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { parseFault } from "../../../testkit/faults/parse.ts";
 import { ServedCluster } from "../../../testkit/served-cluster.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
-import { messageOf } from "../../flags/setting-values.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
@@ -74,7 +74,7 @@ async function simulate({ agents, cpus, mem, ...flags }: SimulateFlags): Promise
     version: packageVersion(),
     ui: uiFiles(),
     onFault: (event) => print(event),
-    onError: (error) => printNotice(messageOf(error)),
+    onError: (error) => printNotice(errorMessage(error)),
   });
   await cluster.start();
   print(`masters at ${cluster.addresses.join(", ")}, seed ${cluster.seed}`);
@@ -91,6 +91,6 @@ function injectFault(cluster: ServedCluster, line: string): void {
   try {
     cluster.inject(parseFault(line));
   } catch (error) {
-    printNotice(messageOf(error));
+    printNotice(errorMessage(error));
   }
 }

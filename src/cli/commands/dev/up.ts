@@ -15,6 +15,7 @@ import { EXIT } from "../../../host/exit-codes.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
 import { LOG_LEVELS, type LogLevel } from "../../../host/logging/levels.ts";
 import { DEFAULT_PORTS } from "../../../kernel/address.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { request } from "../../client/http.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -161,7 +162,7 @@ async function runCluster(
     }
     if (outcome !== "done") process.exitCode = EXIT.interrupted;
   } catch (error) {
-    print(["", `The job failed: ${error instanceof Error ? error.message : String(error)}`]);
+    print(["", `The job failed: ${errorMessage(error)}`]);
     print(`The logs of the masters and agents are in ${dataDirectory}/logs.`);
     process.exitCode = EXIT.failed;
   }

@@ -3,7 +3,8 @@ import { text as textOf } from "node:stream/consumers";
 import { isMap, isPair, isScalar, parseAllDocuments, visit } from "yaml";
 import { parseLenientJson } from "../../../host/config/lenient-json.ts";
 import { readText, toFilePath } from "../../../host/config/text-files.ts";
-import { messageOf } from "../../flags/setting-values.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import { isObject } from "../../../kernel/is-object.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -23,7 +24,7 @@ export async function readDefinitions(path: string): Promise<readonly Definition
   if (bodies.length === 0) throw new Error(`${name} is empty`);
   return bodies.map((body, index) => {
     const place = bodies.length === 1 ? name : `${name}, item ${index + 1}`;
-    if (!isFields(body)) throw new Error(`${place}: expected an app, pod or group definition`);
+    if (!isObject(body)) throw new Error(`${place}: expected an app, pod or group definition`);
     const format = detectForeignFormat(body);
     if (format !== undefined)
       throw new Error(`${place} is ${format}; Tepui reads the formats of Marathon, Metronome and Chronos`);
@@ -33,7 +34,7 @@ export async function readDefinitions(path: string): Promise<readonly Definition
 
 async function readFileText(file: string): Promise<string> {
   return await readText(file).catch((error: unknown) => {
-    throw new Error(`cannot read the file: ${messageOf(error)}`);
+    throw new Error(`cannot read the file: ${errorMessage(error)}`);
   });
 }
 
@@ -75,14 +76,14 @@ function stringifyMaps(value: Fields): Fields {
   return Object.fromEntries(
     Object.entries(value).map(([name, each]) => [
       name,
-      STRING_MAPS.has(name) && isFields(each) ? stringifyValues(each) : stringifyNestedMaps(each),
+      STRING_MAPS.has(name) && isObject(each) ? stringifyValues(each) : stringifyNestedMaps(each),
     ]),
   );
 }
 
 function stringifyNestedMaps(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(stringifyNestedMaps);
-  return isFields(value) ? stringifyMaps(value) : value;
+  return isObject(value) ? stringifyMaps(value) : value;
 }
 
 function stringifyValues(map: Fields): Fields {
@@ -97,18 +98,14 @@ function stringifyValues(map: Fields): Fields {
 /** Unwraps arrays and the responses of GET /v2/apps and GET /v2/apps/{id}. */
 function unwrapDefinitions(value: unknown): readonly unknown[] {
   if (Array.isArray(value)) return value.flatMap(unwrapDefinitions);
-  if (!isFields(value) || value.id !== undefined) return [value];
-  if (isFields(value.app)) return [value.app];
+  if (!isObject(value) || value.id !== undefined) return [value];
+  if (isObject(value.app)) return [value.app];
   return Array.isArray(value.apps) && value.groups === undefined ? value.apps : [value];
-}
-
-function isFields(value: unknown): value is Fields {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function detectForeignFormat({ apiVersion, id, kind, services }: Fields): string | undefined {
   if (typeof apiVersion === "string" && typeof kind === "string") return `a Kubernetes manifest (${kind})`;
-  return id === undefined && isFields(services) ? "a Docker Compose file" : undefined;
+  return id === undefined && isObject(services) ? "a Docker Compose file" : undefined;
 }
 
 function kindOf(body: Fields): DefinitionItem["kind"] {

@@ -18,6 +18,7 @@ import {
 } from "../../../frameworks/services/definitions/index.ts";
 import { NULL_NUMBER } from "../../../frameworks/services/definitions/schema/combinators.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
+import { isObject } from "../../../kernel/is-object.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { formatValidationError, type ServicesClient } from "../../client/services.ts";
@@ -147,17 +148,13 @@ export function* diffFields(field: string, before: unknown, after: unknown): Gen
     for (const [at, each] of before.entries()) yield* diffFields(`${field}(${at})`, each, after[at]);
     return;
   }
-  if (!isMap(before) || !isMap(after)) {
+  if (!isObject(before) || !isObject(after)) {
     yield { field, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) };
     return;
   }
   for (const name of new Set([...Object.keys(before), ...Object.keys(after)])) {
     yield* diffFields(field === "" ? name : `${field}.${name}`, before[name], after[name]);
   }
-}
-
-function isMap(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 /** Lists each changed field. New items get a one-line summary. */
@@ -179,10 +176,10 @@ export function formatIgnored({ nearest, path, place, reason }: Preview["ignored
 function summarize(fields: readonly FieldChange[]): string {
   const newValue = (name: string) => fields.find(({ field }) => field === name)?.after;
   const scaling = newValue("scaling");
-  const instances = newValue("instances") ?? (isMap(scaling) ? scaling.instances : undefined);
+  const instances = newValue("instances") ?? (isObject(scaling) ? scaling.instances : undefined);
   const container = newValue("container");
-  const docker = isMap(container) ? container.docker : undefined;
-  const image = isMap(docker) ? docker.image : undefined;
+  const docker = isObject(container) ? container.docker : undefined;
+  const image = isObject(docker) ? docker.image : undefined;
   const workload = image ?? newValue("cmd") ?? newValue("args");
   const count = instances === 1 ? "1 instance" : `${instances} instances`;
   return workload === undefined ? count : `${count} of ${formatValue(workload)}`;

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
@@ -80,9 +81,7 @@ async function follow(
       if (!isRunning) return;
     } catch (error) {
       if (!isDisconnected)
-        printNotice(
-          `lost the connection to the agent (${error instanceof Error ? error.message : error}), reconnecting`,
-        );
+        printNotice(`lost the connection to the agent (${errorMessage(error)}), reconnecting`);
       isDisconnected = true;
       nextCheckMs = 0;
     }

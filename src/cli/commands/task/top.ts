@@ -1,6 +1,7 @@
 // `tepui top`: shows the resource usage of tasks, as measured by their agents.
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { type ClusterTask, fetchTasks, formatAgentAddress, matchesAll } from "../../client/tasks.ts";
@@ -106,7 +107,7 @@ async function takeSample(terms: readonly string[], flags: TopFlags): Promise<Sa
           if (each.resource_statistics) measured.set(each.container_id.value, each.resource_statistics);
         }
       } catch (error) {
-        agentErrors.push(`${formatAgentAddress(task)}: ${error instanceof Error ? error.message : error}`);
+        agentErrors.push(`${formatAgentAddress(task)}: ${errorMessage(error)}`);
       }
     }),
   );

@@ -14,6 +14,7 @@ import type {
   SchedulerEventSubscribed,
   TaskStatus,
 } from "../../../contract/types.ts";
+import { toError } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";
 import { FrameworkError } from "../errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../identity.ts";
@@ -422,7 +423,7 @@ export class Framework {
    * thrown, because the scheduler reconciles after the next subscription.
    */
   private async reportError(reason: unknown): Promise<void> {
-    const error = reason instanceof Error ? reason : new Error(String(reason));
+    const error = toError(reason);
     if (this.hasHandler("error")) await this.emit("error", error);
     else if (!isTransient(error)) throwUncaught(error);
   }

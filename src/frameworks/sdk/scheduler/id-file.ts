@@ -1,5 +1,6 @@
 // Persists the framework id in a file, so that a restarted scheduler recovers its tasks.
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
+import { hasCode } from "../../../kernel/errors.ts";
 import type { PlatformFiles } from "../platform.ts";
 
 export const realFiles: PlatformFiles = {
@@ -7,7 +8,7 @@ export const realFiles: PlatformFiles = {
     try {
       return await readFile(path, "utf8");
     } catch (error) {
-      if (error instanceof Error && "code" in error && error.code === "ENOENT") return undefined;
+      if (hasCode(error, "ENOENT")) return undefined;
       throw error;
     }
   },

@@ -10,6 +10,7 @@ import type {
   SchedulerCallSubscribe,
   SchedulerEvent,
 } from "../../../contract/types.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { FrameworkError } from "../errors.ts";
 import {
   ACKNOWLEDGEMENTS_AT_ONCE_MAX,
@@ -169,7 +170,7 @@ export class Subscription {
         this.onAttemptFailed(master, "the response has no Mesos-Stream-Id header; is this address a master?");
       } else await this.onErrorResponse(master, response, redirects);
     } catch (error) {
-      this.onAttemptFailed(master, error instanceof Error ? error.message : String(error));
+      this.onAttemptFailed(master, errorMessage(error));
     }
   }
 

@@ -1,6 +1,7 @@
 // A simple batch scheduler: runs a list of tasks to completion, with first-fit placement and retries. No result is lost
 // or counted twice in a master failover. More advanced schedulers use `Framework` directly.
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../../contract/types.ts";
+import { toError } from "../../../kernel/errors.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { FrameworkError } from "../errors.ts";
 import {
@@ -249,7 +250,7 @@ class TaskRun {
     try {
       this.options.onUpdate?.(taskId, status);
     } catch (error) {
-      this.fail(error instanceof Error ? error : new Error(String(error)));
+      this.fail(toError(error));
       return;
     }
     if (!hasEnded(status)) return;
@@ -303,7 +304,7 @@ class TaskRun {
   private failIfRejected(call: Promise<void>): void {
     call.catch((error: unknown) => {
       if (error instanceof FrameworkError && error.code !== "refused") return;
-      this.fail(error instanceof Error ? error : new Error(String(error)));
+      this.fail(toError(error));
     });
   }
 }

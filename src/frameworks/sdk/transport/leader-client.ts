@@ -1,6 +1,7 @@
 // Sends requests to the leading master, following redirects and retrying across failovers. Retries are safe because the
 // masters deduplicate store changes by id.
 
+import { errorMessage } from "../../../kernel/errors.ts";
 import { FrameworkError } from "../errors.ts";
 import {
   BACKOFF_FACTOR,
@@ -132,7 +133,7 @@ export class LeaderClient {
       return { problem: `${master} ${detail}`.trimEnd(), isRedirect: leader !== undefined };
     } catch (error) {
       this.#replaceLeader(master, undefined);
-      return { problem: error instanceof Error ? error.message : String(error) };
+      return { problem: errorMessage(error) };
     }
   }
 

@@ -4,6 +4,7 @@ import { lookup } from "node:dns/promises";
 import { connect, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
 import { formatAddress, ipVersionOf } from "../../../kernel/address.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { DNS_CACHE_MS, RESPONSE_BYTES_MAX, STATUS_LINE_CHARACTERS_MAX } from "./limits.ts";
 import type { Probe } from "./probes.ts";
 
@@ -32,7 +33,7 @@ export function createProber(): Prober {
     try {
       return await sendProbe(probe, await resolve(probe.host, probe.ipVersion));
     } catch (error) {
-      return { kind: "failed", error: error instanceof Error ? error.message : String(error) };
+      return { kind: "failed", error: errorMessage(error) };
     }
   };
 }

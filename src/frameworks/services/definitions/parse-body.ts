@@ -1,5 +1,6 @@
 // Parses request bodies. Syntax errors use the messages of Marathon's JSON parser (Jackson) where possible.
 import { endOfString } from "../../../contract/codec/json-parse.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { BODY_DEPTH_MAX } from "./limits.ts";
 import { createRejection, type Rejection } from "./rejection.ts";
@@ -73,7 +74,7 @@ const JACKSON_MESSAGES = [
 
 /** Falls back to Node's message if there is no simple Jackson equivalent. */
 function syntaxErrorMessage(text: string, cause: unknown): string {
-  const reason = cause instanceof Error ? cause.message : String(cause);
+  const reason = errorMessage(cause);
   const missing = JACKSON_MESSAGES.find(([start]) => reason.includes(start))?.[1];
   const character = text[Number(/at position (\d+)/.exec(reason)?.[1])];
   if (missing !== undefined && character !== undefined)

@@ -1,5 +1,7 @@
 // A cache of the secrets in the services' store, for apps, pods and jobs. Tasks carry references, which the masters
 // resolve at launch. While any master runs an older release, tasks carry the values instead.
+
+import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import type { KeyStore, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
 import { type FindSecret, referenceTo, SECRET_PREFIX, secretNameOf } from "../placement/secrets.ts";
@@ -66,7 +68,7 @@ export class SecretCache {
         for await (const event of store.watch(SECRET_PREFIX, undefined, signal)) this.#apply(event);
       } catch (error) {
         logger.warn("cannot read the secrets", {
-          error: error instanceof Error ? error.message : String(error),
+          error: errorMessage(error),
         });
       }
       if (!signal.aborted) await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve));

@@ -1,6 +1,7 @@
 // Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
 // for the new leader.
 import type { ServiceRule } from "../../../../contract/auth/service-rules.ts";
+import { errorMessage } from "../../../../kernel/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../../../sdk/identity.ts";
 import type { Platform } from "../../../sdk/platform.ts";
 import { LeaderClient } from "../../../sdk/transport/leader-client.ts";
@@ -46,7 +47,7 @@ export function createMasterAuthorizer(
       const { status, text } = await link.requestText({ method: "POST", path: PATH, body });
       return parseVerdict(status, text, certificate?.name);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = errorMessage(error);
       return { status: 503, isAllowed: false, reason };
     }
   };

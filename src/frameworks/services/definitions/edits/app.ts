@@ -1,4 +1,6 @@
 // Turns create and update requests for apps into edits of the desired state.
+
+import { isObject } from "../../../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { isDeepEqual } from "../../core/deep-equal.ts";
 import type { DesiredState } from "../../model.ts";
@@ -7,7 +9,7 @@ import { findLegacyConflict, migratePartialApp } from "../normalization/legacy-f
 import { absolutePath, ROOT } from "../paths.ts";
 import { createRejection, type Rejection } from "../rejection.ts";
 import { appSchema, partialAppSchema } from "../schema/app.ts";
-import { type IgnoredField, isObject, list } from "../schema/combinators.ts";
+import { type IgnoredField, list } from "../schema/combinators.ts";
 import { parseWithSchema } from "../schema/parse.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App, AppDefinition, PathId } from "../types.ts";

@@ -1,6 +1,7 @@
 // Schema combinators for parsed JSON. Like Marathon, they report all violations at once. Unknown fields are recorded
 // and ignored.
 
+import { isObject } from "../../../../kernel/is-object.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
 import type { Detail } from "../rejection.ts";
 
@@ -317,8 +318,4 @@ export function union<Types extends readonly unknown[]>(
 
 function isInside(violation: Violation, { path, name }: IgnoredField): boolean {
   return violation.path.startsWith(`${path}/${name}/`) && !violation.error.startsWith("null ");
-}
-
-export function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
-  return typeof json === "object" && json !== null && !Array.isArray(json);
 }

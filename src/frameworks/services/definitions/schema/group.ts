@@ -1,18 +1,9 @@
 // The schema of groups in requests.
 
+import { isObject } from "../../../../kernel/is-object.ts";
 import type { GroupUpdate, Pod } from "../types.ts";
 import { appSchema } from "./app.ts";
-import {
-  bool,
-  double,
-  isObject,
-  list,
-  object,
-  optional,
-  type Schema,
-  text,
-  timestamp,
-} from "./combinators.ts";
+import { bool, double, list, object, optional, type Schema, text, timestamp } from "./combinators.ts";
 import { pathId } from "./common.ts";
 import { podSchema } from "./pod.ts";
 

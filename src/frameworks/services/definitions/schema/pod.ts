@@ -1,5 +1,6 @@
 // The schema of pods.
 
+import { isObject } from "../../../../kernel/is-object.ts";
 import type {
   Check,
   Constraint,
@@ -32,7 +33,6 @@ import {
   double,
   type Fields,
   integer,
-  isObject,
   list,
   object,
   omitIfEmpty,
