@@ -2,6 +2,7 @@
 // executors.
 
 import { durationMs } from "../../contract/durations.ts";
+import { COMMAND_PREFIX } from "../../kernel/task-messages.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { resumeChecks, startChecks } from "../checks/checks.ts";
 import type { ContainerExit } from "../runtime.ts";
@@ -81,7 +82,7 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
 
 /** A requested kill takes precedence over the exit code (MESOS-7975). */
 function exitStatusFields(container: ContainerRecord, waitStatus: number): StatusFields {
-  const message = `Command ${describeWaitStatus(waitStatus)}`;
+  const message = `${COMMAND_PREFIX} ${describeWaitStatus(waitStatus)}`;
   if (container.ending?.cause === "completion-time") {
     return { state: "TASK_FAILED", reason: "REASON_MAX_COMPLETION_TIME_REACHED", message };
   }

@@ -13,6 +13,7 @@ import type {
   ValueScalar,
 } from "../../contract/types.ts";
 import { asId, compareText, type RoleName } from "../../kernel/ids.ts";
+import { INVALID_QUOTA_CONFIG } from "../../kernel/quota-messages.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Outcome } from "../../master/types.ts";
 import type { QuotaAmounts } from "../../state/events.ts";
@@ -58,10 +59,10 @@ export async function updateQuota(
   target: string,
 ): Promise<Reply> {
   const quotas = parseConfigs(quota_configs);
-  if (!quotas.ok) return badRequest(`Invalid QuotaConfig: ${quotas.error}`);
+  if (!quotas.ok) return badRequest(`${INVALID_QUOTA_CONFIG}: ${quotas.error}`);
   const outcome = await context.master.submit({ kind: "update-quotas", quotas: quotas.value, force });
   return replyToQuotaOutcome(context, outcome, target, (error) =>
-    badRequest(`Invalid QuotaConfig: ${error}`),
+    badRequest(`${INVALID_QUOTA_CONFIG}: ${error}`),
   );
 }
 

@@ -1,7 +1,15 @@
 // Classifies the terminal status of a failed task.
+
+import {
+  COMMAND_PREFIX,
+  EXITED_WITH_STATUS,
+  IMAGE_NOT_FOUND,
+  IMAGE_UNUSABLE,
+  LAUNCH_FAILED,
+} from "../../kernel/task-messages.ts";
 import type { FailureCause } from "./model.ts";
 
-const IMAGE = /\(image-not-found\)|cannot use the image /;
+const EXIT_STATUS = new RegExp(`^${COMMAND_PREFIX} ${EXITED_WITH_STATUS} (\\d+)`);
 
 export function failureCause(
   {
@@ -11,10 +19,11 @@ export function failureCause(
   }: { readonly state: string; readonly message: string; readonly neverStarted?: boolean },
   details: Pick<FailureCause, "restarts" | "nextAttemptAt" | "task">,
 ): FailureCause {
-  const isLaunch = neverStarted === true || state === "TASK_ERROR" || message.startsWith("Failed to launch");
-  const code = /^Command exited with status (\d+)/.exec(message)?.[1];
+  const isLaunch = neverStarted === true || state === "TASK_ERROR" || message.startsWith(LAUNCH_FAILED);
+  const isImage = message.includes(`(${IMAGE_NOT_FOUND})`) || message.includes(`${IMAGE_UNUSABLE} `);
+  const code = EXIT_STATUS.exec(message)?.[1];
   return {
-    kind: IMAGE.test(message) ? "image-pull" : isLaunch ? "launch-failure" : "crash-loop",
+    kind: isImage ? "image-pull" : isLaunch ? "launch-failure" : "crash-loop",
     message: message || state,
     exitCode: code === undefined ? null : Number(code),
     ...details,

@@ -1,6 +1,7 @@
 // Quota updates by operators. Error messages follow Mesos, without the prefix, which differs per call.
 import { formatMillis, type Quota, QuotaPlan } from "../../allocator/index.ts";
 import { compareText, type RoleName } from "../../kernel/ids.ts";
+import { FORCE_HINT, NO_QUOTA_SET } from "../../kernel/quota-messages.ts";
 import type { SetQuota, UpdateQuotas } from "../commands.ts";
 import type { Event, RoleQuota } from "../events.ts";
 import { QUOTAS_MAX } from "../limits.ts";
@@ -50,7 +51,7 @@ const INSUFFICIENT_CAPACITY =
 
 export function decideRemoveQuota(state: ClusterState, role: RoleName): Decision {
   if (!state.allocator.quotas.has(role)) {
-    return rejected("quota-refused", `Role '${role}' has no quota set`);
+    return rejected("quota-refused", `Role '${role}' ${NO_QUOTA_SET}`);
   }
   return accepted([{ kind: "QuotasUpdated", quotas: [{ role, quota: null }] }]);
 }
@@ -102,7 +103,7 @@ function validateConsumption(state: ClusterState, plan: QuotaPlan, changes: Plan
     }
     if (![...limits].some(([name, limit]) => (consumed.get(name) ?? 0) > limit)) continue;
     const about = `Role '${role}' is already consuming '${formatAmounts(consumed)}'`;
-    return `${about}; this exceeds the requested limits '${formatAmounts(limits)}' (use 'force' flag to bypass this check)`;
+    return `${about}; this exceeds the requested limits '${formatAmounts(limits)}' (${FORCE_HINT})`;
   }
   return null;
 }
@@ -117,7 +118,7 @@ function validateCapacity({ allocator }: ClusterState, plan: QuotaPlan): string 
   if (!exceedsCapacity) return null;
   const sums = `total quota guarantees '${formatAmounts(guaranteed)}'`;
   const capacity = `cluster capacity '${formatAmounts(allocator.totals)}'`;
-  return `${sums} exceed ${capacity} (use 'force' flag to bypass this check)`;
+  return `${sums} exceed ${capacity} (${FORCE_HINT})`;
 }
 
 function formatAmounts(amounts: Amounts): string {

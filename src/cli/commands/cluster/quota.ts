@@ -1,5 +1,6 @@
 // `tepui quota`: manages the resource guarantees and limits of roles.
 import { Command } from "commander";
+import { FORCE_HINT, INVALID_QUOTA_CONFIG, NO_QUOTA_SET } from "../../../kernel/quota-messages.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorQuery, operatorUpdate, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -112,12 +113,12 @@ async function sendUpdate(call: object, flags: OperatorFlags, idempotent: boolea
   }
 }
 
+const ERROR_PREFIX = new RegExp(`^(${INVALID_QUOTA_CONFIG}|Failed to validate remove quota request): `);
+
 /** Rewrites the master's error message in terms of this command's flags. */
 export function formatQuotaError(text: string): string {
-  const message = text
-    .replace(/^Invalid QuotaConfig: |^Failed to validate remove quota request: /, "")
-    .replace("use 'force' flag to bypass this check", "use --force to set it anyway");
-  return /has no quota set/.test(message) ? `${message}; see ${LIST_COMMAND}` : message;
+  const message = text.replace(ERROR_PREFIX, "").replace(FORCE_HINT, "use --force to set it anyway");
+  return message.includes(NO_QUOTA_SET) ? `${message}; see ${LIST_COMMAND}` : message;
 }
 
 /** @throws Error if a request fails */

@@ -2,6 +2,7 @@
 import { stat } from "node:fs/promises";
 import { arch } from "node:os";
 import { type ServiceError, status } from "@grpc/grpc-js";
+import { IMAGE_NOT_FOUND, IMAGE_UNUSABLE } from "../../../../kernel/task-messages.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
 import { CONCURRENT_PULLS_MAX, IMAGE_IN_USE_MS } from "../../limits.ts";
 import { Semaphore } from "../../semaphore.ts";
@@ -218,10 +219,10 @@ async function findImage(connection: Connection, name: string): Promise<Descript
  */
 function unusable(name: string, error: unknown): unknown {
   if (!(error instanceof Error) || "details" in error) return error;
-  const text = `cannot use the image ${name}: ${error.message}`;
+  const text = `${IMAGE_UNUSABLE} ${name}: ${error.message}`;
   return new RuntimeFailure("launch-failed", text, { cause: error });
 }
 
 function notFound(name: string, reason: string, cause?: unknown): RuntimeFailure {
-  return new RuntimeFailure("image-not-found", `no image ${name}: ${reason}`, { cause });
+  return new RuntimeFailure(IMAGE_NOT_FOUND, `no image ${name}: ${reason}`, { cause });
 }
