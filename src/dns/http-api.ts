@@ -4,6 +4,7 @@ import { pipeline, Readable } from "node:stream";
 import { type AllowedHost, createOriginGuard } from "../http/origin-guard.ts";
 import { collectBody } from "../http/request-body.ts";
 import { createHttpServer } from "../http/server.ts";
+import { tryDecodeUri } from "../kernel/uri.ts";
 import { DNS_HTTP_BODY_BYTES_MAX, DNS_HTTP_CONNECTIONS_MAX } from "./limits.ts";
 import type { ZoneAuthority } from "./protocol/responses.ts";
 import type { ClusterZone } from "./zone/cluster-zone.ts";
@@ -51,7 +52,7 @@ interface Reply {
 function replyTo(options: HttpApiOptions, { method, url = "/" }: IncomingMessage): Reply {
   if (method !== "GET" && method !== "HEAD") return errorReply(405, "only GET and HEAD are supported");
   const [, version, routeName = "", rawName = "", ...rest] = (url.split("?", 1)[0] ?? "").split("/");
-  const name = decoded(rawName);
+  const name = tryDecodeUri(rawName);
   const route = version === "v1" && rest.length === 0 ? ROUTES[routeName] : undefined;
   if (route === undefined || name === null || route.takesName !== (name !== ""))
     return errorReply(404, `${url} not found; available paths: ${DNS_HTTP_PATHS.join(", ")}`);
@@ -62,14 +63,6 @@ function replyTo(options: HttpApiOptions, { method, url = "/" }: IncomingMessage
 
 function errorReply(status: number, error: string): Reply {
   return { status, body: { error } };
-}
-
-function decoded(text: string): string | null {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return null;
-  }
 }
 
 function isStream(body: object): body is Generator<string> {

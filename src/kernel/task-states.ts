@@ -14,3 +14,8 @@ const TERMINAL_STATES: ReadonlySet<string> = new Set([
 export function isTerminal(state: string): boolean {
   return TERMINAL_STATES.has(state);
 }
+
+/** The state as it appears in metrics: `running` for TASK_RUNNING. */
+export function shortStateName(state: string): string {
+  return state.slice("TASK_".length).toLowerCase();
+}

@@ -1,6 +1,7 @@
 // The agent's metrics under Mesos' names.
 import { type MachineLoad, machineMetrics } from "../../contract/metrics/machine.ts";
 import type { TaskState } from "../../contract/types.ts";
+import { shortStateName } from "../../kernel/task-states.ts";
 import type { AgentState } from "./agent-state.ts";
 import { usedResources } from "./legacy-state.ts";
 import { sumScalar } from "./resources.ts";
@@ -78,9 +79,12 @@ export function countTasks({ tasks, history }: AgentState): TaskCounts {
   const states = [...tasks.values()].map(({ state }) => state);
   const countIn = (state: TaskState) => states.filter((candidate) => candidate === state).length;
   return {
-    live: Object.fromEntries(LIVE_STATES.map((state) => [shortName(state), countIn(state)])),
+    live: Object.fromEntries(LIVE_STATES.map((state) => [shortStateName(state), countIn(state)])),
     ended: Object.fromEntries(
-      TERMINAL_STATES.map((state) => [shortName(state), countIn(state) + history.completedTaskCount(state)]),
+      TERMINAL_STATES.map((state) => [
+        shortStateName(state),
+        countIn(state) + history.completedTaskCount(state),
+      ]),
     ),
   };
 }
@@ -89,10 +93,6 @@ function taskMetrics(agentState: AgentState): Readonly<Record<string, number>> {
   const { live, ended } = countTasks(agentState);
   const all = Object.entries({ ...live, ...ended });
   return Object.fromEntries(all.map(([state, count]) => [`slave/tasks_${state}`, count]));
-}
-
-function shortName(state: TaskState): string {
-  return state.slice("TASK_".length).toLowerCase();
 }
 
 /** A terminating container also counts as running until it exits. */

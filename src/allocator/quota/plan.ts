@@ -4,6 +4,7 @@
 // Here a role's parent is its nearest ancestor with a quota. For each resource, a role needs the larger of its own
 // guarantee and the sum of its children's needs.
 import { compareText, type RoleName } from "../../kernel/ids.ts";
+import { sortedAmounts } from "../../kernel/sorted-amounts.ts";
 import type { AllocatorState, Quota } from "../model.ts";
 import { countsAgainstQuota, traitsOf } from "../resources/metadata.ts";
 import type { Quantities } from "../resources/quantities.ts";
@@ -45,12 +46,12 @@ export class QuotaPlan {
   /** Returns an error message if a role's limits or guarantees conflict with an ancestor's, otherwise null. */
   validate(): string | null {
     for (const [role, { limits, guarantees }] of this.#quotas) {
-      for (const [name, millis] of sorted(limits)) {
+      for (const [name, millis] of sortedAmounts(limits)) {
         const error = this.#validateLimit(role, name, millis);
         if (error !== null) return error;
       }
       const childrenNeeds = this.#childrenNeeds(role);
-      for (const [name, millis] of sorted(childrenNeeds)) {
+      for (const [name, millis] of sortedAmounts(childrenNeeds)) {
         const guarantee = guarantees.get(name);
         const limit = limits.get(name);
         const needed = `The child roles of '${role}' are guaranteed ${name}:${formatMillis(millis)} in total`;
@@ -134,8 +135,4 @@ export class QuotaPlan {
 function setOrDelete(quotas: Map<RoleName, Quota>, role: RoleName, quota: Quota | null): void {
   if (quota === null) quotas.delete(role);
   else quotas.set(role, quota);
-}
-
-function sorted(amounts: ReadonlyMap<string, number>): readonly (readonly [string, number])[] {
-  return [...amounts].sort(([a], [b]) => compareText(a, b));
 }

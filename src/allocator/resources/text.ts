@@ -2,6 +2,7 @@
 // Scalars are converted to thousandths digit by digit, never through a float. Memory and disk are in megabytes, and
 // `name(role):value` is a static reservation. The JSON form is parsed elsewhere.
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { splitList } from "../../kernel/split-list.ts";
 import { SCALAR_MILLIS_MAX, TEXT_CHARACTERS_MAX } from "../limits.ts";
 import type { Disk, Meta, Reservation } from "./metadata.ts";
 import { parseMeta, serializeMeta } from "./metadata.ts";
@@ -137,11 +138,4 @@ function parseRanges(text: string): Result<ResourceValue, string> {
     ranges.push({ begin: Number(bounds[1]), end: Number(bounds[2]) });
   }
   return ok({ kind: "ranges", ranges });
-}
-
-function splitList(text: string): readonly string[] {
-  return text
-    .split(",")
-    .map((item) => item.trim())
-    .filter((item) => item !== "");
 }

@@ -4,11 +4,12 @@
 import { dominantShare } from "../../allocator/index.ts";
 import { machineMetrics } from "../../contract/metrics/machine.ts";
 import type { HistogramSnapshot } from "../../kernel/histogram.ts";
+import { shortStateName } from "../../kernel/task-states.ts";
 import type { AgentCounts } from "../../master/metrics/agent-counts.ts";
 import type { CommandCounts, CommandKind } from "../../master/metrics/command-counts.ts";
 import { SCALARS, type Scalar } from "../../master/metrics/scalar-sums.ts";
 import { mesosTimer } from "./mesos-timers.ts";
-import { ACTIVE_STATES, shortName, TERMINAL_STATES } from "./prometheus-cluster.ts";
+import { ACTIVE_STATES, TERMINAL_STATES } from "./prometheus-cluster.ts";
 import type { MetricsSample } from "./sample.ts";
 
 type Metrics = Readonly<Record<string, number>>;
@@ -104,10 +105,10 @@ function agentMetrics(agents: AgentCounts): Metrics {
 function taskMetrics({ counts: { tasks } }: MetricsSample): Metrics {
   return {
     ...Object.fromEntries(
-      ACTIVE_STATES.map((state) => [`master/tasks_${shortName(state)}`, tasks.live[state] ?? 0]),
+      ACTIVE_STATES.map((state) => [`master/tasks_${shortStateName(state)}`, tasks.live[state] ?? 0]),
     ),
     ...Object.fromEntries(
-      TERMINAL_STATES.map((state) => [`master/tasks_${shortName(state)}`, tasks.ended[state] ?? 0]),
+      TERMINAL_STATES.map((state) => [`master/tasks_${shortStateName(state)}`, tasks.ended[state] ?? 0]),
     ),
     ...Object.fromEntries([...tasks.reasons].map(([name, count]) => [`master/${name}`, count])),
     "master/tasks_unreachable": tasks.unreachable,

@@ -1,6 +1,7 @@
 // Prometheus metrics about the cluster. They are the same on every master, except for counters, which start with each
 // process.
 import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
+import { shortStateName } from "../../kernel/task-states.ts";
 import type { CountsByState } from "../../master/metrics/task-counts.ts";
 import type { Framework, TaskStateName } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
@@ -27,11 +28,6 @@ export function clusterMetrics(sample: MetricsSample): readonly MetricFamily[] {
     ...frameworkMetrics(sample),
     ...storeMetrics(sample),
   ];
-}
-
-/** `TASK_RUNNING` becomes `running`. */
-export function shortName(state: TaskStateName): string {
-  return state.slice("TASK_".length).toLowerCase();
 }
 
 function agentMetrics({ counts, state }: MetricsSample): readonly MetricFamily[] {
@@ -151,14 +147,14 @@ function nonZeroSamples(labels: Labels, counts: CountsByState = {}): readonly (r
   const existing = Object.entries(counts) as [TaskStateName, number][];
   return existing
     .filter(([, count]) => count > 0)
-    .map(([state, count]) => [{ ...labels, state: shortName(state) }, count]);
+    .map(([state, count]) => [{ ...labels, state: shortStateName(state) }, count]);
 }
 
 function statesOf(
   counts: CountsByState,
   states: readonly TaskStateName[],
 ): readonly (readonly [Labels, number])[] {
-  return states.map((state) => [{ state: shortName(state) }, counts[state] ?? 0]);
+  return states.map((state) => [{ state: shortStateName(state) }, counts[state] ?? 0]);
 }
 
 export function byLabel(

@@ -15,6 +15,7 @@ import type {
 import { asId, compareText, type RoleName } from "../../kernel/ids.ts";
 import { INVALID_QUOTA_CONFIG } from "../../kernel/quota-messages.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { sortedAmounts } from "../../kernel/sorted-amounts.ts";
 import type { Outcome } from "../../master/types.ts";
 import type { QuotaAmounts } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -31,7 +32,7 @@ type Scalars = Readonly<Record<string, ValueScalar>>;
 export function quotaStatus({ allocator }: ClusterState): QuotaStatus {
   const configs = [...allocator.quotas.keys()].sort(compareText).map((role) => {
     const quota = allocator.roles.get(role)?.quota;
-    return configOf(role, sorted(quota?.guarantees ?? []), sorted(quota?.limits ?? []));
+    return configOf(role, sortedAmounts(quota?.guarantees ?? []), sortedAmounts(quota?.limits ?? []));
   });
   return configs.length === 0 ? {} : { infos: configs.map(infoOf), configs };
 }
@@ -166,7 +167,7 @@ function parseAmounts(scalars: Scalars): Result<Amounts, string> {
   }
   if (amounts.size > QUOTA_AMOUNTS_MAX)
     return err(`of ${amounts.size} amounts: ${QUOTA_AMOUNTS_MAX} are allowed (QUOTA_AMOUNTS_MAX)`);
-  return ok(sorted(amounts));
+  return ok(sortedAmounts(amounts));
 }
 
 /** Validates a SET_QUOTA request. */
@@ -191,10 +192,6 @@ function validateRequest(role: string, guarantee: NonNullable<QuotaRequest["guar
 
 function isNotZero([, millis]: readonly [string, number]): boolean {
   return millis > 0;
-}
-
-function sorted(amounts: Iterable<readonly [string, number]>): Amounts {
-  return [...amounts].sort(([a], [b]) => compareText(a, b));
 }
 
 function scalarsOf(amounts: Amounts): Scalars {

@@ -3,6 +3,7 @@
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { tryDecodeUri } from "../../kernel/uri.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX, type UserRequest } from "../../kernel/user-request.ts";
 import type { ChangeStore } from "../../state/commands.ts";
 import {
@@ -161,14 +162,6 @@ function isShort(value: unknown, charactersMax: number): value is string {
 /** A lone surrogate would become a different character in the log's UTF-8. */
 function isWellFormed(text: string): boolean {
   return !/\p{Surrogate}/u.test(text);
-}
-
-function tryDecodeUri(text: string): string | null {
-  try {
-    return decodeURIComponent(text);
-  } catch {
-    return null;
-  }
 }
 
 function parseObject(body: string): Readonly<Record<string, unknown>> | null {

@@ -1,5 +1,6 @@
 // Matches a task's name without decoding its TaskInfo, so that many tasks can be searched quickly.
 import type { StoredTaskInfo } from "../../kernel/encoded-message.ts";
+import { varint } from "../../kernel/varint.ts";
 
 /** Field 1, length-delimited. Encoders write fields in ascending order, so the name comes first. */
 const NAME_TAG = 0x0a;
@@ -8,8 +9,4 @@ export function taskNameMatcher(name: string): (wire: StoredTaskInfo) => boolean
   const bytes = Buffer.from(name, "utf8");
   const prefix = Buffer.concat([Buffer.from([NAME_TAG, ...varint(bytes.length)]), bytes]).toString("latin1");
   return (wire) => (typeof wire === "string" ? wire.startsWith(prefix) : wire.name === name);
-}
-
-function varint(value: number): number[] {
-  return value < 128 ? [value] : [(value % 128) + 128, ...varint(Math.floor(value / 128))];
 }

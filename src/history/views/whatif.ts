@@ -4,6 +4,7 @@ import { parseMillis, WEIGHT_MILLIS_MAX } from "../../allocator/index.ts";
 import { type StatsRow, type WhatifReport, whatif } from "../../debugger/index.ts";
 import { asId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { splitList } from "../../kernel/split-list.ts";
 import type { QuotaAmounts, RoleQuota, RoleWeight } from "../../state/events.ts";
 import type { LogSlice } from "../history-reader.ts";
 
@@ -83,13 +84,6 @@ export function parseRolePolicies(weights = "", quotas = ""): Result<RolePolicie
   return policies.weights.length + policies.quotas.length === 0
     ? err("Specify at least one weight or quota")
     : ok(policies);
-}
-
-function splitList(text: string): readonly string[] {
-  return text
-    .split(",")
-    .map((item) => item.trim())
-    .filter((item) => item !== "");
 }
 
 function parseQuota(text: string): RoleQuota | null {

@@ -2,12 +2,13 @@
 import { promisify } from "node:util";
 import zlib from "node:zlib";
 import type { Compressor } from "../../log/index.ts";
+import { plainBytes } from "./plain-bytes.ts";
 
 const gzip: Compressor = {
   suffix: ".gz",
-  compress: async (chunk) => plain(await promisify(zlib.gzip)(chunk)),
+  compress: async (chunk) => plainBytes(await promisify(zlib.gzip)(chunk)),
   decompress: async (compressed, bytesMax) =>
-    plain(await promisify(zlib.gunzip)(compressed, { maxOutputLength: bytesMax })),
+    plainBytes(await promisify(zlib.gunzip)(compressed, { maxOutputLength: bytesMax })),
 };
 
 /** Undefined before Node 22.15. */
@@ -16,9 +17,9 @@ function zstd(): Compressor | undefined {
   if (zstdCompress === undefined || zstdDecompress === undefined) return undefined;
   return {
     suffix: ".zst",
-    compress: async (chunk) => plain(await promisify(zstdCompress)(chunk)),
+    compress: async (chunk) => plainBytes(await promisify(zstdCompress)(chunk)),
     decompress: async (compressed, bytesMax) =>
-      plain(await promisify(zstdDecompress)(compressed, { maxOutputLength: bytesMax })),
+      plainBytes(await promisify(zstdDecompress)(compressed, { maxOutputLength: bytesMax })),
   };
 }
 
@@ -26,8 +27,4 @@ function zstd(): Compressor | undefined {
 export function compressors(): readonly [Compressor, ...Compressor[]] {
   const best = zstd();
   return best === undefined ? [gzip] : [best, gzip];
-}
-
-function plain(buffer: Buffer): Uint8Array {
-  return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }

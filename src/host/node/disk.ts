@@ -7,6 +7,7 @@ import { dirname, join, relative, resolve, sep } from "node:path";
 import { assert } from "../../kernel/assert.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import type { Disk, DiskFile } from "../../kernel/ports.ts";
+import { plainBytes } from "./plain-bytes.ts";
 
 /** Not world-readable, because the files may contain task secrets. */
 const FILE_MODE = 0o640;
@@ -16,7 +17,7 @@ export function createNodeDisk(root: string): Disk {
   const rootDir = resolve(root);
   return {
     list: (directory) => orIfMissing(readdir(resolveInside(rootDir, directory)), []),
-    read: (path) => orIfMissing(readFile(resolveInside(rootDir, path)).then(plain), undefined),
+    read: (path) => orIfMissing(readFile(resolveInside(rootDir, path)).then(plainBytes), undefined),
     open: async (path) =>
       nodeFile(resolveInside(rootDir, path), await openOrCreate(resolveInside(rootDir, path))),
     rename: (from, to) => rename(resolveInside(rootDir, from), resolveInside(rootDir, to)),
@@ -124,11 +125,6 @@ async function orIfMissing<Value, Fallback>(
     if (hasCode(error, "ENOENT")) return fallback;
     throw error;
   }
-}
-
-/** Returns a plain Uint8Array, because Buffer's `slice` does not copy. */
-function plain(buffer: Buffer): Uint8Array {
-  return new Uint8Array(buffer.buffer, buffer.byteOffset, buffer.byteLength);
 }
 
 function resolveInside(rootDir: string, path: string): string {

@@ -7,7 +7,8 @@ import type {
   OwnFrameworks,
   RoleEntry,
 } from "../../allocator/model.ts";
-import { type AgentId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
+import { sortedAmounts } from "../../kernel/sorted-amounts.ts";
 import type { BeforeImages } from "./before-images.ts";
 import { entriesOf, keysOf } from "./copy.ts";
 import { TAGS, type Unit, unit, unitsOfList } from "./unit.ts";
@@ -72,18 +73,14 @@ function roleValue(name: RoleName, entry: RoleEntry): unknown {
 }
 
 function ownValue({ given, liveClients, allocated }: OwnFrameworks): unknown {
-  return [given, liveClients, sorted(allocated)];
+  return [given, liveClients, sortedAmounts(allocated)];
 }
 
 /** Returns the quota, the free reserved amounts and the revocable amounts, or null if all are empty. */
 function policyValue({ quota, reservedFree, revocable }: RoleEntry): unknown {
   if (quota === null && reservedFree.size === 0 && revocable.size === 0) return null;
-  const quotaValue = quota === null ? null : [sorted(quota.guarantees), sorted(quota.limits)];
-  return [quotaValue, sorted(reservedFree), sorted(revocable)];
-}
-
-function sorted(amounts: ReadonlyMap<string, number>): readonly (readonly [string, number])[] {
-  return [...amounts].sort(([a], [b]) => compareText(a, b));
+  const quotaValue = quota === null ? null : [sortedAmounts(quota.guarantees), sortedAmounts(quota.limits)];
+  return [quotaValue, sortedAmounts(reservedFree), sortedAmounts(revocable)];
 }
 
 function agentValue(id: AgentId, entry: AgentEntry): unknown {

@@ -1,6 +1,7 @@
 // `/quota`: GET lists the quotas, POST sets one for a role that has none, and DELETE `/quota/ROLE` removes one.
 import { decodeJson, encodeJson } from "../../../contract/codec/codec.ts";
 import { messageTypes } from "../../../contract/message-types.ts";
+import { tryDecodeUri } from "../../../kernel/uri.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
 import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
 import { quotaStatus, removeQuotaErrorPrefix } from "../../operator/quotas.ts";
@@ -19,16 +20,7 @@ export const parseSetQuota: CallParser<"SET_QUOTA"> = ({ body }) => {
 
 /** The role is the whole rest of the path, because it may contain slashes. */
 export const parseRemoveQuota: CallParser<"REMOVE_QUOTA"> = ({ rest, target }) => {
-  const role = decodeRole(rest.slice(1));
+  const role = tryDecodeUri(rest.slice(1));
   if (role !== null && role !== "") return { type: "REMOVE_QUOTA", remove_quota: { role } };
   return badRequest(`${removeQuotaErrorPrefix(target)}: Expecting 'quota/<role>' in the path`);
 };
-
-/** Returns null for invalid percent-encoding. */
-function decodeRole(encoded: string): string | null {
-  try {
-    return decodeURIComponent(encoded);
-  } catch {
-    return null;
-  }
-}

@@ -1,5 +1,6 @@
 // Reads and writes blobs in containerd's content store.
 import { randomUUID } from "node:crypto";
+import { varint } from "../../../../kernel/varint.ts";
 import { BLOB_CHUNK_BYTES } from "../../limits.ts";
 import { type Connection, ignoreNotFound, isAlreadyExists, isNotFound } from "../client/connection.ts";
 import {
@@ -124,11 +125,6 @@ class ChunkMessage {
     this.#bytes.set(field, start + header.length);
     return this.#bytes.subarray(start, REQUEST_HEADER_BYTES_MAX + length);
   }
-}
-
-/** Protobuf varint encoding. */
-function varint(value: number): readonly number[] {
-  return value < 128 ? [value] : [(value % 128) + 128, ...varint(Math.floor(value / 128))];
 }
 
 /** Sends one chunk at a time and waits for each response. containerd verifies the digest on commit. */
