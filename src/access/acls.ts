@@ -44,7 +44,7 @@ export function parseAcls(json: unknown): Result<Acls, string> {
   return ok({ permissive, rules });
 }
 
-/** Suggests the actions that share a prefix with `word`, or all actions if none does. */
+/** Suggests the actions that share a prefix with `name`, or all actions if none does. */
 function suggestActions(name: string): string {
   const all = Object.keys(ACTIONS);
   const similar = all.filter((action) =>

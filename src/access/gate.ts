@@ -5,8 +5,8 @@ import { type Authenticator, authenticate, type PresentedCredential } from "./au
 import { authorize } from "./authorizer.ts";
 import type { Principal } from "./principal.ts";
 
-/** The credential in a request: `nothing` if it has none, `nonsense` if it is malformed. */
-export type RequestCredential = PresentedCredential | "nothing" | "nonsense";
+/** The credential in a request, or why it has none. */
+export type RequestCredential = PresentedCredential | "missing" | "malformed";
 
 export interface Denial {
   readonly status: 401 | 403;
@@ -38,7 +38,7 @@ export function authenticateRequest(
   const toResult = (found: Principal | null): AuthenticationResult =>
     found === null
       ? isRequired
-        ? unauthorized("wrong")
+        ? unauthorized("invalid")
         : ANONYMOUS
       : { isAccepted: true, principal: found };
   return principal instanceof Promise ? principal.then(toResult) : toResult(principal);
@@ -46,11 +46,11 @@ export function authenticateRequest(
 
 const LOGIN_HINT = "Log in with `tepui login`, or send credentials or a token in the Authorization header";
 
-function unauthorized(cause: "nothing" | "nonsense" | "wrong"): AuthenticationResult {
+function unauthorized(cause: "missing" | "malformed" | "invalid"): AuthenticationResult {
   const text = {
-    nothing: `This cluster requires authentication. ${LOGIN_HINT}`,
-    nonsense: "The Authorization header is neither Basic nor Bearer",
-    wrong: "The credentials, token or certificate are unknown, expired or revoked",
+    missing: `This cluster requires authentication. ${LOGIN_HINT}`,
+    malformed: "The Authorization header is neither Basic nor Bearer",
+    invalid: "The credentials, token or certificate are unknown, expired or revoked",
   }[cause];
   return { isAccepted: false, denial: { status: 401, text } };
 }

@@ -5,16 +5,16 @@ import { isPermission, type Permission } from "./actions.ts";
  * The kind of object that a query names. Frameworks and tasks are looked up by id or name; a task is checked against
  * its framework.
  */
-export type ObjectKind = "task" | "framework" | "role" | "user" | "principal" | "path" | "nothing";
+export type ObjectKind = "task" | "framework" | "role" | "user" | "principal" | "path" | "none";
 
 export interface PermissionQuery {
   readonly permission: Permission;
-  readonly named: ObjectKind;
+  readonly objectKind: ObjectKind;
   /** Null means any object. */
   readonly name: string | null;
 }
 
-type Phrase = readonly [verbs: string, noun: string, permission: Permission, named: ObjectKind];
+type Phrase = readonly [verbs: string, noun: string, permission: Permission, objectKind: ObjectKind];
 
 const PHRASES: readonly Phrase[] = [
   ["kill stop end", "task", "kill_nested_containers", "task"],
@@ -25,11 +25,11 @@ const PHRASES: readonly Phrase[] = [
   ["teardown kill stop end remove", "framework", "teardown_frameworks", "framework"],
   ["see view get list", "framework", "view_frameworks", "framework"],
   ["register run start subscribe", "framework", "register_frameworks", "role"],
-  ["register add", "agent", "register_agents", "nothing"],
-  ["drain", "agent", "drain_agents", "nothing"],
-  ["deactivate", "agent", "deactivate_agents", "nothing"],
-  ["reactivate", "agent", "reactivate_agents", "nothing"],
-  ["remove forget gone", "agent", "mark_agents_gone", "nothing"],
+  ["register add", "agent", "register_agents", "none"],
+  ["drain", "agent", "drain_agents", "none"],
+  ["deactivate", "agent", "deactivate_agents", "none"],
+  ["reactivate", "agent", "reactivate_agents", "none"],
+  ["remove forget gone", "agent", "mark_agents_gone", "none"],
   ["see view get list", "role", "view_roles", "role"],
   ["see view get list", "quota", "get_quotas", "role"],
   ["set update change remove", "quota", "update_quotas", "role"],
@@ -40,18 +40,18 @@ const PHRASES: readonly Phrase[] = [
   ["create", "volume", "create_volumes", "role"],
   ["destroy remove", "volume", "destroy_volumes", "principal"],
   ["resize grow shrink", "volume", "resize_volumes", "role"],
-  ["plan schedule", "maintenance", "update_maintenance_schedules", "nothing"],
-  ["start", "maintenance", "start_maintenances", "nothing"],
-  ["stop end", "maintenance", "stop_maintenances", "nothing"],
-  ["see view get", "flag", "view_flags", "nothing"],
+  ["plan schedule", "maintenance", "update_maintenance_schedules", "none"],
+  ["start", "maintenance", "start_maintenances", "none"],
+  ["stop end", "maintenance", "stop_maintenances", "none"],
+  ["see view get", "flag", "view_flags", "none"],
   ["see view get", "endpoint", "get_endpoints", "path"],
-  ["add remove change promote", "member", "change_members", "nothing"],
+  ["add remove change promote", "member", "change_members", "none"],
   ["use read see change", "store", "use_stores", "principal"],
-  ["create list revoke", "token", "manage_tokens", "nothing"],
+  ["create list revoke", "token", "manage_tokens", "none"],
   ["see view get list", "service", "view_services", "path"],
   ["change run scale restart remove", "service", "change_services", "path"],
-  ["list revoke", "certificate", "manage_tokens", "nothing"],
-  ["release", "agent", "manage_tokens", "nothing"],
+  ["list revoke", "certificate", "manage_tokens", "none"],
+  ["release", "agent", "manage_tokens", "none"],
 ];
 
 /**
@@ -67,7 +67,7 @@ export function parsePermissionQuery(args: readonly string[]): PermissionQuery |
     ([verbs, each]) => each === singular && verbs.split(" ").includes(verb.toLowerCase()),
   );
   if (phrase === undefined) return null;
-  return { permission: phrase[2], named: phrase[3], name: joinName(names) };
+  return { permission: phrase[2], objectKind: phrase[3], name: joinName(names) };
 }
 
 /** Example queries for the error message. */
@@ -83,9 +83,9 @@ export const QUERY_EXAMPLES = [
 function objectFor(
   permission: Permission,
   names: readonly string[],
-): Pick<PermissionQuery, "named" | "name"> {
+): Pick<PermissionQuery, "objectKind" | "name"> {
   const phrase = PHRASES.find(([, , each]) => each === permission);
-  return { named: phrase?.[3] ?? "user", name: joinName(names) };
+  return { objectKind: phrase?.[3] ?? "user", name: joinName(names) };
 }
 
 function joinName(names: readonly string[]): string | null {

@@ -90,7 +90,7 @@ class HttpApi implements Api {
       this.server.listen(port, host, () => {
         this.server.off("error", reject);
         this.server.on("error", (error) =>
-          this.context.logger.error("http server", { error: error.message }),
+          this.context.logger.error("http server error", { error: error.message }),
         );
         const boundPort = (this.server.address() as AddressInfo).port;
         if (this.advertised.port === 0) this.advertised = { ...this.advertised, port: boundPort };

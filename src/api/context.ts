@@ -55,7 +55,7 @@ export interface ApiContext extends BaseContext {
   /** Null if no encryption key for secrets is configured. */
   readonly secrets: SecretBox | null;
   readonly watchers: StoreWatchers;
-  /** Null if calls are not measured. */
+  /** Observes each call for metrics. Null if calls are not measured. */
   readonly watch: CallObserver | null;
 }
 

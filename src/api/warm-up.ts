@@ -36,7 +36,7 @@ const NOW = asMillis(1);
 const CONTEXT: Context = {
   now: NOW,
   wall: asWallMillis(NOW),
-  newClusterId: asId("practice"),
+  newClusterId: asId("warm-up"),
   settings: { frameworkReconnectMs: 1, agentReconnectMs: 1 },
 };
 const AGENT_RESOURCES = "cpus:1000000;mem:1000000000";
@@ -60,9 +60,9 @@ export class WarmUp {
   constructor() {
     const resources = parseResources(AGENT_RESOURCES);
     if (!resources.ok) throw new Error(resources.error);
-    this.#execute({ kind: "lead", memberId: asId("practice"), term: asTerm(1) });
+    this.#execute({ kind: "lead", memberId: asId("warm-up"), term: asTerm(1) });
     const framework = {
-      name: "practice",
+      name: "warm-up",
       user: "nobody",
       failoverTimeoutMs: 0,
       checkpoint: false,
@@ -72,27 +72,27 @@ export class WarmUp {
       ...framework,
       roles: [asId<RoleName>("*")],
       capabilities: [],
-      wire: { name: "practice", user: "nobody" },
+      wire: { name: "warm-up", user: "nobody" },
     } as const;
     this.#execute({
       kind: "subscribe",
       frameworkId: null,
       spec,
       suppressedRoles: [],
-      streamId: asId("practice"),
+      streamId: asId("warm-up"),
     });
     const agent = {
-      hostname: "practice",
+      hostname: "warm-up",
       port: 1,
       attributes: {},
       version: "",
-      wire: { hostname: "practice" },
+      wire: { hostname: "warm-up" },
     };
     this.#execute({
       kind: "register-agent",
       agentId: null,
       spec: { ...agent, resources: resources.value },
-      connectionId: "practice",
+      connectionId: "warm-up",
       tasks: [],
       executors: [],
     });
@@ -144,7 +144,7 @@ function acceptOf(
 ): SchedulerCall {
   const scalar = (name: string, value: number) => ({ name, type: "SCALAR", scalar: { value } }) as const;
   const task_infos = Array.from({ length: WARM_UP_TASKS_PER_CALL }, (_, i) => ({
-    name: "practice",
+    name: "warm-up",
     task_id: { value: `${round}-${i}` },
     agent_id: { value: agentId },
     resources: [scalar("cpus", 0.1), scalar("mem", 32)],

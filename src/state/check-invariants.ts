@@ -204,7 +204,11 @@ function checkFramework(state: ClusterState, framework: Framework): void {
   const { id, connection } = framework;
   assert(connection.kind !== "completed", "a live framework is completed", { id });
   const deadline = connection.kind === "disconnected" ? connection.deadline : undefined;
-  assert(state.absentFrameworks.get(id) === deadline, "absentFrameworks is wrong", { id });
+  assert(
+    state.absentFrameworks.get(id) === deadline,
+    "the `absentFrameworks` index does not match the framework",
+    { id },
+  );
   assert(isConnected(framework) || framework.offers.size === 0, "a disconnected framework has offers", {
     id,
   });
@@ -275,14 +279,18 @@ function checkCompletedFramework(state: ClusterState, framework: Framework): voi
 function checkAgent(state: ClusterState, agent: Agent): void {
   const { id, connection } = agent;
   assert(!state.goneAgents.has(id), "an agent is both registered and gone", { id });
-  assert(state.absentAgents.has(id) === (connection.kind !== "connected"), "absentAgents is wrong", { id });
+  assert(
+    state.absentAgents.has(id) === (connection.kind !== "connected"),
+    "the `absentAgents` index does not match the agent",
+    { id },
+  );
   assert(isOfferable(agent) || agent.offers.size === 0, "a disconnected or deactivated agent has offers", {
     id,
   });
   const isActive = state.allocator.agents.get(id)?.active;
   assert(isActive === isOfferable(agent), "the allocator disagrees on whether the agent is active", { id });
   const isDraining = agent.deactivation?.drain?.state === "draining";
-  assert(state.draining.has(id) === isDraining, "draining is wrong", { id });
+  assert(state.draining.has(id) === isDraining, "the `draining` index does not match the agent", { id });
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const { tasks, unreachableTasks } = frameworkOf(state, frameworkId);
     const task = tasks.get(taskId) ?? unreachableTasks.get(taskId);

@@ -287,7 +287,7 @@ export type Operation =
 export interface LaunchGroup {
   readonly kind: "launch-group";
   readonly operationId: string | null;
-  /** `limitsEachTask`: see Executor. */
+  /** See Executor for `limitsEachTask`. */
   readonly executor: NonNullable<TaskSpec["executor"]> & { readonly limitsEachTask: boolean };
   /** The TaskInfos have no executor. */
   readonly tasks: readonly (Pick<TaskSpec, "taskId" | "agentId" | "resources"> & {

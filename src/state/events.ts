@@ -224,8 +224,8 @@ export type AgentLifecycleEvent =
   /** Continues the corrections of an AgentRegistered or AgentReregistered in the entries directly after it. */
   | ({ readonly kind: "AgentCorrected"; readonly agentId: AgentId } & AgentCorrections)
   /**
-   * Completes the first `tasks` tasks and removes the first `executors` executors of an agent that is about to be
-   * removed, when there are too many for one event.
+   * Prunes an agent that is about to be removed and has too many tasks and executors for one event: completes its first
+   * `tasks` tasks and removes its first `executors` executors.
    */
   | {
       readonly kind: "AgentHistoryForgotten";

@@ -39,6 +39,6 @@ export function isConnected(party: { readonly connection: { readonly kind: strin
 
 /** Adds a duration, saturating at Number.MAX_SAFE_INTEGER, which means "never". */
 export function after(now: Millis, durationMs: number): Millis {
-  assert(durationMs >= 0, "a duration is negative", { spanMs: durationMs });
+  assert(durationMs >= 0, "a duration is negative", { durationMs });
   return Math.min(now + durationMs, Number.MAX_SAFE_INTEGER) as Millis;
 }

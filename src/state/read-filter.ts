@@ -1,5 +1,5 @@
-// Filters the state, events and marks down to what one user may read. Views and `why` run on the filtered state, so
-// they need no checks of their own.
+// Filters the state, events and history marks down to what one user may read. Views and `why` run on the filtered
+// state, so they need no checks of their own.
 import type { Acls, Rule } from "../access/acls.ts";
 import type { AclObject, Action, Permission } from "../access/actions.ts";
 import { isAllowedForAll, isVisible } from "../access/authorizer.ts";

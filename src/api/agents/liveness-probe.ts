@@ -18,20 +18,20 @@ export class LivenessProbe {
   }
 
   /**
-   * Reports whether the agent is alive (`there`), has a probe pending (`asked`) or missed the probe's timeout (`gone`).
+   * Reports whether the agent is alive, has a probe pending, or missed the probe's timeout.
    * @param ping sends a ping
    */
-  check(now: Millis, ping: () => void): "there" | "asked" | "gone" {
+  check(now: Millis, ping: () => void): "alive" | "pending" | "timed-out" {
     const { pending } = this;
     if (pending === null) {
       ping();
       this.pending = { ping: this.pings, at: now };
-      return "asked";
+      return "pending";
     }
     const isLate = now - pending.at >= AGENT_PROBE_TIMEOUT_MS;
-    if (this.pongs < pending.ping) return isLate ? "gone" : "asked";
+    if (this.pongs < pending.ping) return isLate ? "timed-out" : "pending";
     this.pending = null;
     // An old pong does not prove that the agent is still alive.
-    return isLate ? this.check(now, ping) : "there";
+    return isLate ? this.check(now, ping) : "alive";
   }
 }

@@ -234,14 +234,14 @@ export class AgentSessions {
     if (existing === undefined || (existing.instance !== null && existing.instance === session.instance))
       return false;
     const liveness = existing.liveness.check(this.context.clock.monotonicMs(), () => this.sendPing(existing));
-    if (liveness === "gone") {
+    if (liveness === "timed-out") {
       this.closeWithReason(
         existing,
         "another process registered with this agent's id, and this one does not respond",
       );
       return false;
     }
-    if (liveness === "asked") this.redirectTo(session, null);
+    if (liveness === "pending") this.redirectTo(session, null);
     else
       this.sendRejection(session, `Agent ${agentId} is already connected from another process`, {
         twin: true,
@@ -282,7 +282,7 @@ export class AgentSessions {
 
   /**
    * Rejects the agent but lets it keep its tasks.
-   * @param flags the flags of the `redirect` message
+   * @param flags the flags of the `redirect` message; `twin` means that the agent id is already in use
    */
   private sendRejection(session: Session, reason: string, flags: { refused?: true; twin?: true }): void {
     this.context.logger.warn("agent not admitted", { connectionId: session.id, reason });

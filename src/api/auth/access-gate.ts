@@ -38,10 +38,10 @@ export function createAccessGate({
     isSecured: requiresAuthentication.readwrite,
     authenticate(request, isOpen) {
       const credential = requestCredential(request);
-      if (credential === "nothing" && isAuthenticationOff) return ANONYMOUS;
+      if (credential === "missing" && isAuthenticationOff) return ANONYMOUS;
       const realm = realmOf(request);
       const isRequired = requiresAuthentication[realm] && !isOpen;
-      if (credential === "nothing" && !isRequired) return ANONYMOUS;
+      if (credential === "missing" && !isRequired) return ANONYMOUS;
       const result = authenticateRequest(register, credential, isRequired);
       const onMisusedTicket = isRequired ? TICKET_REJECTED : ACCEPTED_AS_ANONYMOUS;
       const finish = (found: AuthenticationResult): Identity =>

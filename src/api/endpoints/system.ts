@@ -1,6 +1,6 @@
 // Endpoints about a master's own process and host: its log file, log level and system load.
 
-import { systemStats as statsOfMachine } from "../../contract/metrics/system-stats.ts";
+import { systemStats as machineStats } from "../../contract/metrics/system-stats.ts";
 import { handleFilesRequest } from "../../http/files.ts";
 import { handleLoggingToggle } from "../../http/verbosity.ts";
 import type { ApiContext } from "../context.ts";
@@ -8,7 +8,7 @@ import { empty, legacyJson, type Reply, text } from "../http/reply.ts";
 import type { EndpointHandler, PathRequest } from "./request.ts";
 
 export function systemStats(_context: ApiContext, { jsonp }: PathRequest): Reply {
-  return legacyJson(JSON.stringify(statsOfMachine()), jsonp);
+  return legacyJson(JSON.stringify(machineStats()), jsonp);
 }
 
 export function toggleLogging({ verbosity }: ApiContext, { query }: PathRequest): Reply {

@@ -118,7 +118,7 @@ function write(response: ServerResponse, reply: Reply, date: string): void {
 function streamBody(response: ServerResponse, { pieces, backlog }: LongBody): void {
   const queue = new SendQueue({
     backlog,
-    description: "answer",
+    description: "response",
     write: (bytes, done) => void response.write(bytes, done),
     onEmpty: () => response.end(),
     onDisconnect: () => response.destroy(),

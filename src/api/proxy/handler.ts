@@ -32,7 +32,7 @@ export async function proxyRequest(
   const upstreamKind = (singleton ?? agents) as UpstreamKind | undefined;
   if (upstreamKind === undefined) return text(404, "Expecting leader/…, agents/ID/… or services/…");
   // Normalizes the path as the upstream would.
-  const { pathname: path } = new URL(`http://far${subpath}`);
+  const { pathname: path } = new URL(`http://upstream${subpath}`);
   const isSession = upstreamKind === "agents" && `${method} ${path}` === `POST ${SESSIONS_PATH}`;
   const isAllowedSession = isSession && SESSION_CALLS.includes(callTypeOf(body));
   const disallowed = isAllowedSession ? null : checkAllowlist(upstreamKind, { method, path, body });

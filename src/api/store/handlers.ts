@@ -17,8 +17,8 @@ const NO_KEY =
   "copy it to every master, and restart the masters with --store-key store.key";
 
 export const getStores: EndpointHandler = (context, request, { response }) => {
-  const { query, principal, rest: pause } = request;
-  const name = parseStoreName(pause, resolveOwner(query, principal));
+  const { query, principal, rest } = request;
+  const name = parseStoreName(rest, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
   if (name.value === null) return listStores(context, request);
   const reader = createReader(context, request, name.value);
@@ -28,8 +28,8 @@ export const getStores: EndpointHandler = (context, request, { response }) => {
 };
 
 export async function changeStore(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { query, principal, rest: pause, body, target } = request;
-  const name = parseStoreName(pause, resolveOwner(query, principal));
+  const { query, principal, rest, body, target } = request;
+  const name = parseStoreName(rest, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
   if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
   const change = parseStoreChange(body);
@@ -58,8 +58,8 @@ export async function changeStore(context: ApiContext, request: PathRequest): Pr
 }
 
 export async function removeStore(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { query, principal, rest: pause, target } = request;
-  const name = parseStoreName(pause, resolveOwner(query, principal));
+  const { query, principal, rest, target } = request;
+  const name = parseStoreName(rest, resolveOwner(query, principal));
   if (!name.ok) return badRequest(name.error);
   if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
   const outcome = await context.master.submit({ kind: "remove-store", store: name.value });

@@ -1,4 +1,4 @@
-// Whether the client behind an ACCEPT may use the secrets that a task refers to.
+// Checks whether the client that sent an ACCEPT may use the secrets that a task refers to.
 import type { Principal, RequiredPermission } from "../../contract/auth/permissions.ts";
 import { mapSecrets } from "../../contract/redact-secrets.ts";
 import type { SecretReference } from "../../contract/types.ts";

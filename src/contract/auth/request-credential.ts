@@ -18,10 +18,10 @@ const credentialsBySocket: WeakMap<Socket, CertificateCredential | null> = new W
 export function requestCredential({
   headers,
   socket,
-}: IncomingMessage): HttpCredential | CertificateCredential | "nothing" | "nonsense" {
+}: IncomingMessage): HttpCredential | CertificateCredential | "missing" | "malformed" {
   const { authorization } = headers;
-  if (authorization !== undefined) return parseAuthorization(authorization) ?? "nonsense";
-  return certificateCredential(socket) ?? "nothing";
+  if (authorization !== undefined) return parseAuthorization(authorization) ?? "malformed";
+  return certificateCredential(socket) ?? "missing";
 }
 
 /** The certificate that was used as a credential on this connection, if any. */

@@ -3,7 +3,7 @@ import { PRINCIPAL_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import type { Decision } from "./decision.ts";
 
-/** @param askedBy undefined for internal commands and anonymous clients */
+/** @param askedBy the requesting principal; undefined for internal commands and anonymous clients */
 export function withPrincipal(
   { format }: ClusterState,
   askedBy: string | undefined,

@@ -31,7 +31,7 @@ export function agentRegistered(
   event: EventOf<"AgentRegistered">,
   wall: WallMillis,
 ): void {
-  assert(!state.agents.has(event.agentId), "an agent registers twice", { agentId: event.agentId });
+  assert(!state.agents.has(event.agentId), "an agent is registered twice", { agentId: event.agentId });
   if (event.minted) state.minted.agents += 1;
   state.agents.set(event.agentId, {
     id: event.agentId,

@@ -128,7 +128,7 @@ export async function failoverExchange(target: Target, name: string): Promise<Di
   const last = recordsOf(name, recording.response).at(-1);
   try {
     const differences = shapeDifferences(last, await events.nextOf("ERROR"));
-    return (await withTimeout(stream.untilEnd())) === "in order"
+    return (await withTimeout(stream.untilEnd())) === "clean"
       ? differences
       : [...differences, "the stream broke"];
   } finally {

@@ -78,8 +78,8 @@ test("uses the fallback only for credentials that are not known locally", async 
 });
 
 test.each<[RequestCredential, string]>([
-  ["nothing", "requires authentication"],
-  ["nonsense", "neither Basic nor Bearer"],
+  ["missing", "requires authentication"],
+  ["malformed", "neither Basic nor Bearer"],
   [basic("web", "wrong"), "unknown, expired or revoked"],
 ])("responds with 401 to %j, unless authentication is optional", async (credential, message) => {
   expect(await authenticateRequest(local, credential, true)).toMatchObject({

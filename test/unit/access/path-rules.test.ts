@@ -89,7 +89,7 @@ test.each([
   [{ view_services: [{ principals: "lee", services: "NONE" }] }, true],
   [{ view_services: [allow(), deny("/bank")] }, true],
   [{ view_services: [allow()], permissive: false }, false],
-])("any denied path closes the services' store: %j", (json, expected) => {
+])("any denied path denies access to the services' store: %j", (json, expected) => {
   expect(authorize(parse(json), KIM, "use_stores", workloadsOf("marathon")).isAllowed).toBe(expected);
 });
 

@@ -73,7 +73,7 @@ it("calls in protobuf", () =>
   ));
 
 async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly TestRequest[]): Promise<void> {
-  const { port, master, traced } = await startApi();
+  const { port, master, logs } = await startApi();
   const agent = new FakeAgent(port);
   agent.register();
   const framework = await TestFramework.start({ port, agentId: () => registeredAgent(port) });
@@ -99,7 +99,7 @@ async function tryMutants(seed: string, requestsOf: (ids: Ids) => readonly TestR
     expect(events, about).toEqual([]);
     if (status !== 404) expect(text, about).not.toBe("");
   }
-  expect(traced.filter(({ event }) => event === "request failed")).toEqual([]);
+  expect(logs.filter(({ event }) => event === "request failed")).toEqual([]);
   for (const response of responses) response.close();
   framework.stream.close();
   agent.close();

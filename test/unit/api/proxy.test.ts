@@ -142,8 +142,8 @@ it("issues a token for a certificate-authenticated client while it is the leader
   });
   const gate = { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: "kim", role: "operator" as const }) };
   const { pass, agentId, master } = await startProxy(upstream, gate);
-  const request = ["leader/tasks", "leader/tasks?limit=1"];
-  const [one, other] = await Promise.all(request.map(async (path) => parseBody(await pass(path)).headers));
+  const paths = ["leader/tasks", "leader/tasks?limit=1"];
+  const [one, other] = await Promise.all(paths.map(async (path) => parseBody(await pass(path)).headers));
   expect(one?.authorization).toMatch(/^Bearer ./);
   expect(other?.authorization).toBe(one?.authorization);
   const [token] = [...master.state().tokens.values()];
@@ -203,7 +203,7 @@ it("names an unreachable upstream in the error", async () => {
 });
 
 it.each([
-  ["the command that it has launched", "LAUNCH_NESTED_CONTAINER_SESSION"],
+  ["a command that it launched", "LAUNCH_NESTED_CONTAINER_SESSION"],
   ["a task's own terminal", "ATTACH_CONTAINER_OUTPUT"],
 ])("connects a browser to %s until either side closes", async (_, type) => {
   const outputs: ServerResponse[] = [];

@@ -55,7 +55,7 @@ describe("a master", () => {
 
   it("reports an unknown outcome if it loses leadership before the commit", async () => {
     const fixture = await startApi();
-    const { stream, later: sendCall } = await framework(fixture);
+    const { stream, sendCall } = await framework(fixture);
     fixture.master.nextOutcome = { kind: "unknown" };
     const response = await sendCall({ type: "REVIVE" });
     expect(response.status).toBe(503);
@@ -83,7 +83,7 @@ describe("a master", () => {
       type: "ERROR",
       error: { message: "Framework has been removed" },
     });
-    expect(await rejected.untilEnd()).toBe("in order");
+    expect(await rejected.untilEnd()).toBe("clean");
   });
 
   it("reports a framework as disconnected if its client left before the commit", async () => {
@@ -121,15 +121,20 @@ describe("a master", () => {
 describe("an invalid body changes nothing", () => {
   const long = "x".repeat(10 * 1024 * 1024);
   const cases: readonly [string, Readonly<Record<string, string>>, string | Uint8Array, number][] = [
-    ["an empty one", JSON_HEADERS, "", 400],
+    ["an empty body", JSON_HEADERS, "", 400],
     ["text", JSON_HEADERS, "{not json", 400],
     ["a number for the type", JSON_HEADERS, '{"type":5}', 400],
     ["an unknown call", JSON_HEADERS, '{"type":"NOPE","framework_id":{"value":"x"}}', 400],
-    ["UNKNOWN, at which Mesos aborts", JSON_HEADERS, '{"type":"UNKNOWN","framework_id":{"value":"x"}}', 400],
-    ["nested too deep", JSON_HEADERS, `${"[".repeat(100_000)}`, 400],
-    ["lone bytes", PROTOBUF_HEADERS, Uint8Array.from([255, 255, 255]), 400],
+    [
+      "the type UNKNOWN, which crashes Mesos",
+      JSON_HEADERS,
+      '{"type":"UNKNOWN","framework_id":{"value":"x"}}',
+      400,
+    ],
+    ["too deeply nested JSON", JSON_HEADERS, `${"[".repeat(100_000)}`, 400],
+    ["invalid protobuf bytes", PROTOBUF_HEADERS, Uint8Array.from([255, 255, 255]), 400],
     ["a truncated message", PROTOBUF_HEADERS, Uint8Array.from([8, 1, 26, 40, 10, 4]), 400],
-    ["JSON called protobuf", PROTOBUF_HEADERS, '{"type":"REVIVE"}', 400],
+    ["JSON labeled as protobuf", PROTOBUF_HEADERS, '{"type":"REVIVE"}', 400],
     ["another content type", { "Content-Type": "text/plain" }, "{}", 415],
     ["no content type", {}, "{}", 400],
     ["a string of 10 MB", JSON_HEADERS, JSON.stringify({ type: long }), 413],
@@ -195,7 +200,7 @@ describe("a stream id", () => {
 
   it("of a disconnected framework gets a 403", async () => {
     const fixture = await startApi();
-    const { stream, id, later: sendCall } = await framework(fixture);
+    const { stream, id, sendCall } = await framework(fixture);
     const known = fixture.master.state().frameworks.get(id as never);
     if (known !== undefined) {
       known.connection = { kind: "disconnected", since: asMillis(0), deadline: asMillis(1) };
@@ -211,5 +216,5 @@ async function framework(fixture: Fixture) {
   const headers = { "Mesos-Stream-Id": stream.streamId() };
   const sendCall = (body: object) =>
     call(fixture.port, SCHEDULER, { framework_id: { value: id }, ...body }, headers);
-  return { stream, id, later: sendCall };
+  return { stream, id, sendCall };
 }

@@ -32,7 +32,7 @@ function startSecured(): Promise<Fixture> {
   const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
   const credentials = parseCredentialsJson(CREDENTIALS, digest);
   const acls = parseAcls({});
-  if (!credentials.ok || !acls.ok) throw new Error("the fixture is wrong");
+  if (!credentials.ok || !acls.ok) throw new Error("invalid test credentials or ACLs");
   const register = {
     digest,
     credentials: () => credentials.value,
@@ -92,7 +92,7 @@ test("a watch starts with a listing, resumes from a revision, and indicates when
   const next = async (from = watch): Promise<StoreWatchEvent> => (await from.next()).value as StoreWatchEvent;
   const first = await next();
   expect(first).toMatchObject({ kind: "listing", entries: [{ key: "a/1" }] });
-  await store.change({ put: { c: "not asked for" } });
+  await store.change({ put: { c: "outside the prefix" } });
   await store.change({ put: { "a/2": "y" }, delete: ["a/1", "b"] });
   expect(await next()).toMatchObject({
     kind: "changed",

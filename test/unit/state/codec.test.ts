@@ -107,14 +107,14 @@ describe("an entry", () => {
   });
 
   it.each([
-    ["nothing", new Uint8Array()],
+    ["empty", new Uint8Array()],
     ["a number", packValue(7)],
-    ["no version", packValue(["x", 7, []])],
-    ["no time", packValue([3, "x", []])],
-    ["no events", packValue([3, 7, null])],
-    ["an event without kind", packValue([3, 7, [{}]])],
-    ["something more", packValue([3, 7, [], 1])],
-    ["half an entry", encodeEntry(new Cluster().log[0] ?? killOf({}), FORMAT_VERSION).slice(0, 20)],
+    ["missing its version", packValue(["x", 7, []])],
+    ["missing its time", packValue([3, "x", []])],
+    ["missing its events", packValue([3, 7, null])],
+    ["missing an event's kind", packValue([3, 7, [{}]])],
+    ["too long", packValue([3, 7, [], 1])],
+    ["truncated", encodeEntry(new Cluster().log[0] ?? killOf({}), FORMAT_VERSION).slice(0, 20)],
   ])("that is %s is malformed", (_name, bytes) => {
     expect(decodeEntry(bytes)).toMatchObject({ ok: false, error: { kind: "malformed" } });
   });

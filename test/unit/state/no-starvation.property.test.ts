@@ -48,25 +48,25 @@ describe("over every history", () => {
 
 type Habit =
   /** Never responds. */
-  | "hoards"
+  | "hoard"
   /** Responds late, uses a little and returns the rest without a filter. */
-  | "is-slow"
+  | "respond-late"
   /** Declines immediately, without a filter. */
-  | "churns"
+  | "decline-at-once"
   /** Declines with the default five-second filter. */
-  | "declines-for-5s"
+  | "decline-for-5s"
   /** Immediately uses a tiny part of every offer and soon releases it. */
-  | "nibbles"
+  | "launch-tiny-tasks"
   /** Holds each offer for slightly less than the configured time. */
-  | "holds-almost";
+  | "hold-just-under-timeout";
 
 const habits = fc.constantFrom<Habit>(
-  "hoards",
-  "is-slow",
-  "churns",
-  "declines-for-5s",
-  "nibbles",
-  "holds-almost",
+  "hoard",
+  "respond-late",
+  "decline-at-once",
+  "decline-for-5s",
+  "launch-tiny-tasks",
+  "hold-just-under-timeout",
 );
 
 interface Rival {
@@ -131,11 +131,11 @@ class Contest {
           refuseMs,
         );
     };
-    if (habit === "churns") decline(offers, 0);
-    if (habit === "declines-for-5s") decline(offers, 5_000);
-    if (habit === "holds-almost") decline(agedAtLeast(TIMEOUT_MS - CYCLE_MS), 0);
-    if (habit === "is-slow") for (const offer of agedAtLeast(SLOW_MS)) this.#takeCrumb(id, offer);
-    if (habit === "nibbles") for (const offer of offers) this.#takeCrumb(id, offer);
+    if (habit === "decline-at-once") decline(offers, 0);
+    if (habit === "decline-for-5s") decline(offers, 5_000);
+    if (habit === "hold-just-under-timeout") decline(agedAtLeast(TIMEOUT_MS - CYCLE_MS), 0);
+    if (habit === "respond-late") for (const offer of agedAtLeast(SLOW_MS)) this.#takeCrumb(id, offer);
+    if (habit === "launch-tiny-tasks") for (const offer of offers) this.#takeCrumb(id, offer);
   }
 
   /** Uses 0.01 CPUs for one cycle. */
@@ -166,11 +166,23 @@ function contest(afterMs: number | null, rivals: readonly Habit[], agents: numbe
 
 describe("a framework that has the largest share and wants most of an agent", () => {
   it.each<readonly [string, readonly Habit[], number]>([
-    ["one that hoards", ["hoards"], 1],
-    ["one that is slow", ["is-slow"], 1],
-    ["churners with smaller shares", ["churns", "churns", "churns"], 2],
-    ["two that hold their offers in turn", ["holds-almost", "holds-almost"], 1],
-    ["those who nibble and hold", ["nibbles", "holds-almost"], 1],
+    ["a framework that hoards offers", ["hoard"], 1],
+    ["a slow framework", ["respond-late"], 1],
+    [
+      "frameworks with smaller shares that decline immediately",
+      ["decline-at-once", "decline-at-once", "decline-at-once"],
+      2,
+    ],
+    [
+      "two frameworks that alternate in holding offers",
+      ["hold-just-under-timeout", "hold-just-under-timeout"],
+      1,
+    ],
+    [
+      "frameworks that launch tiny tasks and hold offers",
+      ["launch-tiny-tasks", "hold-just-under-timeout"],
+      1,
+    ],
   ])("is starved by %s as in Mesos, but not with optimistic offers", (_, rivals, agents) => {
     const starved = contest(null, rivals, agents, 100);
     expect(starved.offeredAt.length).toBeLessThanOrEqual(1);
@@ -195,7 +207,7 @@ describe("a framework that has the largest share and wants most of an agent", ()
   });
 
   it("is not starved by hundreds of frameworks with small shares (eBay's Jenkins masters beside Marathon)", () => {
-    const masters = Array.from({ length: 200 }, (): Habit => "declines-for-5s");
+    const masters = Array.from({ length: 200 }, (): Habit => "decline-for-5s");
     const starved = contest(null, masters, 3, 15);
     expect(starved.offeredAt).toEqual([]);
     const fed = contest(TIMEOUT_MS, masters, 3, 15);

@@ -258,7 +258,7 @@ describe("a framework with requirements in very many roles", () => {
       return role;
     };
     const framework = cluster.state.frameworks.get(frameworkId);
-    if (framework === undefined) throw new Error("it is not there");
+    if (framework === undefined) throw new Error("expected the framework");
     framework.offerConstraints = roles.map((role) => ({
       constraints: onHost("elsewhere"),
       get role() {

@@ -30,7 +30,7 @@ function withoutWallTimes(name: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;
 }
 
-it("wall clocks that jump both ways move no deadline", () => {
+it("wall-clock jumps in either direction affect no deadline", () => {
   const day = 24 * 3_600_000;
   const jumps = fc.array(fc.integer({ min: -400 * day, max: 400 * day }), { minLength: 1, maxLength: 10 });
   fc.assert(

@@ -5,7 +5,7 @@ import type { MachineID } from "../../../contract/types.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
 import { scheduleToWire } from "../../convert/maintenance.ts";
 import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
-import { maintenanceStatus as statusOf } from "../../operator/maintenance.ts";
+import { maintenanceStatus as clusterMaintenanceStatus } from "../../operator/maintenance.ts";
 import type { CallParser, PathRequest } from "../request.ts";
 import { wrapList } from "./wrap-list.ts";
 
@@ -16,7 +16,10 @@ export function maintenanceSchedule(context: ApiContext, { target, jsonp }: Path
 }
 
 export function maintenanceStatus(context: ApiContext, { target, jsonp }: PathRequest): Promise<Reply> {
-  const status = encodeJson(messageTypes.MaintenanceClusterStatus, statusOf(context.master.state()));
+  const status = encodeJson(
+    messageTypes.MaintenanceClusterStatus,
+    clusterMaintenanceStatus(context.master.state()),
+  );
   return confirmReply(context, legacyJson(status, jsonp), target);
 }
 

@@ -15,7 +15,7 @@ import type {
   Resource as WireResource,
   TaskStatus as WireStatus,
 } from "../../../contract/types.ts";
-import { agentTotal as totalOfAgent } from "../../../state/agent-resources.ts";
+import { agentTotal } from "../../../state/agent-resources.ts";
 import { isOfferable } from "../../../state/evolve/availability.ts";
 import type { Agent, Executor, Framework, Offer, Task } from "../../../state/model.ts";
 import { constraintsToWire } from "../../convert/constraints.ts";
@@ -40,7 +40,7 @@ function drainFields(agent: Agent): Json {
 
 export function agentJson(agent: Agent, usage: Usage): Json {
   const { id, spec, registeredAt, reregisteredAt } = agent;
-  const total = totalOfAgent(agent);
+  const total = agentTotal(agent);
   const { domain } = agentParts(spec);
   return {
     id,
@@ -66,7 +66,7 @@ export function agentJson(agent: Agent, usage: Usage): Json {
 
 /** Adds the `_full` resource lists that `/slaves` includes. */
 export function fullAgentJson(agent: Agent, usage: Usage): Json {
-  const total = totalOfAgent(agent);
+  const total = agentTotal(agent);
   const unreserved = total.filter((each) => reservationRole(each) === null);
   const reserved = Object.entries(reservedBy(total)).map(([role, roleResources]) => [
     role,

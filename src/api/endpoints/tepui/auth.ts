@@ -54,12 +54,12 @@ export async function canI(
   if (query === null) return badRequest(`Expecting a query such as: ${QUERY_EXAMPLES.join("; ")}`);
   const object = resolveObject(context.master.state(), query);
   if (object === null)
-    return confirmReply(context, text(404, `No ${query.named} is called '${query.name}'`), target);
+    return confirmReply(context, text(404, `No ${query.objectKind} is called '${query.name}'`), target);
   const { permission } = query;
   const decision = context.gate.decide(principal, { permission, object });
   const name = principal?.name ?? null;
   // Reveals an object's owner only to principals that may view the object.
-  const isOwned = query.named === "task" || query.named === "framework";
+  const isOwned = query.objectKind === "task" || query.objectKind === "framework";
   const canView =
     as === undefined && context.gate.canView(principal, { permission: "view_frameworks", object });
   const isHidden = isOwned && !canView;
@@ -78,12 +78,12 @@ function principalFromCertificate({ master }: ApiContext, as: unknown): Principa
 }
 
 /** Returns null if no task or framework has that name. */
-function resolveObject(state: ClusterState, { named, name }: PermissionQuery): AclObject | null {
-  if (name === null || named === "nothing") return {};
-  if (named !== "task" && named !== "framework") return { [named]: name };
+function resolveObject(state: ClusterState, { objectKind, name }: PermissionQuery): AclObject | null {
+  if (name === null || objectKind === "none") return {};
+  if (objectKind !== "task" && objectKind !== "framework") return { [objectKind]: name };
   const matchesName = taskNameMatcher(name);
-  const found = findSubjects(state, name, (task) => named === "task" && matchesName(task.wire)).find(
-    (each) => named === "framework" || "taskId" in each,
+  const found = findSubjects(state, name, (task) => objectKind === "task" && matchesName(task.wire)).find(
+    (each) => objectKind === "framework" || "taskId" in each,
   );
   return found === undefined ? null : (findFrameworkAclObject(state, found.frameworkId) ?? null);
 }

@@ -40,7 +40,7 @@ export class LiveUpdates {
     const client: EventStream = new EventStream({
       response,
       backlog: this.#backlog,
-      description: "page",
+      description: "web UI live updates",
       unsentBytesMax: UNSENT_BYTES_MAX,
       onClosed: () => this.#remove(client),
     });

@@ -136,7 +136,7 @@ describe("malformed frames", () => {
   });
 
   it("that make the decoder throw close the connection and log the error", async () => {
-    const { api, traced, master } = await startApi();
+    const { api, logs, master } = await startApi();
     let closed = 0;
     const connection: Connection = {
       send: () => undefined,
@@ -151,14 +151,14 @@ describe("malformed frames", () => {
     });
     handler.onFrame(trap);
     expect(closed).toBe(1);
-    expect(traced.slice(-2)).toEqual([
+    expect(logs.slice(-2)).toEqual([
       {
         event: "failed to decode agent frame",
-        facts: expect.objectContaining({ why: "RangeError: out of bounds" }),
+        fields: expect.objectContaining({ why: "RangeError: out of bounds" }),
       },
       {
         event: "agent connection closed",
-        facts: expect.objectContaining({
+        fields: expect.objectContaining({
           reason: "failed to decode a frame: RangeError: out of bounds",
         }),
       },
@@ -193,8 +193,8 @@ describe("a connection whose handler throws", () => {
   });
 
   it("rethrows a violated invariant", () => {
-    const { socket, reasons } = connected(new InvariantError("a state that cannot be"));
-    expect(() => socket.emit("data", two)).toThrow(/cannot be/);
+    const { socket, reasons } = connected(new InvariantError("impossible state"));
+    expect(() => socket.emit("data", two)).toThrow(/impossible state/);
     expect(reasons).toEqual([]);
   });
 });

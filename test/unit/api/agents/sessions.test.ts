@@ -159,12 +159,12 @@ describe("an agent", () => {
   });
 
   it("that sends no register frame times out", async () => {
-    const { clock, port, traced } = await startApi();
+    const { clock, port, logs } = await startApi();
     const agent = new FakeAgent(port);
     await new Promise((resolve) => setTimeout(resolve, 50));
     clock.advance(31_000);
     await agent.untilClosed();
-    expect(traced.at(-1)?.facts.reason).toBe("timed out waiting for the register frame");
+    expect(logs.at(-1)?.fields.reason).toBe("timed out waiting for the register frame");
   });
 
   it("that unregisters is removed without a disconnect command", async () => {
@@ -179,14 +179,14 @@ describe("an agent", () => {
   });
 
   it("with invalid resources is rejected, and the reason is logged", async () => {
-    const { master, port, traced } = await startApi();
+    const { master, port, logs } = await startApi();
     const agent = new FakeAgent(port);
     agent.register(undefined, {
       ...AGENT_INFO,
       resources: [{ name: "cpus", type: "SCALAR", scalar: { value: -1 } }],
     });
     await agent.untilClosed();
-    expect(String(traced.at(-1)?.facts.reason)).toContain("resources are invalid");
+    expect(String(logs.at(-1)?.fields.reason)).toContain("resources are invalid");
     expect(master.commands).toEqual([]);
   });
 });
@@ -305,12 +305,12 @@ describe("an invalid frame closes the connection and submits no command", () => 
     ]),
     ["another protocol", pack({ ...register, protocolVersion: 99 })],
   ])("%s", async (_, bytes) => {
-    const { master, port, traced } = await startApi();
+    const { master, port, logs } = await startApi();
     const agent = new FakeAgent(port);
     agent.sendBytes(bytes);
     await agent.untilClosed();
     expect(master.commands).toEqual([]);
-    expect(traced.at(-1)?.event).toBe("agent connection closed");
+    expect(logs.at(-1)?.event).toBe("agent connection closed");
   });
 });
 

@@ -24,7 +24,7 @@ async function startSecured(acls: object = {}, readwrite = true, readonly = true
   const digest = (text: string): string => createHash("sha256").update(text).digest("hex");
   const credentials = parseCredentialsJson(CREDENTIALS, digest);
   const rules = parseAcls(acls);
-  if (!credentials.ok || !rules.ok) throw new Error("the fixture is wrong");
+  if (!credentials.ok || !rules.ok) throw new Error("invalid test credentials or ACLs");
   const found: { master?: Master } = {};
   const register = {
     digest,

@@ -53,8 +53,10 @@ describe("another website", () => {
         403,
         expect.stringContaining("--allowed-hosts "),
       ]);
-      expect((await read({ "Accept-Language": "", Host })).status, "a page cannot leave it out").toBe(403);
-      expect((await read({ Host })).status, "a program").toBe(200);
+      expect((await read({ "Accept-Language": "", Host })).status, "a browser cannot omit the header").toBe(
+        403,
+      );
+      expect((await read({ Host })).status, "a non-browser client").toBe(200);
     }
     const own = { Host: `evil.example:${port}`, Origin: `http://evil.example:${port}` };
     expect((await sendRequest(port, form(own))).status).toBe(403);

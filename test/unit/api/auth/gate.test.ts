@@ -17,7 +17,7 @@ const paths: readonly (readonly [string, PathSpec])[] = Object.entries(MASTER_PA
 /** Rejects every unauthenticated client. */
 const SECURED_GATE: Gate = {
   ...ALLOW_ALL_GATE,
-  authenticate: (_request, isOpen) => (isOpen ? ok(null) : err(text(401, "Who are you?"))),
+  authenticate: (_request, isOpen) => (isOpen ? ok(null) : err(text(401, "Authentication required"))),
 };
 
 describe("routing", () => {

@@ -207,7 +207,7 @@ it("a call produces the same command in JSON and in protobuf", () => {
         messageTypes.SchedulerCall,
         encodeProtobuf(messageTypes.SchedulerCall, call),
       );
-      if (!json.ok || !protobuf.ok) throw new Error("a call of ours is not read back");
+      if (!json.ok || !protobuf.ok) throw new Error("failed to decode a generated call");
       const fromProtobuf = plain(toCommand(protobuf.value, frameworkId, state));
       const fromJson = plain(toCommand(json.value, frameworkId, state));
       expect(fromProtobuf).toEqual(fromJson);

@@ -6,11 +6,11 @@ import { ResponseCache } from "../../../../src/api/endpoints/ui/response-cache.t
 const ROLES = { path: "roles", query: { limit: "5" } };
 
 function reader() {
-  const now = { index: 7, status: 200, asked: 0 };
+  const now = { index: 7, status: 200, queries: 0 };
   const shared = new ResponseCache({
     asOf: () => now.index,
     follow: () => () => undefined,
-    query: async () => ({ status: now.status, body: String(++now.asked) }),
+    query: async () => ({ status: now.status, body: String(++now.queries) }),
   });
   return { now, shared };
 }
@@ -18,10 +18,10 @@ function reader() {
 test("runs a query once and shares its bytes among clients at the same index", async () => {
   const { now, shared } = reader();
   const replies = await Promise.all(Array.from({ length: 50 }, () => shared.get(ROLES, "7")));
-  expect(now.asked).toBe(1);
+  expect(now.queries).toBe(1);
   expect(new Set(replies.map(({ body }) => body)).size).toBe(1);
   await shared.get({ ...ROLES, query: {} }, "7");
-  expect(now.asked).toBe(2);
+  expect(now.queries).toBe(2);
 });
 
 test("runs the query again for a client with a newer index or none", async () => {
@@ -29,9 +29,9 @@ test("runs the query again for a client with a newer index or none", async () =>
   await shared.get(ROLES, "7");
   now.index = 8;
   await shared.get(ROLES, "8");
-  expect(now.asked).toBe(2);
+  expect(now.queries).toBe(2);
   for (const asOf of [undefined, "", "9", "-1", "1e3"]) await shared.get(ROLES, asOf);
-  expect(now.asked).toBe(7);
+  expect(now.queries).toBe(7);
 });
 
 test("does not cache errors", async () => {

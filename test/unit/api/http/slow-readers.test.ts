@@ -42,7 +42,7 @@ it("disconnects a framework that stops reading, and no other", async () => {
   }
   expect(isDisconnected(fixture, slowId)).toBe(true);
   expect(isDisconnected(fixture, quickId)).toBe(false);
-  expect(fixture.traced.some(({ facts: fields }) => fields.reason === "reader too slow")).toBe(true);
+  expect(fixture.logs.some(({ fields }) => fields.reason === "reader too slow")).toBe(true);
   quick.close();
   slow.close();
 });
@@ -107,8 +107,8 @@ it("at the shared limit, the client stalled longest is disconnected first and a 
     await new Promise((resolve) => setTimeout(resolve, 5));
   }
   expect([slowId, laterId, quickId].map((id) => isDisconnected(fixture, id))).toEqual([true, false, false]);
-  const warning = fixture.traced.find(({ event }) => event.startsWith("disconnected the slowest reader"));
-  expect(warning?.facts).toMatchObject({ description: "scheduler event stream" });
+  const warning = fixture.logs.find(({ event }) => event.startsWith("disconnected the slowest reader"));
+  expect(warning?.fields).toMatchObject({ description: "scheduler event stream" });
   for (const each of [slow, later, quick]) each.close();
 });
 

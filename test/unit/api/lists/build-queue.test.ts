@@ -162,7 +162,7 @@ describe("a response built while the state changes", () => {
         (all, from, pace, form) => {
           const history = historyOf(all);
           const newBuilder = forms[form] ?? forms[0];
-          if (newBuilder === undefined) throw new Error("there are forms");
+          if (newBuilder === undefined) throw new Error("no builder for this format");
           const build = newBuilder();
           const start = from % history.length;
           const state = stateAfter(history.slice(0, start));
@@ -237,9 +237,9 @@ describe("builds", () => {
     const again = [1, 2].map((n) => responses.request("long", () => counting(log, `again ${n}`, 1)));
     const short = responses.request("short", () => counting(log, "short", 2));
     const bad = responses.request("bad", () => {
-      throw new Error("no answer");
+      throw new Error("build failed");
     });
-    const failed = expect(bad).rejects.toThrow("no answer");
+    const failed = expect(bad).rejects.toThrow("build failed");
     expect(log.length).toBeLessThan(5);
     for (let i = 0; i < 400; i++) clock.advance(10);
     await failed;

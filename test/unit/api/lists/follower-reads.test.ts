@@ -104,7 +104,7 @@ it("an operator stream from a follower survives an election, and ends when no le
     follower.master.lose(leads);
     follower.clock.advance(HEARTBEAT_INTERVAL_MS);
   }
-  expect([await stream.nextRecord(), stream.ended]).toEqual([null, "in order"]);
+  expect([await stream.nextRecord(), stream.ended]).toEqual([null, "clean"]);
   expect(reader.feeds.map(({ signal }) => signal.aborted)).toEqual([true]);
 });
 

@@ -181,21 +181,21 @@ it("a from=here stream ends when its credential is no longer valid", async () =>
 it("a page from the previous response is transferred once and reuses the same buffer", () => {
   const [handing, taking] = [new PageSender(), new PageReceiver()];
   const [a, b, c] = ["a", "b", "c"].map((text) => Buffer.alloc(10_000, text));
-  if (a === undefined || b === undefined || c === undefined) throw new Error("there are three");
-  const signal = (series: string | null, ...pieces: readonly Uint8Array[]) => {
+  if (a === undefined || b === undefined || c === undefined) throw new Error("missing test buffer");
+  const transfer = (series: string | null, ...pieces: readonly Uint8Array[]) => {
     const packed = structuredClone(handing.pack(series, pieces));
-    return { sent: packed.pages.size, taken: taking.unpack(series, packed) };
+    return { sent: packed.pages.size, received: taking.unpack(series, packed) };
   };
   const head = Buffer.from("head");
-  const first = signal("one", head, a.subarray(1), b);
-  const second = signal("one", head, head, a.subarray(1), c, b, head);
+  const first = transfer("one", head, a.subarray(1), b);
+  const second = transfer("one", head, head, a.subarray(1), c, b, head);
   expect([first.sent, second.sent]).toEqual([2, 1]);
-  expect(Buffer.concat(second.taken)).toEqual(Buffer.concat([head, head, a.subarray(1), c, b, head]));
-  expect(second.taken[1]).toBe(first.taken[1]);
-  expect(signal("other", a).sent).toBe(1);
-  expect(signal("one", a, b).sent, "another part of it").toBe(1);
+  expect(Buffer.concat(second.received)).toEqual(Buffer.concat([head, head, a.subarray(1), c, b, head]));
+  expect(second.received[1]).toBe(first.received[1]);
+  expect(transfer("other", a).sent).toBe(1);
+  expect(transfer("one", a, b).sent, "a different range of the same buffer").toBe(1);
   handing.forget("one");
   taking.forget("one");
-  expect(signal("one", a, b).sent).toBe(2);
-  expect([signal(null, a).sent, signal(null, a).sent]).toEqual([1, 1]);
+  expect(transfer("one", a, b).sent).toBe(2);
+  expect([transfer(null, a).sent, transfer(null, a).sent]).toEqual([1, 1]);
 });

@@ -1,23 +1,14 @@
 // The operator event stream, and reads whose leadership cannot be confirmed.
 import { describe, expect, it } from "vitest";
-import { call, RecordStream, sendRequest, subscribe } from "../support/client.ts";
+import { call, sendRequest, subscribe, subscribeOperator } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
 import { OTHER } from "../support/local-master.ts";
 
-function operator(port: number, accept = "application/json"): Promise<RecordStream> {
-  return RecordStream.open(port, {
-    method: "POST",
-    path: "/api/v1",
-    headers: { "Content-Type": "application/json", Accept: accept },
-    body: '{"type":"SUBSCRIBE"}',
-  });
-}
-
 describe("the operator event stream", () => {
   it("starts with the state, followed by agent and framework events", async () => {
     const { port, clock } = await startApi();
-    const stream = await operator(port);
+    const stream = await subscribeOperator(port);
     const first = await stream.next();
     expect(Object.keys(first.subscribed.get_state)).toEqual([
       "get_tasks",
@@ -47,9 +38,9 @@ describe("the operator event stream", () => {
   it("sends the same bytes to all subscribers of a format", async () => {
     const { port } = await startApi();
     const streams = await Promise.all([
-      operator(port),
-      operator(port),
-      operator(port, "application/x-protobuf"),
+      subscribeOperator(port),
+      subscribeOperator(port),
+      subscribeOperator(port, "", "application/x-protobuf"),
     ]);
     for (const stream of streams) {
       await stream.nextRecord();
@@ -65,12 +56,12 @@ describe("the operator event stream", () => {
 
   it("disconnects the oldest subscriber at the limit", async () => {
     const { port } = await startApi({ operatorStreamsMax: 2 });
-    const oldest = await operator(port);
+    const oldest = await subscribeOperator(port);
     await oldest.next();
-    const second = await operator(port);
-    const third = await operator(port);
+    const second = await subscribeOperator(port);
+    const third = await subscribeOperator(port);
     await third.next();
-    expect(await oldest.untilEnd()).toBe("in order");
+    expect(await oldest.untilEnd()).toBe("clean");
     expect(second.ended).toBeNull();
     second.close();
     third.close();
@@ -78,10 +69,10 @@ describe("the operator event stream", () => {
 
   it("ends when the master loses leadership", async () => {
     const { master, port } = await startApi();
-    const stream = await operator(port);
+    const stream = await subscribeOperator(port);
     await stream.next();
     master.lose(OTHER);
-    expect(await stream.untilEnd()).toBe("in order");
+    expect(await stream.untilEnd()).toBe("clean");
   });
 });
 
@@ -146,7 +137,7 @@ describe("a rejection that depends on the state", () => {
 it("closing the API ends every stream and connection", async () => {
   const { api, port } = await startApi();
   const framework = await subscribe(port, { user: "root", name: "x" });
-  const watcher = await operator(port);
+  const watcher = await subscribeOperator(port);
   const agent = new FakeAgent(port);
   agent.register();
   await agent.nextOf("registered");

@@ -132,7 +132,7 @@ describe("a framework", () => {
       type: "ERROR",
       error: { message: "Framework failed over" },
     });
-    expect(await first.untilEnd()).toBe("in order");
+    expect(await first.untilEnd()).toBe("clean");
     const old = await sendCall(fixture, first, id.value, { type: "REVIVE" });
     expect(old.status).toBe(400);
     expect((await sendCall(fixture, second, id.value, { type: "REVIVE" })).status).toBe(202);
@@ -156,7 +156,7 @@ describe("a framework", () => {
     const stream = await subscribe(fixture.port, INFO);
     const frameworkId = (await stream.nextOf("SUBSCRIBED")).subscribed.framework_id.value;
     expect((await sendCall(fixture, stream, frameworkId, { type: "TEARDOWN" })).status).toBe(202);
-    expect(await stream.untilEnd()).toBe("in order");
+    expect(await stream.untilEnd()).toBe("clean");
     expect(fixture.master.commands.map(({ kind }) => kind)).toEqual(["subscribe", "teardown"]);
     const after = await sendCall(fixture, stream, frameworkId, { type: "REVIVE" });
     expect([after.status, after.text]).toEqual([400, "Framework cannot be found"]);
@@ -168,7 +168,7 @@ describe("a framework", () => {
     const stream = await subscribe(fixture.port, INFO);
     await stream.nextOf("SUBSCRIBED");
     fixture.master.lose(OTHER);
-    expect(await stream.untilEnd()).toBe("in order");
+    expect(await stream.untilEnd()).toBe("clean");
     expect(await agent.nextOf("redirect")).toEqual({ kind: "redirect", leader: "127.0.0.2:5050" });
     await agent.untilClosed();
     expect(fixture.master.commands.map(({ kind }) => kind)).not.toContain("disconnect-framework");

@@ -74,5 +74,5 @@ it("an agent with a domain is rejected by a master without one, but keeps its ta
   await agent.untilClosed();
   const reason = expect.stringContaining("the leading master has none") as string;
   expect(agent.frames.at(-1)).toEqual({ kind: "redirect", leader: null, reason });
-  expect(fixture.traced.map(({ event }) => event)).toContain("agent not admitted");
+  expect(fixture.logs.map(({ event }) => event)).toContain("agent not admitted");
 });

@@ -100,7 +100,7 @@ export class RecordStream {
   readonly chunkSizes: number[] = [];
   readonly records: Buffer[] = [];
   /** Set once the response has ended or the connection has broken. */
-  ended: "in order" | "broken" | null = null;
+  ended: "clean" | "broken" | null = null;
   private readonly response: IncomingMessage;
   private readonly sent: ClientRequest;
   private waiters: (() => void)[] = [];
@@ -119,7 +119,7 @@ export class RecordStream {
       this.records.push(...decoded.value.map((record) => Buffer.from(record)));
       this.wake();
     });
-    response.on("end", () => this.finish("in order"));
+    response.on("end", () => this.finish("clean"));
     response.on("close", () => this.finish("broken"));
     response.on("error", () => this.finish("broken"));
   }
@@ -154,7 +154,7 @@ export class RecordStream {
     }
   }
 
-  async untilEnd(): Promise<"in order" | "broken"> {
+  async untilEnd(): Promise<"clean" | "broken"> {
     while (this.ended === null) await new Promise<void>((resolve) => this.waiters.push(resolve));
     return this.ended;
   }
@@ -172,7 +172,7 @@ export class RecordStream {
     this.sent.destroy();
   }
 
-  private finish(outcome: "in order" | "broken"): void {
+  private finish(outcome: "clean" | "broken"): void {
     this.ended ??= outcome;
     this.wake();
   }

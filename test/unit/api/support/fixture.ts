@@ -13,7 +13,7 @@ export interface Fixture {
   readonly api: Api;
   readonly port: number;
   /** The log lines written so far. */
-  readonly traced: { readonly event: string; readonly facts: Readonly<Record<string, unknown>> }[];
+  readonly logs: { readonly event: string; readonly fields: Readonly<Record<string, unknown>> }[];
 }
 
 const running: Fixture[] = [];
@@ -34,7 +34,7 @@ export async function startApi(
   > = {},
 ): Promise<Fixture> {
   const master = new LocalMaster(clock);
-  const logs: Fixture["traced"] = [];
+  const logs: Fixture["logs"] = [];
   const api = createApi({
     master,
     clock,
@@ -56,13 +56,13 @@ export async function startApi(
   master.attach(api);
   const { port } = await api.listen("127.0.0.1", 0);
   await master.start();
-  const fixture = { master, clock, api, port, traced: logs };
+  const fixture = { master, clock, api, port, logs };
   running.push(fixture);
   return fixture;
 }
 
-function recordingLogger(logs: Fixture["traced"]): Logger {
+function recordingLogger(logs: Fixture["logs"]): Logger {
   const record = (event: string, fields: Readonly<Record<string, unknown>> = {}) =>
-    void logs.push({ event, facts: fields });
+    void logs.push({ event, fields });
   return { debug: record, info: record, warn: record, error: record };
 }

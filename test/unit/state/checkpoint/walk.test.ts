@@ -120,7 +120,7 @@ describe("a walk", () => {
     const { state, moments } = beforeUnreachable();
     const framework = [...state.frameworks.values()][0];
     const [task] = framework?.tasks.values() ?? [];
-    if (framework === undefined || task === undefined) throw new Error("there is a task");
+    if (framework === undefined || task === undefined) throw new Error("expected a task");
     for (let i = 0; i < UNREACHABLE_TASKS_MAX; i++) {
       const away = { ...task, id: asId<TaskId>(`away-${i}`), holdsResources: false, statuses: [] };
       framework.unreachableTasks.set(away.id, away);
@@ -137,7 +137,7 @@ describe("a walk", () => {
     const frameworkId = cluster.subscribe();
     const agentId = cluster.agent();
     const [offer] = cluster.allocate();
-    if (offer === undefined) throw new Error("nothing is offered");
+    if (offer === undefined) throw new Error("expected an offer");
     const ids = ["a", "b", "c"];
     cluster.accept(
       [offer],

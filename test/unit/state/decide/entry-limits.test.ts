@@ -67,7 +67,7 @@ function timedOutAgent(tasks: number) {
   const frameworkId = cluster.subscribe({ capabilities: ["PARTITION_AWARE"], failoverTimeoutMs: 1e9 });
   const agentId = cluster.agent(scalars({ cpus: 10_000, mem: 1e7 }));
   const [offer] = cluster.allocate();
-  if (offer === undefined) throw new Error("nothing is offered");
+  if (offer === undefined) throw new Error("expected an offer");
   const ids = Array.from({ length: tasks }, (_, i) => `t${i}`);
   cluster.accept(
     [offer],
@@ -100,7 +100,7 @@ test("a large reconciliation is split into parts that skip tasks removed in the 
   expect(cluster.do(everything)).toHaveLength(tasks.length);
   const first = cluster.part(everything);
   expect(first.effects).toHaveLength(RECONCILED_AT_ONCE_MAX);
-  if (first.next === undefined) throw new Error("there is more");
+  if (first.next === undefined) throw new Error("expected a follow-up command");
   cluster.loseAgent(agentId);
   cluster.wait(settings.agentReconnectMs);
   cluster.do({ kind: "expire" });
@@ -182,7 +182,7 @@ function crowded(tasks: number, parts: Parameters<Cluster["subscribe"]>[0] = {})
     );
   }
   const [agentId, lost] = agents;
-  if (agentId === undefined || lost === undefined) throw new Error("no agents");
+  if (agentId === undefined || lost === undefined) throw new Error("expected two agents");
   return { cluster, frameworkId, agentId, lost };
 }
 
@@ -374,8 +374,7 @@ function taskOf(message: AgentMessage): string {
   return "taskId" in message ? message.taskId : "";
 }
 
-/** Returns the messages sent to the agent, in order. */
-/** Volume messages are excluded. */
+/** Returns the messages sent to the agent, in order, except volume messages. */
 function sentTo(agentId: string, effects: readonly Effect[]): readonly string[] {
   return effects.flatMap((effect) =>
     effect.to === "agent" && effect.agentId === agentId && effect.message.kind !== "volumes"
@@ -424,7 +423,7 @@ function manyExecutors(count: number) {
   const resources = scalars({ cpus: 10_000, mem: 1e7 });
   const agentId = cluster.agent(resources);
   const [offer] = cluster.allocate();
-  if (offer === undefined) throw new Error("nothing is offered");
+  if (offer === undefined) throw new Error("expected an offer");
   const ids = Array.from({ length: count }, (_, n) => `t${n}`);
   const launch = ids.map((id) => taskSpec(id, agentId, { executor: customExecutor(`e-${id}`) }));
   cluster.accept([offer], launch);
@@ -467,7 +466,7 @@ test("corrections interrupted by a leader change are sent when the agent registe
   expect(sentTo(agentId, half.effects)).toHaveLength(TASKS_AT_ONCE_MAX);
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
   // A late follow-up changes nothing.
-  if (half.next === undefined) throw new Error("there is more");
+  if (half.next === undefined) throw new Error("expected a follow-up command");
   expect(cluster.try(half.next).events).toEqual([]);
   const again = cluster.try({ ...command, connectionId: "whole" });
   expect(sentTo(agentId, again.effects)).toEqual(ids.map((id) => `run ${id}`));

@@ -49,7 +49,8 @@ function takeIfPossible(cluster: Cluster, step: Step): void {
   try {
     runStep(cluster, step);
   } catch (error) {
-    const expected = /^rejected: |leadership was lost|^not registered|^not subscribed|^it is not connected/;
+    const expected =
+      /^rejected: |leadership was lost|^not registered|^not subscribed|^the (agent|framework) is not connected/;
     if (!(error instanceof Error) || !expected.test(error.message)) throw error;
   }
 }

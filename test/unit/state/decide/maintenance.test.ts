@@ -225,18 +225,18 @@ it("the schedule and the down machines are in the snapshot and the digest", () =
 });
 
 describe("inverse offers", () => {
-  function asked() {
+  function withInverseOffer() {
     const { cluster, id, agentId } = running();
     schedule(cluster, window(7n, HOST));
     const [event] = frameworkEvents(cluster.do({ kind: "expire" }), id);
-    if (event?.kind !== "inverse-offers") throw new Error("nobody is asked");
+    if (event?.kind !== "inverse-offers") throw new Error("expected an inverse offers event");
     const [offer] = event.offers;
-    if (offer === undefined) throw new Error("nothing is asked");
+    if (offer === undefined) throw new Error("expected an inverse offer");
     return { cluster, id, agentId, offer };
   }
 
   function answer(
-    { cluster, id, offer }: Pick<ReturnType<typeof asked>, "cluster" | "id" | "offer">,
+    { cluster, id, offer }: Pick<ReturnType<typeof withInverseOffer>, "cluster" | "id" | "offer">,
     refuseMs: number,
     status: "ACCEPT" | "DECLINE" = "DECLINE",
   ) {
@@ -249,14 +249,14 @@ describe("inverse offers", () => {
   }
 
   it("are sent once, and only to frameworks with resources on a scheduled agent", () => {
-    const { cluster, id, agentId, offer } = asked();
+    const { cluster, id, agentId, offer } = withInverseOffer();
     expect(offer).toMatchObject({ frameworkId: id, agentId, unavailability: { start: 7n, duration: 5n } });
     cluster.subscribe({ name: "other" });
     expect(questions(cluster)).toEqual([]);
   });
 
   it("are resent when the filter expires, or immediately without one; the latest response is retained", () => {
-    const parts = asked();
+    const parts = withInverseOffer();
     const { cluster, id, agentId } = parts;
     answer(parts, 5_000, "ACCEPT");
     const kept = () => cluster.state.maintenance.inverse.get(agentId)?.get(id)?.answer;
@@ -265,7 +265,8 @@ describe("inverse offers", () => {
     expect(questions(cluster)).toEqual([]);
     cluster.wait(1);
     const [again] = questions(cluster);
-    if (again?.kind !== "inverse-offers" || again.offers[0] === undefined) throw new Error("not asked again");
+    if (again?.kind !== "inverse-offers" || again.offers[0] === undefined)
+      throw new Error("expected another inverse offer");
     answer({ ...parts, offer: again.offers[0] }, 0);
     expect(kept()?.status).toBe("DECLINE");
     expect(questions(cluster)).toHaveLength(1);
@@ -274,24 +275,24 @@ describe("inverse offers", () => {
   it("are limited to INVERSE_OFFERS_TRACKED_MAX", () => {
     const { cluster, agentId } = running();
     schedule(cluster, window(7n, HOST));
-    const asked = cluster.state.maintenance.inverse.get(agentId);
+    const tracked = cluster.state.maintenance.inverse.get(agentId);
     for (let n = 0; n < INVERSE_OFFERS_TRACKED_MAX; n++) {
-      asked?.set(asId(`other-${n}`), { offerId: null, answer: null, askAgainAt: null });
+      tracked?.set(asId(`other-${n}`), { offerId: null, answer: null, askAgainAt: null });
     }
     expect(questions(cluster)).toEqual([]);
-    asked?.delete(asId("other-0"));
+    tracked?.delete(asId("other-0"));
     expect(questions(cluster)).toHaveLength(1);
   });
 
   it("are resent after REVIVE regardless of filters", () => {
-    const parts = asked();
+    const parts = withInverseOffer();
     answer(parts, 3_600_000);
     parts.cluster.do({ kind: "revive", frameworkId: parts.id, roles: [] });
     expect(questions(parts.cluster)).toHaveLength(1);
   });
 
   it("are rescinded when the window changes, and earlier responses are discarded", () => {
-    const parts = asked();
+    const parts = withInverseOffer();
     const { cluster, id, agentId } = parts;
     const effects = schedule(cluster, window(8n, HOST));
     expect(frameworkEvents(effects, id)).toEqual([{ kind: "rescind-inverse", offerId: parts.offer.offerId }]);
@@ -303,7 +304,7 @@ describe("inverse offers", () => {
   });
 
   it("are rescinded when the agent is removed, deactivated or disconnected, and resent when it returns", () => {
-    const { cluster, id, agentId, offer } = asked();
+    const { cluster, id, agentId, offer } = withInverseOffer();
     const rescinded = { kind: "rescind-inverse", offerId: offer.offerId };
     expect(frameworkEvents(cluster.loseAgent(agentId), id)).toEqual([rescinded]);
     expect(questions(cluster)).toEqual([]);
@@ -315,7 +316,7 @@ describe("inverse offers", () => {
   });
 
   it("from a previous stream or leader are dropped and made again", () => {
-    const { cluster, id } = asked();
+    const { cluster, id } = withInverseOffer();
     cluster.subscribe({ failoverTimeoutMs: 1e9 }, id);
     expect(questions(cluster)).toHaveLength(1);
     cluster.do({ kind: "lead", memberId: asId("m2"), term: asId<never>("2") });

@@ -42,7 +42,8 @@ function reserve(cluster: Cluster, operationId: string, millis = 1): readonly Fr
 }
 
 function uuidIn([event]: readonly FrameworkEvent[]): string {
-  if (event?.kind !== "operation-finished" || event.uuid === null) throw new Error("not finished");
+  if (event?.kind !== "operation-finished" || event.uuid === null)
+    throw new Error("expected a finished operation");
   return event.uuid;
 }
 

@@ -34,7 +34,7 @@ function offersTo(cluster: Cluster, frameworkId: FrameworkId): readonly Offer[] 
 
 function onlyOfferTo(cluster: Cluster, frameworkId: FrameworkId): Offer {
   const [offer, ...more] = offersTo(cluster, frameworkId);
-  if (offer === undefined || more.length > 0) throw new Error("not one offer");
+  if (offer === undefined || more.length > 0) throw new Error("expected exactly one offer");
   return offer;
 }
 

@@ -37,7 +37,7 @@ function refused(cluster: Cluster, ...quotas: readonly Change[]): string {
 
 function rejection(cluster: Cluster, command: Parameters<Cluster["try"]>[0]): string {
   const { decision } = cluster.try(command);
-  if (decision.kind !== "rejected") throw new Error("it was accepted");
+  if (decision.kind !== "rejected") throw new Error("expected a rejection");
   return `${decision.rejection.code}: ${decision.rejection.message}`;
 }
 
@@ -162,7 +162,7 @@ describe("UPDATE_QUOTA", () => {
       "quota-refused: Role 'gone' has no quota set",
     );
     const restored = decodeSnapshot(encodeSnapshot(cluster.state));
-    if (!restored.ok) throw new Error("not restored");
+    if (!restored.ok) throw new Error("failed to restore the snapshot");
     expect(digestOf(encodeSnapshot(restored.value))).toBe(digestOf(encodeSnapshot(cluster.state)));
     expect([...restored.value.allocator.quotas.keys()].sort()).toEqual(["*", "dev"]);
   });

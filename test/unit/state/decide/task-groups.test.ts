@@ -142,7 +142,8 @@ describe("LAUNCH_GROUP", () => {
 function reregister(cluster: Cluster, spec: AgentSpec = agentSpec(), known: readonly string[] = []) {
   const [frameworkId] = [...cluster.state.frameworks.keys()];
   const [agentId] = [...cluster.state.agents.keys()];
-  if (frameworkId === undefined || agentId === undefined) throw new Error("nobody is there");
+  if (frameworkId === undefined || agentId === undefined)
+    throw new Error("expected a framework and an agent");
   const tasks = known.map((taskId) => ({
     frameworkId,
     taskId: taskId as never,

@@ -283,13 +283,13 @@ export class Cluster {
 
   loseAgent(agentId: AgentId): readonly Effect[] {
     const connection = this.state.agents.get(agentId)?.connection;
-    if (connection?.kind !== "connected") throw new Error("it is not connected");
+    if (connection?.kind !== "connected") throw new Error("the agent is not connected");
     return this.do({ kind: "disconnect-agent", agentId, connectionId: connection.connectionId });
   }
 
   loseFramework(frameworkId: FrameworkId): readonly Effect[] {
     const connection = this.state.frameworks.get(frameworkId)?.connection;
-    if (connection?.kind !== "connected") throw new Error("it is not connected");
+    if (connection?.kind !== "connected") throw new Error("the framework is not connected");
     return this.do({ kind: "disconnect-framework", frameworkId, streamId: connection.streamId });
   }
 

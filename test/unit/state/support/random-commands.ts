@@ -36,7 +36,7 @@ import {
   taskSpec,
 } from "./cluster.ts";
 
-/** Each number selects among the objects that exist at that point. */
+/** `action` selects the action. The other numbers select among the objects that exist at that point. */
 export interface Step {
   readonly what: number;
   readonly a: number;
