@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";
-import { JOBS_FRAMEWORK } from "../../client/jobs.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { copyFile, FileNotFoundError, startOfTail } from "../../client/sandbox-file.ts";
+import { SERVICES_FRAMEWORK } from "../../client/services.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -88,7 +88,7 @@ export async function copyLogs(
 export function instancesOf(id: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
   const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
   const instances = tasks.filter(
-    ({ framework, id: taskId }) => framework.name === JOBS_FRAMEWORK && taskId.startsWith(prefix),
+    ({ framework, id: taskId }) => framework.name === SERVICES_FRAMEWORK && taskId.startsWith(prefix),
   );
   const live = instances.filter(({ isOver }) => !isOver);
   return live.length > 0 ? live : instances.slice(0, 1);
