@@ -8,7 +8,7 @@ export type ZoneChange =
   | { readonly kind: "complete" }
   | { readonly kind: "masters"; readonly masters: readonly MasterAddress[] }
   /** The address is null if the agent is gone. */
-  | { readonly kind: "agent"; readonly id: string; readonly place: HostPort | null }
+  | { readonly kind: "agent"; readonly id: string; readonly address: HostPort | null }
   | HealthChange
   | { readonly kind: "framework"; readonly id: string; readonly info: FrameworkAddress | null }
   | {
@@ -25,7 +25,7 @@ export interface HealthChange {
   readonly owner: string;
   readonly framework: string;
   /** Identifies the instance across all stores. */
-  readonly place: string;
+  readonly instanceKey: string;
   /** The stored JSON; null once the instance is healthy or gone. */
   readonly instance: string | null;
 }

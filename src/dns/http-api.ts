@@ -164,8 +164,9 @@ function* enumerate({ zone, authority }: HttpApiOptions): Generator<string> {
 }
 
 function listedTask(task: TaskRecords, authority: ZoneAuthority): object {
-  const isServed = ({ name, isUnproven }: ZoneRecord) =>
-    isUnproven !== true || authority.find(name).records.some((answer) => answer.isUnproven === true);
+  const isServed = ({ name, isHealthPending }: ZoneRecord) =>
+    isHealthPending !== true ||
+    authority.find(name).records.some((answer) => answer.isHealthPending === true);
   const served = task.records().filter(isServed);
   const records = served.map((record) => ({
     name: fullName(record.name, authority),

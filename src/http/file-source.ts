@@ -27,8 +27,8 @@ export interface ListedFile {
 
 export type FileError =
   | "missing"
-  | "is-folder"
-  | "is-no-folder"
+  | "is-directory"
+  | "not-a-directory"
   /** The file exists, but the client may not access it. */
   | "forbidden";
 
@@ -40,7 +40,7 @@ export type FileError =
 export function singleFileSource(name: string, path: string): FileSource {
   return {
     open: async (requested) => (requested === name ? await openRegularFile(path) : err("missing")),
-    list: async (requested) => err(requested === name ? "is-no-folder" : "missing"),
+    list: async (requested) => err(requested === name ? "not-a-directory" : "missing"),
   };
 }
 
@@ -50,7 +50,7 @@ async function openRegularFile(path: string): Promise<Result<OpenedFile, FileErr
   const stats = await handle.stat();
   if (stats.isFile()) return ok({ handle, size: stats.size });
   await handle.close();
-  return err(stats.isDirectory() ? "is-folder" : "missing");
+  return err(stats.isDirectory() ? "is-directory" : "missing");
 }
 
 /** Combines sources. The first source that has the path serves it. */

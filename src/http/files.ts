@@ -69,7 +69,7 @@ export async function handleFilesRequest(
 function toRejection(error: FileError, action: "read" | "download"): Rejection {
   if (error === "missing") return FILE_NOT_FOUND;
   if (error === "forbidden") return { status: 403, text: FORBIDDEN };
-  const text = error === "is-folder" ? `Cannot ${action} a directory.\n` : "Cannot browse a file.\n";
+  const text = error === "is-directory" ? `Cannot ${action} a directory.\n` : "Cannot browse a file.\n";
   return { status: 400, text };
 }
 

@@ -174,7 +174,7 @@ class HttpServer extends Server {
   }
 }
 
-/** If so, an error response would be written into the middle of the current response. */
+/** Whether a response is already being written. An error response would then end up in the middle of it. */
 function isResponding(socket: Socket): boolean {
   const response = "_httpMessage" in socket ? socket._httpMessage : null;
   return response instanceof ServerResponse && response.headersSent;

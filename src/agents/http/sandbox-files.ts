@@ -31,7 +31,7 @@ async function openFile(
   if (!canRead(found.realPath)) return await forbidden(found);
   if (found.stats.isFile()) return ok({ handle: found.handle, size: found.stats.size });
   await found.handle.close();
-  return err(found.stats.isDirectory() ? "is-folder" : "missing");
+  return err(found.stats.isDirectory() ? "is-directory" : "missing");
 }
 
 /** Lists up to FILES_LISTED_MAX entries, sorted by name. */
@@ -44,7 +44,7 @@ async function listDir(
   if (found === null) return err("missing");
   if (!canRead(found.realPath)) return await forbidden(found);
   try {
-    if (!found.stats.isDirectory()) return err("is-no-folder");
+    if (!found.stats.isDirectory()) return err("not-a-directory");
     // Read through the open handle: the path may refer to another directory by now.
     const dir = `/proc/self/fd/${found.handle.fd}`;
     const names = (await readdir(dir)).sort().slice(0, FILES_LISTED_MAX);

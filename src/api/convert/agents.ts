@@ -74,11 +74,11 @@ function updateCommand(reports: readonly ReceivedReport[], agentId: AgentId, now
     : { kind: "update-statuses", agentId, updates };
 }
 
-function updateOf({ frameworkId, facts, status, latestState }: ReceivedReport, now: Millis): StatusUpdate {
+function updateOf({ frameworkId, summary, status, latestState }: ReceivedReport, now: Millis): StatusUpdate {
   return {
     frameworkId: asId<FrameworkId>(frameworkId),
-    taskId: asId<TaskId>(facts.taskId),
-    status: statusOf(facts, limitStatusSize(status), now),
+    taskId: asId<TaskId>(summary.taskId),
+    status: statusOf(summary, limitStatusSize(status), now),
     latestState,
   };
 }

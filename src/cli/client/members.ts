@@ -42,7 +42,7 @@ export type MembershipChange =
 
 export type MembershipResult =
   | { readonly kind: "done"; readonly response: unknown }
-  | { readonly kind: "refused"; readonly reason: string };
+  | { readonly kind: "rejected"; readonly reason: string };
 
 /** Retries while the responding leader has been removed but has not yet transferred leadership. */
 export function fetchMembers(target: ClusterTarget): Promise<MembersView> {
@@ -67,7 +67,7 @@ export function changeMembers(change: MembershipChange, target: ClusterTarget): 
         throw unknownOutcomeError("tepui members list");
       if (hasLostLeadership(response)) return NOT_ACCEPTED;
       if (reason === "busy") return BUSY;
-      if (reason !== null) return { kind: "refused", reason };
+      if (reason !== null) return { kind: "rejected", reason };
       return { kind: "done", response: JSON.parse(expectOk(response)) };
     },
   );

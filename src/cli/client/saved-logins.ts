@@ -40,8 +40,8 @@ export async function findLogin(
 }
 
 /**
- * Also removes the logins of other clusters that used one of the same master addresses. @param login null to remove the
- * login
+ * Also removes the logins of other clusters that used one of the same master addresses.
+ * @param login null to remove the login
  */
 export async function saveLogin(cluster: string, login: Login | null): Promise<void> {
   const { [cluster]: _before, ...rest } = await readLogins();

@@ -1,4 +1,5 @@
-// The environment variable of a flag. It is TEPUI_ and the flag's name, unless that variable already means something else.
+// Maps a flag to its environment variable: TEPUI_ plus the flag's name, unless that variable already means something
+// else.
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

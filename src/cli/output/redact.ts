@@ -2,11 +2,11 @@
 
 const MASK = "***";
 const SECRET_VARIABLES = ["TEPUI_SECRET", "TEPUI_TOKEN"];
-/** A longer TEPUI_KEY is the key itself, not a path. Characters. */
+/** A TEPUI_KEY of more characters than this is the key itself, not a path. */
 const KEY_PATH_MAX = 150;
 
 const PATTERNS: readonly RegExp[] = [
-  // scheme://user:password@host; the password may hold anything but whitespace.
+  // scheme://user:password@host; the password may contain anything except whitespace.
   /(\b[a-z][\w+.-]*:\/\/[^\s:/@]*:)\S*(?=@)/gi,
   // 'user:password@host', but not an image with a digest.
   /(['"][^\s'":/@]+:)(?!\/\/)[^\s'"]*(?=@(?!sha\d))/g,
@@ -22,7 +22,8 @@ export function redact(text: string, environment: NodeJS.ProcessEnv = process.en
     key.length > KEY_PATH_MAX ? key : "",
   ];
   let masked = text;
-  // Only where it is quoted: masking a password that is also an ordinary word of the message would give it away.
+  // Mask a secret only where it is quoted: masking a password that is also an ordinary word of the message would reveal
+  // it.
   for (const secret of secrets.map((each) => each.trim()).filter((each) => each !== ""))
     masked = masked.replaceAll(`"${secret}"`, `"${MASK}"`).replaceAll(`'${secret}'`, `'${MASK}'`);
   return PATTERNS.reduce((current, pattern) => current.replace(pattern, `$1${MASK}`), masked);

@@ -23,7 +23,7 @@ export interface StatusSummary {
 }
 
 export interface ParsedStatus {
-  readonly facts: StatusSummary;
+  readonly summary: StatusSummary;
   readonly status: EncodedStatus;
 }
 
@@ -63,9 +63,7 @@ export function decodeStatus({ bytes, data }: EncodedStatus): Result<TaskStatus,
  */
 export function readStatus(bytes: Buffer, data: Uint8Array | null): Result<ParsedStatus, string> {
   const summary = isCanonical(messageTypes.TaskStatus, bytes) ? scanSummary(bytes) : null;
-  return summary === null
-    ? readNonCanonical({ bytes, data })
-    : ok({ facts: summary, status: { bytes, data } });
+  return summary === null ? readNonCanonical({ bytes, data }) : ok({ summary, status: { bytes, data } });
 }
 
 function readNonCanonical(status: EncodedStatus): Result<ParsedStatus, string> {
@@ -75,7 +73,7 @@ function readNonCanonical(status: EncodedStatus): Result<ParsedStatus, string> {
   const summary = scanSummary(Buffer.from(reencoded.bytes));
   return summary === null
     ? err("the status has no task id or an invalid uuid")
-    : ok({ facts: summary, status: reencoded });
+    : ok({ summary, status: reencoded });
 }
 
 /** Expects a canonical message. Returns null if it has no task id, has an oversized uuid, or contains `data`. */

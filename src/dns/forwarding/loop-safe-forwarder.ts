@@ -91,7 +91,8 @@ export class LoopSafeForwarder {
   }
 
   async #join(first: Promise<Buffer | null>): Promise<Buffer | null> {
-    // With only looping upstreams the duplicate is most likely our own query. The failure makes its sender try its next server.
+    // If all upstreams loop, the duplicate is most likely our own query. Failing it makes the sender try its next
+    // server.
     if (this.#loopFree().length === 0 || this.#waiting >= FORWARDED_MAX) return null;
     this.#probe();
     this.#waiting++;
@@ -141,7 +142,7 @@ export class LoopSafeForwarder {
     return this.#servers().filter((server) => !this.#isLooping(formatAddress(server)));
   }
 
-  /** A looping upstream is better than none: it may have other servers beside this one. */
+  /** Falls back to the looping upstreams, because they may also forward to servers other than this one. */
   #usable(): readonly Address[] {
     const loopFree = this.#loopFree();
     return loopFree.length > 0 ? loopFree : this.#servers();

@@ -95,7 +95,7 @@ interface FrameworkEntry extends TaskContext {
   name: string;
   owner: string;
   readonly tasks: Map<string, TaskRecords>;
-  place: HostEntry | null;
+  hostEntry: HostEntry | null;
 }
 
 const NO_ADDRESSES: readonly string[] = [];
@@ -118,7 +118,7 @@ class ZoneGeneration {
   apply(change: Exclude<ZoneChange, { kind: "begin" | "complete" }>): void {
     if (change.kind === "task") this.#applyTask(change);
     else if (change.kind === "health") this.#applyHealth(change);
-    else if (change.kind === "agent") this.#applyAgent(change.id, change.place);
+    else if (change.kind === "agent") this.#applyAgent(change.id, change.address);
     else if (change.kind === "framework") this.#applyFramework(change.id, change.info);
     else this.#applyMasters(change.masters);
   }
@@ -129,8 +129,8 @@ class ZoneGeneration {
 
   /** Called when a newer zone has replaced this one. */
   close(): void {
-    const places = [...this.#frameworks.values()].map(({ place }) => place);
-    for (const entry of [...this.#masters, ...this.#agents.values(), ...places]) entry?.release();
+    const hostEntries = [...this.#frameworks.values()].map(({ hostEntry }) => hostEntry);
+    for (const entry of [...this.#masters, ...this.#agents.values(), ...hostEntries]) entry?.release();
   }
 
   #applyTask({ frameworkId, id, task }: Extract<ZoneChange, { kind: "task" }>): void {
@@ -147,8 +147,8 @@ class ZoneGeneration {
     this.zone.add(source);
   }
 
-  #applyHealth({ place, instance, ...by }: HealthChange): void {
-    for (const id of this.#health.update(place, by, instance)) {
+  #applyHealth({ instanceKey, instance, ...reporter }: HealthChange): void {
+    for (const id of this.#health.update(instanceKey, reporter, instance)) {
       for (const { tasks } of this.#frameworks.values()) {
         const task = tasks.get(id);
         if (task !== undefined) this.zone.refresh(task);
@@ -163,11 +163,11 @@ class ZoneGeneration {
     return [agent?.id ?? agentId, usesAgentAddress ? { ...info, addresses: null } : info];
   }
 
-  #applyAgent(id: string, place: HostPort | null): void {
+  #applyAgent(id: string, address: HostPort | null): void {
     const previous = this.#agents.get(id);
     const addressesBefore = previous?.addresses() ?? NO_ADDRESSES;
-    if (place === null) this.#agents.delete(id);
-    else this.#agents.set(id, { id, ...this.#addHost(place.host, (at) => agentRecords(place.port, at)) });
+    if (address === null) this.#agents.delete(id);
+    else this.#agents.set(id, { id, ...this.#addHost(address.host, (at) => agentRecords(address.port, at)) });
     this.#removeHost(previous);
     // The records of the agent's tasks contain its addresses.
     if (this.#agentAddresses(id).join() !== addressesBefore.join()) this.zone.invalidateCache();
@@ -179,9 +179,9 @@ class ZoneGeneration {
 
   #applyFramework(id: string, info: FrameworkAddress | null): void {
     const previous = this.#frameworks.get(id);
-    const placeBefore = previous?.place;
+    const previousHostEntry = previous?.hostEntry;
     if (info === null) {
-      this.#removeHost(placeBefore);
+      this.#removeHost(previousHostEntry);
       for (const task of previous?.tasks.values() ?? []) this.zone.remove(task);
       this.#frameworks.delete(id);
       return;
@@ -191,8 +191,9 @@ class ZoneGeneration {
     const framework = previous?.framework === labels ? previous : this.#newFramework(id, labels, previous);
     framework.name = name;
     framework.owner = owner;
-    framework.place = host === null ? null : this.#addHost(host, (at) => frameworkRecords(labels, port, at));
-    this.#removeHost(placeBefore);
+    framework.hostEntry =
+      host === null ? null : this.#addHost(host, (at) => frameworkRecords(labels, port, at));
+    this.#removeHost(previousHostEntry);
   }
 
   #newFramework(id: string, labels: string, previous: FrameworkEntry | undefined): FrameworkEntry {
@@ -201,7 +202,7 @@ class ZoneGeneration {
       owner: "",
       framework: labels,
       tasks: new Map(),
-      place: null,
+      hostEntry: null,
       agentAddresses: (agentId) => this.#agentAddresses(agentId),
       healthOf: (taskId) => this.#health.of(taskId, framework.name, framework.owner),
     };

@@ -36,11 +36,15 @@ export function readTask({ info, status }: RunningTask, sources: readonly IpSour
     ports: ports.length === 0 ? null : ports.slice(0, PORTS_NAMED_MAX).map(portOf),
     agentPorts: resourcePorts(task.resources ?? []),
     health:
-      latestStatus?.healthy === false ? "unhealthy" : isUnproven(task, latestStatus) ? "unproven" : "well",
+      latestStatus?.healthy === false
+        ? "unhealthy"
+        : isHealthPending(task, latestStatus)
+          ? "pending"
+          : "healthy",
   };
 }
 
-function isUnproven({ health_check }: TaskInfo, status: TaskStatus | null): boolean {
+function isHealthPending({ health_check }: TaskInfo, status: TaskStatus | null): boolean {
   return health_check !== undefined && status?.healthy === undefined;
 }
 

@@ -3,18 +3,18 @@ import { ipVersionOf } from "../../kernel/address.ts";
 
 export type ZoneRecord = AddressRecord | ServiceRecord;
 
-/** Marks a record of an instance without a check result yet. It is served only if no instance is healthy. */
-export interface Unproven {
-  readonly isUnproven?: true;
+/** Marks a record of an instance whose first health check is pending. It is served only if no instance is healthy. */
+export interface HealthPending {
+  readonly isHealthPending?: true;
 }
 
-export interface AddressRecord extends Unproven {
+export interface AddressRecord extends HealthPending {
   readonly type: "A" | "AAAA";
   readonly name: string;
   readonly address: string;
 }
 
-export interface ServiceRecord extends Unproven {
+export interface ServiceRecord extends HealthPending {
   readonly type: "SRV";
   readonly name: string;
   /** Also without the domain. */

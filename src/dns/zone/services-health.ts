@@ -41,7 +41,7 @@ export class ServicesHealth {
   of(taskId: string, framework: string, owner: string): TaskHealth {
     const report = this.#reports.get(taskId);
     const applies = report?.framework === framework && (report.owner === owner || report.owner === "");
-    return report !== undefined && applies ? report.health : "well";
+    return report !== undefined && applies ? report.health : "healthy";
   }
 }
 
@@ -53,10 +53,11 @@ interface HealthReport {
 function reportsIn(text: string): readonly HealthReport[] {
   return Object.values(parseInstance(text)?.tasks ?? {}).flatMap((task): HealthReport[] => {
     if (typeof task?.id !== "string") return [];
-    // Unlike a task that awaits its first health check, a task that is not ready is never used as a last resort.
+    // A task that is not ready is never served. A task whose first health check is pending is still served as a last
+    // resort.
     if (task.isReady === false) return [{ id: task.id, health: "unhealthy" }];
     if (task.health?.isHealthy === true) return [];
-    return [{ id: task.id, health: task.health === undefined ? "unproven" : "unhealthy" }];
+    return [{ id: task.id, health: task.health === undefined ? "pending" : "unhealthy" }];
   });
 }
 

@@ -20,8 +20,8 @@ export interface TaskPort {
   readonly isHostPort: boolean;
 }
 
-/** "unproven": the task has a health check without a result yet. */
-export type TaskHealth = "unhealthy" | "unproven" | "well";
+/** "pending": the task has a health check without a result yet. */
+export type TaskHealth = "unhealthy" | "pending" | "healthy";
 
 export interface DnsTaskInfo {
   /** The task's name as a DNS label. */
@@ -70,10 +70,10 @@ export class TaskRecords implements RecordSource {
     const health = [this.info.health, this.#context.healthOf(this.id)];
     const isUnhealthy = health.includes("unhealthy");
     const records = this.#buildRecords(isUnhealthy);
-    if (isUnhealthy || !health.includes("unproven")) return records;
+    if (isUnhealthy || !health.includes("pending")) return records;
     const [own, ownAtAgent] = [this.#instance, `${this.#instance}.`];
     const isShared = ({ name }: ZoneRecord) => name !== own && !name.startsWith(ownAtAgent);
-    return records.map((record) => (isShared(record) ? { ...record, isUnproven: true } : record));
+    return records.map((record) => (isShared(record) ? { ...record, isHealthPending: true } : record));
   }
 
   #buildRecords(isUnhealthy: boolean): readonly ZoneRecord[] {

@@ -135,10 +135,13 @@ function recordsNamed(name: string, sources: Iterable<RecordSource>): readonly Z
   );
 }
 
-/** Removes duplicates, since instances on one agent share its address. Drops unproven records if there are others. */
+/**
+ * Removes duplicates, since instances on one agent share its address. Drops the records of instances whose first health
+ * check is pending, if there are others.
+ */
 function selectAnswers(records: readonly ZoneRecord[]): readonly ZoneRecord[] {
-  const proven = records.filter(({ isUnproven }) => isUnproven !== true);
-  const selected = proven.length > 0 ? proven : records;
+  const healthy = records.filter(({ isHealthPending }) => isHealthPending !== true);
+  const selected = healthy.length > 0 ? healthy : records;
   return [...new Map(selected.map((record) => [dataOf(record), record])).values()];
 }
 

@@ -17,7 +17,7 @@ const DIRS = ["bin", "dev", "etc", "mnt", "proc", "root", "sys", "tmp", "usr", "
 
 interface TarFile {
   readonly name: string;
-  readonly kind: "file" | "folder" | "link";
+  readonly kind: "file" | "directory" | "link";
   readonly mode: number;
   readonly content: Uint8Array;
   readonly target?: string;
@@ -86,7 +86,10 @@ async function rootFiles(): Promise<readonly TarFile[]> {
   ];
 }
 
-/** Debian's default busybox is linked dynamically, and busybox-static would replace its package. ldd fails for a static one. */
+/**
+ * The libraries that a dynamically linked busybox needs, such as Debian's default one. Empty for a static binary, for
+ * which ldd fails.
+ */
 async function sharedLibraries(program: string): Promise<readonly TarFile[]> {
   const { stdout } = await promisify(execFile)("ldd", [program]).catch(() => ({ stdout: "" }));
   const paths = stdout.match(/\/\S+(?= \(0x)/g) ?? [];
@@ -98,7 +101,7 @@ function file(name: string, mode: number, content: Uint8Array): TarFile {
 }
 
 function dir(name: string, mode = 0o755): TarFile {
-  return { name: `${name}/`, kind: "folder", mode, content: new Uint8Array() };
+  return { name: `${name}/`, kind: "directory", mode, content: new Uint8Array() };
 }
 
 function link(name: string, target: string): TarFile {
@@ -110,7 +113,7 @@ function tar(files: readonly TarFile[]): Buffer {
   return Buffer.concat([...parts, Buffer.alloc(2 * BLOCK_BYTES)]);
 }
 
-const TYPE_FLAGS = { file: "0", link: "2", folder: "5" } as const;
+const TYPE_FLAGS = { file: "0", link: "2", directory: "5" } as const;
 
 /** A ustar header: owner root, time zero. */
 function header(entry: TarFile): Buffer {

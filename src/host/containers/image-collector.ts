@@ -30,7 +30,7 @@ export function startImageCollector(
   const schedule = (): void => {
     timer = clock.after(intervalMs, () => {
       check()
-        .catch((error: unknown) => logger.warn("images not pruned", { folder: dir, reason: String(error) }))
+        .catch((error: unknown) => logger.warn("images not pruned", { dir, reason: String(error) }))
         .finally(() => {
           if (timer !== null) schedule();
         });

@@ -120,7 +120,7 @@ interface LifecycleHooks {
   mayStart(): boolean;
 }
 
-/** Otherwise a member would exit immediately, or another cluster would be mistaken for this one. */
+/** Without this check, a member would exit immediately, or another cluster would be mistaken for this one. */
 async function assertPortsFree(options: LocalClusterOptions): Promise<void> {
   const ports = [
     ...times(options.masters, (i) => [`m${i + 1}`, options.port + i * PORT_STEP] as const),

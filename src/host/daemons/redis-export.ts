@@ -91,7 +91,7 @@ async function lastExported(redis: Redis, key: string): Promise<LogIndex> {
 }
 
 /**
- * Exports one batch in a transaction. So the next leader never sees a partial entry, and a former leader's writes
+ * Exports one batch in a transaction, so that the next leader never sees a partial entry and a former leader's writes
  * cannot interleave.
  * @param position the last entry in Redis; there is a gap if the log no longer reaches back to it
  * @returns the index of the last entry now in Redis

@@ -1,6 +1,6 @@
 // A DNS relay for containers that have their own network. They query port 53 of their gateway, which is an address of
 // this machine. The agent forwards queries for the cluster's domain to the masters, and all others to the machine's
-// resolvers. So the masters need not listen on port 53 and see no external queries.
+// resolvers. The masters therefore need not listen on port 53, and see no external queries.
 
 import { Resolver } from "node:dns/promises";
 import { readFile, rename, writeFile } from "node:fs/promises";

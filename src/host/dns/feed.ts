@@ -1,6 +1,6 @@
 // Feeds the cluster state to the DNS server: a full sync first, then changes. The main thread only records which
 // objects an event touched and sends them still encoded; the DNS thread does the rest.
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate } from "node:timers/promises";
 import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from "../../dns/changes.ts";
 import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
@@ -100,7 +100,7 @@ class Feed {
     while (this.#sending === changes && !this.#isStopped) {
       const { batch, isDone } = nextBatch(changes, CHANGES_PER_MESSAGE_MAX);
       // Yield to the event loop even if the batch is empty.
-      await (batch.length > 0 ? this.#send(batch) : nextTurn());
+      await (batch.length > 0 ? this.#send(batch) : setImmediate());
       if (!isDone || this.#sending !== changes) continue;
       this.#sending = null;
       if (!this.#touched.isEmpty() || this.#health.hasChanges()) this.#scheduleBatch();
@@ -221,9 +221,9 @@ function* changesFor(
 function agentChange(state: ClusterState, id: AgentId): ZoneChange {
   const agent = state.agents.get(id);
   if (agent === undefined || agent.connection.kind === "unreachable")
-    return { kind: "agent", id, place: null };
+    return { kind: "agent", id, address: null };
   const { ip, hostname, port } = agent.spec;
-  return { kind: "agent", id, place: { host: ip ?? hostname, port } };
+  return { kind: "agent", id, address: { host: ip ?? hostname, port } };
 }
 
 function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {

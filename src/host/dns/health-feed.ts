@@ -1,6 +1,6 @@
 // Derives instance health for DNS from the services framework's store. That framework runs its own checks, which Mesos
-// does not see, and saves the results in a store that every master has. Only instances that become, or stop being,
-// unhealthy or unready are reported.
+// does not see, and saves the results in a store that every master has. An instance is reported only while it is
+// unhealthy or not ready, and once more when that ends.
 import type { ZoneChange } from "../../dns/changes.ts";
 import type { StoreEvent } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -54,8 +54,8 @@ export class HealthFeed {
   #onStoreGone(store: StoreName, successor: StoreName | null, { all }: Stores): void {
     const storeState = all.get(storeIdOf(store));
     const start = `${storeIdOf(store)}/`;
-    for (const place of [...this.#reported].filter((each) => each.startsWith(start))) {
-      const key = place.slice(start.length);
+    for (const instanceKey of [...this.#reported].filter((each) => each.startsWith(start))) {
+      const key = instanceKey.slice(start.length);
       this.#record(this.#changeOf(store, storeState, key, ""));
       if (successor !== null)
         this.#record(this.#changeOf(successor, storeState, key, storeState?.entries.get(key)?.value ?? ""));
@@ -68,17 +68,20 @@ export class HealthFeed {
 
   #changeOf(store: StoreName, storeState: Store | undefined, key: string, value: string): ZoneChange | null {
     if (!key.startsWith(INSTANCES)) return null;
-    const place = `${storeIdOf(store)}/${key}`;
+    const instanceKey = `${storeIdOf(store)}/${key}`;
     const isUnhealthy =
       value.includes(UNHEALTHY) || value.includes(NOT_READY) || awaitsFirstCheck(value, storeState);
-    if (!isUnhealthy && !this.#reported.delete(place)) return null;
-    if (isUnhealthy) this.#reported.add(place);
+    if (!isUnhealthy && !this.#reported.delete(instanceKey)) return null;
+    if (isUnhealthy) this.#reported.add(instanceKey);
     const { owner, name } = store;
-    return { kind: "health", owner, framework: name, place, instance: isUnhealthy ? value : null };
+    return { kind: "health", owner, framework: name, instanceKey, instance: isUnhealthy ? value : null };
   }
 }
 
-/** The instance has health checks and no result yet. This holds from its launch: DNS sees it run before the services do. */
+/**
+ * Whether the instance has health checks but no result yet. True from its launch on, because DNS sees the task running
+ * before the services framework does.
+ */
 function awaitsFirstCheck(value: string, storeState: Store | undefined): boolean {
   if (value === "" || value.includes(SCHEDULED) || value.includes(HEALTHY)) return false;
   const [id, version] = [/"specId":"([^"]+)"/, /"specVersion":"([^"]+)"/].map(

@@ -18,6 +18,6 @@ const server = await startDnsServer(
 );
 port.on("message", (changes: readonly ZoneChange[]) => {
   server.apply(changes);
-  port.postMessage("taken");
+  port.postMessage("applied");
 });
 port.postMessage({ dns: server.dns } satisfies DnsThreadStarted);

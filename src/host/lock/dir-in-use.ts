@@ -10,6 +10,6 @@ export class DirInUse extends Error {
       `${dir} is in use by ${owner}${holder === null ? "" : `, since ${holder.since}`}. Stop that process first, or ` +
         `use a different directory; two processes must never write to the same one${stale}`,
     );
-    this.name = "FolderInUse";
+    this.name = "DirInUse";
   }
 }

@@ -19,8 +19,8 @@ import {
 } from "./lock-holder.ts";
 
 export interface DirLock {
-  /** "name": the `flock` program is missing, so a lock file records the holder. */
-  readonly by: "kernel" | "name";
+  /** "holder-file": the `flock` program is missing, so a lock file records the holder. */
+  readonly by: "kernel" | "holder-file";
   release(): Promise<void>;
 }
 
@@ -42,11 +42,11 @@ export async function lockDir(dir: string, options: LockOptions = {}): Promise<D
   // A raw descriptor, because an unreferenced FileHandle would be garbage-collected and release the lock.
   const file = openSync(path, "a+");
   const taken = await flock(file, options.program ?? "flock");
-  if (taken === "held") {
+  if (taken === "busy") {
     closeSync(file);
     throw new DirInUse(dir, await readHolder(path));
   }
-  if (taken === "taken") return finishKernelLock(dir, file);
+  if (taken === "acquired") return finishKernelLock(dir, file);
   closeSync(file);
   return lockWithHolderFile(dir);
 }
@@ -76,11 +76,11 @@ export function warnIfNoFlock({ by }: DirLock, dir: string, logger: Logger): voi
 }
 
 /** Returns "unknown" if the program is missing or failed. */
-function flock(file: number, program: string): Promise<"taken" | "held" | "unknown"> {
+function flock(file: number, program: string): Promise<"acquired" | "busy" | "unknown"> {
   return new Promise((resolve) => {
     const child = spawn(program, ["-n", "-x", "3"], { stdio: ["ignore", "ignore", "ignore", file] });
     child.once("error", () => resolve("unknown"));
-    child.once("exit", (code) => resolve(code === 0 ? "taken" : code === 1 ? "held" : "unknown"));
+    child.once("exit", (code) => resolve(code === 0 ? "acquired" : code === 1 ? "busy" : "unknown"));
   });
 }
 
@@ -108,7 +108,7 @@ async function lockWithHolderFile(dir: string): Promise<DirLock> {
     await release();
     throw new DirInUse(dir, other, kernelLockPath);
   }
-  return { by: "name", release };
+  return { by: "holder-file", release };
 }
 
 /** Two processes may both find the lock stale. If one removes the other's new lock file, it restores it. */

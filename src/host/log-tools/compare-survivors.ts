@@ -9,7 +9,10 @@ export interface Candidate {
   readonly log: Log;
 }
 
-/** Why recovering from `chosen` would lose acknowledged writes that the others hold, and what to do; null if it would not. */
+/**
+ * Returns an error message if recovering from `chosen` would lose acknowledged writes that the other logs contain;
+ * otherwise null.
+ */
 export function lossOfRecovering(chosen: Candidate, others: readonly Candidate[]): string | null {
   const ahead = others.find(({ log }) => lacksWritesOf(chosen.log, log));
   if (ahead === undefined) return null;

@@ -22,7 +22,7 @@ import {
 
 /** A corruption or inconsistency. */
 export interface Problem {
-  /** A file and byte offset, or an entry. */
+  /** The location: a file and byte offset, or an entry. The field names are part of `--json` output. */
   readonly place: string;
   readonly why: string;
 }
@@ -244,7 +244,7 @@ function emptyState(): ClusterState | null {
   return state.ok ? state.value : null;
 }
 
-/** Null for Raft's own entries, undefined for what cannot be decoded. */
+/** Returns null for Raft's internal entries, and undefined if the entry cannot be decoded. */
 function tryDecode({ entry }: Extract<EffectiveRecord, { kind: "entry" }>): Entry | null | undefined {
   try {
     return decodeLogEntry(entry);

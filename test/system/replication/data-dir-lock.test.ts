@@ -134,7 +134,7 @@ describe("one process with flock and one without", () => {
     const logger = { ...silentLogger, warn: (...line: unknown[]) => void warnings.push(line) };
     for (const [program, by] of [
       ["flock", "kernel"],
-      ["no-such-program", "name"],
+      ["no-such-program", "holder-file"],
     ] as const) {
       const lock = await lockDir(dir, { program });
       expect(lock.by).toBe(by);

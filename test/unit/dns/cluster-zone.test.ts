@@ -132,7 +132,7 @@ test("task records follow a framework rename and an agent's address change", () 
   });
   expect(lookUp(zone, "web.marathon")).toBeNull();
   expect(lookUp(zone, "web.marathon.prod")).toEqual(["10.0.1.1"]);
-  zone.apply({ kind: "agent", id: "c0ffee-S1", place: { host: "10.0.1.7", port: 5051 } });
+  zone.apply({ kind: "agent", id: "c0ffee-S1", address: { host: "10.0.1.7", port: 5051 } });
   expect(lookUp(zone, "web.marathon.prod")).toEqual(["10.0.1.7"]);
   zone.apply({ kind: "framework", id: MARATHON, info: null });
   expect(lookUp(zone, "web.marathon.prod")).toBeNull();
@@ -149,11 +149,11 @@ test("resolves hosts that are given by name", async () => {
 });
 
 test("keeps resolved hosts during a full sync", async () => {
-  const place = { host: "known", port: 80 };
+  const address = { host: "known", port: 80 };
   const changes: readonly ZoneChange[] = [
-    { kind: "masters", masters: [{ ...place, leads: true }] },
-    { kind: "agent", id: "c0ffee-S1", place },
-    { kind: "framework", id: MARATHON, info: { name: "marathon", owner: "", ...place } },
+    { kind: "masters", masters: [{ ...address, leads: true }] },
+    { kind: "agent", id: "c0ffee-S1", address },
+    { kind: "framework", id: MARATHON, info: { name: "marathon", owner: "", ...address } },
   ];
   const zone = zoneOf([{ kind: "begin" }, ...changes, { kind: "complete" }]);
   const all = () => ["leader", "slave", "marathon"].map((name) => lookUp(zone, name));
@@ -178,7 +178,12 @@ test("applies the services framework's checks to its own tasks only", () => {
   const zone = zoneOf(clusterOf(taskChange("a"), taskChange("b", { agent: "c0ffee-S2" })));
   const health = { isHealthy: false, consecutiveFailures: 1 };
   const kept = { id: "i", tasks: { _app: { id: "a", hostPorts: [], ipAddresses: [], health } } };
-  const change = { kind: "health", owner: "", framework: "marathon", place: "/marathon/instance/i" } as const;
+  const change = {
+    kind: "health",
+    owner: "",
+    framework: "marathon",
+    instanceKey: "/marathon/instance/i",
+  } as const;
   zone.apply({ ...change, framework: "other", instance: JSON.stringify(kept) });
   expect(lookUp(zone, "web.marathon")).toEqual(["10.0.1.1", "10.0.1.2"]);
   zone.apply({ ...change, instance: JSON.stringify(kept) });

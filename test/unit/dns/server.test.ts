@@ -65,7 +65,7 @@ function ask(server: Address, question: Question, more: Packet = {}): ReturnType
 const MANY = Array.from({ length: 200 }, (_, i) => {
   const id = `c0ffee-S${i + 10}`;
   return [
-    { kind: "agent", id, place: { host: `10.1.0.${i}`, port: 1 } } as const,
+    { kind: "agent", id, address: { host: `10.1.0.${i}`, port: 1 } } as const,
     taskChange(`t${i}`, { agent: id }),
   ];
 }).flat();

@@ -1,5 +1,5 @@
 // The feed from a master's state to the DNS zone.
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { ClusterZone } from "../../../src/dns/zone/cluster-zone.ts";
 import { encodeValue } from "../../../src/frameworks/services/store/codec.ts";
@@ -79,9 +79,9 @@ test("the zone follows state changes and state replacement", async () => {
   judge(false);
   await expect.poll(all).toEqual([0, 0, 1, 1, 1]);
   judge();
-  await expect.poll(() => names.find("api.marathon").records[0]?.isUnproven).toBe(true);
+  await expect.poll(() => names.find("api.marathon").records[0]?.isHealthPending).toBe(true);
   judge(true);
-  await expect.poll(() => names.find("api.marathon").records[0]?.isUnproven).toBeUndefined();
+  await expect.poll(() => names.find("api.marathon").records[0]?.isHealthPending).toBeUndefined();
   expect(all()).toEqual([0, 1, 1, 1, 1]);
 
   state = stateOf("web");
@@ -104,7 +104,7 @@ test("yields to the event loop while it scans a store without unhealthy instance
     ),
     async () => undefined,
   );
-  await nextTurn();
+  await setImmediate();
   expect(read).toBeLessThan(count);
   await expect.poll(() => read).toBe(count);
   feed.stop();
@@ -124,13 +124,13 @@ test("instance health follows its store when the store is adopted or removed", (
   const web = { owner: "web", name: "marathon" };
   expect(health.apply({ kind: "StoreAdopted", store: web }, state)).toBe(true);
   expect(health.takeChanges()).toMatchObject([
-    { owner: "", place: "/marathon/instance/i", instance: null },
-    { owner: "web", place: "web/marathon/instance/i", instance: value },
+    { owner: "", instanceKey: "/marathon/instance/i", instance: null },
+    { owner: "web", instanceKey: "web/marathon/instance/i", instance: value },
   ]);
   all.delete("/marathon");
   all.set("web/marathon", { ...store, ...web });
   expect(health.apply({ kind: "StoreRemoved", store: web }, state)).toBe(true);
   expect(health.takeChanges()).toMatchObject([
-    { owner: "web", place: "web/marathon/instance/i", instance: null },
+    { owner: "web", instanceKey: "web/marathon/instance/i", instance: null },
   ]);
 });

@@ -12,8 +12,8 @@ function render(wire: unknown): unknown {
 }
 
 it.each([
-  ["in bytes", (of: Uint8Array) => of],
-  ["as a text", toEncodedMessage],
+  ["from bytes", (of: Uint8Array) => of],
+  ["from a latin1 string", toEncodedMessage],
 ])("decodes a status %s, and shows a malformed one as base64", (_, form) => {
   expect(render(form(bytes))).toMatchObject({
     wire: { task_id: { value: "t" }, state: "TASK_RUNNING", message: "é" },

@@ -34,7 +34,7 @@ test("suggests --needs unless it was given", () => {
   expect(formatWhyReport(reportWithFilter("cpus:1")).join("\n")).not.toContain("--needs");
 });
 
-test("explains no offers for a running task", () => {
+test("omits offer details for a running task", () => {
   const task: NonNullable<Readable<WhyReport>["task"]> = {
     id: asId("t"),
     state: "TASK_RUNNING",

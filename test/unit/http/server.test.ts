@@ -45,7 +45,7 @@ test("keeps idle connections open before and after requests, and times out incom
   }
   expect(await responseTo(unused, GET)).toContain("served");
   expect(await responseTo(used, GET)).toContain("served");
-  expect(await responseTo(unused, "GET /"), "timed like any other from now on").toContain(
+  expect(await responseTo(unused, "GET /"), "the timeout applies once a request has started").toContain(
     "408 Request Timeout",
   );
 });

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { trustFromEnvironment } from "../../../http/client.ts";
-import { fetchMemberStatus } from "../../client/masters.ts";
+import { clusterTarget, fetchMemberStatus } from "../../client/masters.ts";
 import {
   changeMembers,
   fetchMembers,
@@ -99,7 +99,7 @@ export function membersCommand(): Command {
 
 async function list(flags: Flags): Promise<void> {
   const timeout = Math.min(flags.timeout, LIST_TIMEOUT_SECONDS);
-  await printMembers(await fetchMembers(toTarget({ ...flags, timeout })), flags);
+  await printMembers(await fetchMembers(clusterTarget({ ...flags, timeout })), flags);
 }
 
 async function add(id: string, raft: string, api: string, flags: AddFlags): Promise<void> {
@@ -118,7 +118,7 @@ async function add(id: string, raft: string, api: string, flags: AddFlags): Prom
 }
 
 async function promote(id: string, flags: Flags): Promise<void> {
-  const target = toTarget(flags);
+  const target = clusterTarget(flags);
   const bar = createProgressBar(process.stderr);
   try {
     for (;;) {
@@ -156,12 +156,8 @@ async function transfer(id: string | undefined, flags: Flags): Promise<void> {
 
 /** @throws Error with the reason for a rejection and how to resolve it */
 async function applyChange(change: MembershipChange, flags: Flags): Promise<void> {
-  const outcome = await changeMembers(change, toTarget(flags));
-  if (outcome.kind === "refused") throw new Error(rejectionMessage(change, outcome.reason));
-}
-
-function toTarget(flags: Flags): { readonly masters: readonly string[]; readonly deadlineMs: number } {
-  return { masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1000 };
+  const outcome = await changeMembers(change, clusterTarget(flags));
+  if (outcome.kind === "rejected") throw new Error(rejectionMessage(change, outcome.reason));
 }
 
 function rejectionMessage(change: MembershipChange, reason: string): string {

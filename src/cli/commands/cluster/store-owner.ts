@@ -9,8 +9,8 @@ const SERVICES_STORES = ["marathon", "jobs"];
 const SECRET_HINT = "To set a secret for services and jobs, use: tepui secret set NAME";
 
 /**
- * @param owners the owners of the visible stores with this name @throws Error if the user probably means the services'
- * store
+ * @param owners the owners of the visible stores with this name
+ * @throws Error if the user probably means the services' store
  */
 export async function checkStoreOwner(
   store: string,

@@ -1,5 +1,5 @@
 // `tepui debug`: a debugger for the event log. Runs one command from its arguments, or starts a prompt.
-import { setImmediate as turn } from "node:timers/promises";
+import { setImmediate } from "node:timers/promises";
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { openOfflineHistory } from "../../../host/log-tools/offline-history.ts";
@@ -48,7 +48,7 @@ async function debug(source: string, args: readonly string[], flags: DebugFlags)
       if (process.stderr.isTTY) overwriteLine(process.stderr, `reading the log: entry ${index}`);
     },
     async pause() {
-      await turn();
+      await setImmediate();
       if (cancellation.isCanceled) throw new Error("interrupted");
     },
   });

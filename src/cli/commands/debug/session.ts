@@ -11,7 +11,7 @@ import {
 } from "../../../debugger/index.ts";
 import type { OfflineHistory } from "../../../host/log-tools/offline-history.ts";
 import type { Event } from "../../../state/events.ts";
-import { parseLogPositionAt as momentIn } from "../../flags/log-position.ts";
+import { parseLogPositionAt } from "../../flags/log-position.ts";
 import type { Line } from "../../output/terminal.ts";
 import { DisplayNames } from "./display-names.ts";
 
@@ -101,7 +101,7 @@ function clampToLog({ first, last }: OfflineHistory["past"], index: number): num
 
 function parsePosition(text: string, end: number) {
   try {
-    return momentIn(text, end);
+    return parseLogPositionAt(text, end);
   } catch {
     throw new Error(`invalid position "${text}": expected ${POSITION_HELP}`);
   }

@@ -31,7 +31,7 @@ export function pendingReason(report: Report): PendingReason | null {
   const causes = new Map<string, { readonly text: string; more: number }>();
   for (const agent of largeEnough) {
     const cause = causeAt(agent, report);
-    if (cause === "comes") return null;
+    if (cause === "offer-due") return null;
     if (cause === null) continue;
     const known = causes.get(cause.key);
     if (known === undefined)
@@ -96,13 +96,13 @@ function parseScalars(resources: string): ReadonlyMap<string, number> {
 }
 
 /**
- * The text follows the agent's name. Returns null if the cause is unknown because the framework has just declined the
- * resources.
+ * Why the agent is not offered, as a phrase that follows the agent's name. Null if the cause is unknown because the
+ * framework has just declined the resources.
  */
 function causeAt(
   { verdict, lacksFree, holders, keptOut }: Agent,
   { framework, at }: Report,
-): PendingReason | "comes" | null {
+): PendingReason | "offer-due" | null {
   const others = holders.filter(({ frameworkId }) => frameworkId !== framework.id);
   if (verdict.kind === "closed" && verdict.reason.kind === "inactive") {
     const state = keptOut === null ? "not connected" : keptOut.kind;
@@ -110,7 +110,7 @@ function causeAt(
   }
   if (verdict.kind === "offered") {
     const heldBack = verdict.parts.flatMap((part) => part.heldBack ?? []);
-    if (lacksFree === "") return "comes";
+    if (lacksFree === "") return "offer-due";
     if (heldBack.length > 0)
       return { key: "quota", text: `is restricted by quota: ${heldBack.map(quotaBoundText).join(", and ")}` };
   }

@@ -31,7 +31,7 @@ async function pysparkHome(): Promise<string | undefined> {
 
 /** Idempotent, and also upgrades an installed driver. @param driver path of the jar to install */
 export async function setUpSpark(home: string, driver: string): Promise<SparkSetup> {
-  const { folder: dir, names } = await listJars(home);
+  const { dir, names } = await listJars(home);
   const replaced = names.find((name) => MESOS_JAR.test(name));
   const installed = names.filter((name) => TEPUI_JAR.test(name));
   if (replaced === undefined && installed.length === 0)
@@ -49,7 +49,7 @@ export async function setUpSpark(home: string, driver: string): Promise<SparkSet
 
 /** @returns the name of the restored Mesos jar */
 export async function restoreSpark(home: string): Promise<string> {
-  const { folder: dir, names } = await listJars(home);
+  const { dir, names } = await listJars(home);
   const disabled = names.find(
     (name) => name.endsWith(DISABLED_SUFFIX) && MESOS_JAR.test(name.slice(0, -DISABLED_SUFFIX.length)),
   );
@@ -60,12 +60,10 @@ export async function restoreSpark(home: string): Promise<string> {
   return restored;
 }
 
-async function listJars(
-  home: string,
-): Promise<{ readonly folder: string; readonly names: readonly string[] }> {
+async function listJars(home: string): Promise<{ readonly dir: string; readonly names: readonly string[] }> {
   const dir = join(home, "jars");
   const names = await readdir(dir).catch(() => undefined);
   if (names?.some((name) => name.startsWith("spark-core_")) !== true)
     throw new Error(`${home} is not a Spark installation: jars/spark-core_….jar is missing`);
-  return { folder: dir, names };
+  return { dir, names };
 }

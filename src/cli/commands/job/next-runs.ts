@@ -1,4 +1,4 @@
-// The next runs of a job's schedules, so that the user can check that an expression means what was intended.
+// Lists the next runs of a job's schedules, so that the user can check a cron expression.
 
 import { parseSchedule } from "../../../frameworks/jobs/definitions/parse.ts";
 import type { Schedule } from "../../../frameworks/jobs/definitions/types.ts";

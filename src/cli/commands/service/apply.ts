@@ -1,4 +1,4 @@
-// `tepui service apply`, and the code through which other commands change the desired state. Definitions are validated
+// `tepui service apply`. Other commands also change the desired state through `applyItems`. Definitions are validated
 // before anything is sent.
 import type { Command } from "commander";
 import { absolutePath } from "../../../frameworks/services/definitions/index.ts";

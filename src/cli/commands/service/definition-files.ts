@@ -11,7 +11,10 @@ export type Fields = Readonly<Record<string, unknown>>;
 export interface DefinitionItem {
   readonly kind: "app" | "pod" | "group";
   readonly body: Fields;
-  /** The file name, and the item's position if the file has several. */
+  /**
+   * Where the definition came from: the file name, and the item's position if the file has several. The name is part of
+   * `--json` output.
+   */
   readonly place: string;
 }
 

@@ -67,8 +67,8 @@ export async function followDeployment(
 }
 
 /**
- * Waits for the first step of a deletion, which stops the services. Later steps belong to other services, whose unfinished
- * deployment the deletion took over.
+ * Waits only for the steps of a deletion that stop services. A deletion can take over another service's unfinished
+ * deployment, whose steps come later.
  */
 export async function waitUntilStopped(
   client: ServicesClient,

@@ -56,8 +56,8 @@ function covers(id: string, service: string): boolean {
 }
 
 /**
- * Older releases delete a service's volumes with the service. @throws RejectedError if that would happen to one of
- * `ids`
+ * Older releases delete a service's volumes with the service.
+ * @throws RejectedError if that would happen to one of `ids`
  */
 export async function requireVolumeRetention(client: ServicesClient, ids: readonly string[]): Promise<void> {
   if (ids.length === 0 || (await undefinedIfNotFound(client.get("/v2/volumes"))) !== undefined) return;

@@ -51,7 +51,7 @@ async function attach(taskName: string, flags: AttachFlags): Promise<void> {
     hasInput,
     detachKeys: new DetachKeyDetector(parseDetachKeys(flags.detachKeys)),
   }).attach();
-  if (result.kind === "left") printNoticeOnNewLine(`detached; ${task.id} is still running`);
+  if (result.kind === "detached") printNoticeOnNewLine(`detached; ${task.id} is still running`);
   else
     process.exitCode =
       result.status === null ? await exitCodeFromState(task, flags) : toShellExitCode(result.status);

@@ -32,7 +32,7 @@ export interface AttachOptions {
 
 export type AttachResult =
   /** @property status as returned by wait(2); null if unknown */
-  { readonly kind: "ended"; readonly status: number | null } | { readonly kind: "left" };
+  { readonly kind: "exited"; readonly status: number | null } | { readonly kind: "detached" };
 
 export class AttachedTask {
   readonly #options: AttachOptions;
@@ -71,8 +71,8 @@ export class AttachedTask {
     const id = containerId(containers);
     for (let isDisconnected = false; !this.#detached.signal.aborted; await sleep(RETRY_MS)) {
       const response = await this.#open(id);
-      if (response === "ended") return await this.#finish(null);
-      if (response !== "away") {
+      if (response === "exited") return await this.#finish(null);
+      if (response !== "unreachable") {
         if (isDisconnected) printNoticeOnNewLine("reconnected to the agent");
         isDisconnected = false;
         const status = waitForExitStatus(sandbox.agent, id, this.#detached.signal);
@@ -84,10 +84,10 @@ export class AttachedTask {
       // Keep reading input, so that the user can detach.
       if (this.#options.hasInput) process.stdin.resume();
     }
-    return { kind: "left" };
+    return { kind: "detached" };
   }
 
-  async #open(id: ReturnType<typeof containerId>): Promise<IncomingMessage | "ended" | "away"> {
+  async #open(id: ReturnType<typeof containerId>): Promise<IncomingMessage | "exited" | "unreachable"> {
     try {
       const call = {
         type: "ATTACH_CONTAINER_OUTPUT",
@@ -95,9 +95,9 @@ export class AttachedTask {
       } as const;
       return await openAgentCall(this.#options.sandbox.agent, call);
     } catch (error) {
-      if (!(error instanceof AgentError)) return "away";
-      if (error.status === NOT_FOUND) return "ended";
-      if (error.status === RECOVERING) return "away";
+      if (!(error instanceof AgentError)) return "unreachable";
+      if (error.status === NOT_FOUND) return "exited";
+      if (error.status === RECOVERING) return "unreachable";
       throw error;
     }
   }
@@ -165,7 +165,7 @@ export class AttachedTask {
     if (this.#offset !== null) {
       await emptyIfMissing(copyFile(this.#options.sandbox, "stdout", this.#offset, show).then(() => EMPTY));
     }
-    return { kind: "ended", status };
+    return { kind: "exited", status };
   }
 }
 

@@ -36,7 +36,7 @@ export interface Session {
   readonly exited: Promise<number | null>;
 }
 
-/** @throws AgentRejection if the agent rejects the launch */
+/** @throws AgentError if the agent rejects the launch */
 export async function startSession(options: SessionOptions): Promise<Session> {
   const { agent, terminal, command, stdin } = options;
   const id = containerId([...options.container, randomUUID()]);

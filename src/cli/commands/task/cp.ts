@@ -80,7 +80,7 @@ async function copyIn(task: ClusterTask, from: string, path: string): Promise<vo
   // If the destination is a directory, copy into it. Otherwise the copy takes the destination's name.
   const script = [
     'if [ -d "$1" ]; then exec tar -x -C "$1"; fi',
-    'folder=$(dirname -- "$1"); draft=$(mktemp -d "$folder/.cp-XXXXXX") || exit 1',
+    'dir=$(dirname -- "$1"); draft=$(mktemp -d "$dir/.cp-XXXXXX") || exit 1',
     'tar -x -C "$draft" && mv -- "$draft/$2" "$1"; code=$?; rm -rf -- "$draft"; exit $code',
   ].join("\n");
   // Node discards a child's unread output when the child exits, unless the output is piped.

@@ -23,8 +23,9 @@ export class FileFollower {
   }
 
   /**
-   * Copies the bytes added since the last call. @returns whether the file exists @throws Error if the agent is
-   * unreachable
+   * Copies the bytes added since the last call.
+   * @returns whether the file exists
+   * @throws Error if the agent is unreachable
    */
   copy(sandbox: SandboxAddress): Promise<boolean> {
     const copied = copyFile(sandbox, this.#name, this.#offset, async (bytes) => {

@@ -15,7 +15,7 @@ export class RunSession {
   #sandbox: SandboxAddress = { agent: "", path: "" };
   #session: Promise<number | null> | null = null;
 
-  /** @param words if empty, the image's default command, or a shell if there is no image */
+  /** @param args if empty, the image's default command, or a shell if there is no image */
   constructor(args: readonly string[], flags: SessionFlags & { readonly image?: string }) {
     this.#args = args.length === 0 && (flags.image === undefined || flags.tty !== true) ? ["/bin/sh"] : args;
     this.#flags = flags;

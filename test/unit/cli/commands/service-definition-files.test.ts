@@ -29,13 +29,13 @@ test.each([
     [app, { kind: "pod", id: "p", containers: [] }],
   ],
   [
-    "a list, of what has no ending",
+    "a JSON list in a file without an extension",
     "list",
     `[{"id":"a","cmd":"x"},{"id":"g","apps":[]}]`,
     [app, { kind: "group", id: "g", apps: [] }],
   ],
-  ["what GET /v2/apps answers", "apps.json", `{"apps":[{"id":"a","cmd":"x"}]}`, [app]],
-  ["what GET /v2/apps/a answers", "app.json", `{"app":{"id":"a","cmd":"x"}}`, [app]],
+  ["the response of GET /v2/apps", "apps.json", `{"apps":[{"id":"a","cmd":"x"}]}`, [app]],
+  ["the response of GET /v2/apps/a", "app.json", `{"app":{"id":"a","cmd":"x"}}`, [app]],
 ])("%s", async (_, name, text, expected) => {
   expect(await itemsIn(name, text)).toEqual(expected);
 });

@@ -146,11 +146,14 @@ const BY_HAND = `// Settings of the agent, "port": 9 among them
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, "utf16le");
 
 test.each([
-  ["with a byte order mark and Windows' line ends", Buffer.from(`\ufeff${BY_HAND.replaceAll("\n", "\r\n")}`)],
+  [
+    "with a byte order mark and Windows line endings",
+    Buffer.from(`\ufeff${BY_HAND.replaceAll("\n", "\r\n")}`),
+  ],
   ["in UTF-16", utf16(BY_HAND)],
-  ["in UTF-16, the other way round", utf16(BY_HAND).swap16()],
-  ["in UTF-16 without a mark", utf16(BY_HAND).subarray(2)],
-  ["as people write it", Buffer.from(BY_HAND)],
+  ["in big-endian UTF-16", utf16(BY_HAND).swap16()],
+  ["in UTF-16 without a byte order mark", utf16(BY_HAND).subarray(2)],
+  ["with comments and inconsistent spelling", Buffer.from(BY_HAND)],
 ])("a file saved %s is parsed like a clean one", async (_, content) => {
   const expected = { ...(await parseSettings("--config", await config(CLEAN))) };
   expect(expected).toMatchObject({ port: 7, master: ["a:1", "[::1]:5050"], workDir: "/srv/zürich" });
@@ -219,20 +222,24 @@ test("long values can be read from separate files, as lines or JSON", async () =
 
 test.each([
   ["an unknown setting", '{\n\n"porrt": 1}', /config.json:3: unknown setting "porrt"; did you mean "port"\?/],
-  ["a setting that is near none", { colour: 1 }, /unknown setting "colour"; valid settings: .*port/],
+  [
+    "an unknown setting without a close match",
+    { colour: 1 },
+    /unknown setting "colour"; valid settings: .*port/,
+  ],
   [
     "a setting in two spellings",
     '{"work-dir": "a",\n"workDir": "b"}',
     /:2: "work-dir" is set more than once/,
   ],
-  ["a value out of bounds", '{"once": 1,\n"port": 101}', /:2: "port": .*whole number from 0 to 100/],
-  ["a choice that is none", { "log-level": "loud" }, /"log-level".*info, warn/],
-  ["a list where one value is wanted", { port: [1, 2] }, /must be a single value/],
-  ["a switch that is no boolean", { once: "perhaps" }, /true or false/],
+  ["a value out of range", '{"once": 1,\n"port": 101}', /:2: "port": .*whole number from 0 to 100/],
+  ["an invalid choice", { "log-level": "loud" }, /"log-level".*info, warn/],
+  ["a list for a single-valued setting", { port: [1, 2] }, /must be a single value/],
+  ["a non-boolean value for a boolean setting", { once: "perhaps" }, /true or false/],
   ["an object", { "work-dir": {} }, /string or a number/],
-  ["an address that is none", '{\n"master": "a:b"}', /:2: "master": "a:b" is not an address/],
-  ["a list as the whole", [], /must contain a JSON object/],
-  ["no JSON", '{"port": 1\n"once": true}', /config.json:2: invalid JSON: invalid character/],
+  ["an invalid address", '{\n"master": "a:b"}', /:2: "master": "a:b" is not an address/],
+  ["a top-level array", [], /must contain a JSON object/],
+  ["invalid JSON", '{"port": 1\n"once": true}', /config.json:2: invalid JSON: invalid character/],
 ])("rejects a file with %s", async (_, content, message) => {
   await expect(parseSettings("--config", await config(content))).rejects.toThrow(message);
 });

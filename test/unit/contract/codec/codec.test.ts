@@ -131,13 +131,13 @@ describe("JSON decoding", () => {
 
   it.each([
     [
-      "a duration as text",
+      "a duration as a string",
       types.MasterCallDrainAgent,
       { agent_id: { value: "a" }, max_grace_period: "2s" },
       "Not expecting a JSON string for field 'max_grace_period'",
     ],
     [
-      "a list where none is",
+      "a list for a non-repeated field",
       types.FrameworkID,
       { value: ["a"] },
       "Not expecting a JSON array for field 'value'",
@@ -149,7 +149,7 @@ describe("JSON decoding", () => {
       "Not expecting a JSON object for field 'value'",
     ],
     [
-      "a boolean for text",
+      "a boolean for a string",
       types.FrameworkID,
       { value: true },
       "Not expecting a JSON boolean for field 'value'",
@@ -173,25 +173,25 @@ describe("JSON decoding", () => {
       "Not expecting a JSON number for field 'value'",
     ],
     [
-      "text that is no number",
+      "a non-numeric string for a number",
       types.ValueScalar,
       { value: "x" },
       "Failed to parse 'x' as a JSON number for field 'value': syntax error at line 1 near: x",
     ],
     [
-      "not a number",
+      "NaN",
       types.ValueScalar,
       { value: "NaN" },
       "Failed to parse 'NaN' as a JSON number for field 'value': syntax error at line 1 near: NaN",
     ],
     [
-      "text of another type",
+      "a quoted boolean for a number",
       types.ValueScalar,
       { value: "true" },
       "Failed to parse 'true' as a JSON number for field 'value': Unexpected JSON type parsed",
     ],
     [
-      "text that is no boolean",
+      "a quoted number for a boolean",
       types.FrameworkInfo,
       { ...framework, checkpoint: "1" },
       "Failed to parse '1' as a JSON boolean for field 'checkpoint': Unexpected JSON type parsed",
@@ -205,7 +205,7 @@ describe("JSON decoding", () => {
       '{"nanoseconds":9223372036854775808}',
       "Value out of range",
     ],
-    ["a double beyond a double", types.ValueScalar, '{"value":1e999}', "Value out of range"],
+    ["a number too large for a double", types.ValueScalar, '{"value":1e999}', "Value out of range"],
     ["two missing fields", types.ValueRange, {}, "Missing required fields: begin, end"],
   ] satisfies readonly Rejection[])("rejects %s", (_name, descriptor, json, reason) => {
     const type = untyped(descriptor);

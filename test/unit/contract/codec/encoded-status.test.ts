@@ -67,7 +67,7 @@ describe("an encoded status", () => {
         expect(carried).toMatchObject({
           ok: true,
           value: {
-            facts: {
+            summary: {
               taskId: sent.ok && sent.value.task_id.value,
               state: status.state,
               uuid: uuid === undefined ? null : Buffer.from(uuid).toString("hex"),
@@ -96,7 +96,7 @@ describe("an encoded status", () => {
     "has no timestamp if it is invalid: %d",
     (timestamp) => {
       const carried = read({ task_id: { value: "t" }, state: "TASK_RUNNING", timestamp });
-      expect(carried).toMatchObject({ ok: true, value: { facts: { timestamp: null } } });
+      expect(carried).toMatchObject({ ok: true, value: { summary: { timestamp: null } } });
     },
   );
 
@@ -113,13 +113,16 @@ describe("an encoded status", () => {
 
   it.each([
     [
-      "carrying an invalid uuid",
+      "an invalid uuid",
       encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING", uuid: new Uint8Array(17) }),
     ],
     ["nothing", Uint8Array.of()],
     ["no task id", encodeProtobuf(type, { task_id: { value: "" }, state: "TASK_RUNNING" })],
-    ["half of one", encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING" }).subarray(0, 4)],
-  ])("that is %s is rejected", (_, bytes) => {
+    [
+      "truncated bytes",
+      encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING" }).subarray(0, 4),
+    ],
+  ])("is rejected: %s", (_, bytes) => {
     expect(readStatus(Buffer.from(bytes), null).ok).toBe(false);
   });
 });
@@ -139,8 +142,8 @@ describe("canonical bytes", () => {
   });
 
   it.each([
-    ["a tag that takes more bytes than it needs", [0xaa, 0x00]],
-    ["a tag beyond 32 bits, whose lower bits are a field's", [0xaa, 0x80, 0x80, 0x80, 0x80, 0x01]],
+    ["a tag with a non-minimal varint", [0xaa, 0x00]],
+    ["a tag beyond 32 bits whose lower bits match a field", [0xaa, 0x80, 0x80, 0x80, 0x80, 0x01]],
   ])("never have %s", (_, tag) => {
     const head = encodeProtobuf(type, { task_id: { value: "t" }, state: "TASK_RUNNING" });
     const message = (begin: readonly number[]) => Uint8Array.from([...head, ...begin, 3, 0x0a, 1, 0x61]);

@@ -31,8 +31,8 @@ test("starts at the wall time and continues in the next process, even if the wal
 });
 
 test.each([
-  ["after a boot", "boot 2"],
-  ["where the machine does not say which boot it is", null],
+  ["after a reboot", "boot 2"],
+  ["if the boot id is unavailable", null],
 ])("is reset %s", async (_when, bootId) => {
   const first = await openSteadyClock(dir, "boot 1");
   setWallClock(10 * HOUR_MS);

@@ -64,7 +64,7 @@ async function writeArchive(dir: string, last: number): Promise<void> {
   for (let at = 1; at <= last; at++) {
     if (cluster.entries().length < at) cluster.subscribe();
     const entry = cluster.entries()[at - 1];
-    if (entry === undefined) throw new Error("each is an entry");
+    if (entry === undefined) throw new Error("expected one entry per subscription");
     const point = { index: asIndex(at), term: asTerm(1) };
     await log.append({ entries: [{ ...point, payload: encodeEntry(entry, FORMAT_VERSION) }] });
     if (at % 10 !== 0) continue;

@@ -35,7 +35,7 @@ async function startFakeMaster(ca: KeyPair): Promise<number> {
 
 test("replaces an unusable certificate and keeps a valid one", async () => {
   const [authority, other] = await Promise.all(["this", "other"].map((name) => createCa(name, NOW)));
-  if (authority === undefined || other === undefined) throw new Error("two were made");
+  if (authority === undefined || other === undefined) throw new Error("expected two CAs");
   const port = await startFakeMaster(authority);
   const [good, foreign, expired] = await Promise.all([
     issueCertificate(authority, SELF, NOW),

@@ -50,7 +50,7 @@ describe("tables", () => {
     quota: { guarantee: {}, limit: {} },
   };
 
-  it("of roles omit empty columns", () => {
+  it("the role table omits empty columns", () => {
     expect(rolesTable([role])).toEqual([
       "ROLE  WEIGHT  FRAMEWORKS  ALLOCATED",
       "web   2       1           cpus:1",
@@ -59,7 +59,7 @@ describe("tables", () => {
     expect(rolesTable([role, limited]).at(-1)).toBe("db    2       1           -          mem:64");
   });
 
-  it("of quotas show the consumed resources", () => {
+  it("the quota table shows the consumed resources", () => {
     const quota = { role: "web", guarantees: {}, limits: { cpus: 4 }, consumed: { cpus: 1, mem: 32 } };
     expect(quotaTable([quota])).toEqual([
       "ROLE  GUARANTEED  LIMIT   CONSUMED",
@@ -114,17 +114,17 @@ describe("an operator call", () => {
     expect(calls).toEqual(Array.from({ length: 4 }, () => '{"type":"X"}'));
   });
 
-  it("that is not idempotent fails with the command for checking the outcome", async () => {
+  it("is not retried if it is not idempotent, and the error says how to check the outcome", async () => {
     const { patience: target } = await master([307, ""], null);
     await expect(operatorUpdate({}, target, once)).rejects.toThrow("check with `tepui quota list`");
   });
 
-  it("that is rejected fails with the master's message", async () => {
+  it("fails with the master's message if it is rejected", async () => {
     const { patience: target } = await master([400, "no such role"]);
     await expect(operatorUpdate({}, target, twice)).rejects.toThrow(new RejectedError("no such role"));
   });
 
-  it("that is read-only is retried", async () => {
+  it("is retried if it is read-only", async () => {
     const { patience: target } = await master(null, [503, ""], [200, '{"a":1}']);
     expect(await operatorQuery({}, target)).toEqual({ a: 1 });
   });

@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { runCommand } from "../../../../../src/cli/commands/task/run.ts";
 import { ScriptedMaster } from "../../../frameworks/sdk/scripted-master.ts";
 
-test("declares the smallest offer that fits its task, so that tepui why can explain a wait", async () => {
+test("declares the smallest offer that fits its task, so that tepui why can explain why it is pending", async () => {
   const master = await new ScriptedMaster().start();
   onTestFinished(() => master.close());
   master.rejectWith = { status: 403, text: "not today" };
