@@ -42,27 +42,33 @@ export async function checkLimits(
 }
 
 async function checkLimit(
-  { module: room, name, rejectionText: sign = `(${name})`, margin, send: ask }: Probe,
+  { module, name, rejectionText = `(${name})`, margin, send }: Probe,
   target: Target,
 ): Promise<LimitResult> {
-  const value = await findLimit(room, name);
-  const below = await ask(target, value - (margin ?? 0));
-  const above = await ask(target, value + (margin ?? 1));
-  return { name, value, below, above, isEnforced: !below.includes(sign) && above.includes(sign) };
+  const value = await findLimit(module, name);
+  const below = await send(target, value - (margin ?? 0));
+  const above = await send(target, value + (margin ?? 1));
+  return {
+    name,
+    value,
+    below,
+    above,
+    isEnforced: !below.includes(rejectionText) && above.includes(rejectionText),
+  };
 }
 
 const PRINTED_CHARACTERS_MAX = 100;
 
-function print({ name, value, below, above, isEnforced: holds }: LimitResult): void {
+function print({ name, value, below, above, isEnforced }: LimitResult): void {
   const short = (text: string) => text.replaceAll(/\s+/g, " ").slice(0, PRINTED_CHARACTERS_MAX);
   console.log(
-    `${holds ? "ok   " : "FAILS"}  ${name} ${value}\n       at the limit: ${short(below)}\n       above:        ${short(above)}`,
+    `${isEnforced ? "ok   " : "FAILS"}  ${name} ${value}\n       at the limit: ${short(below)}\n       above:        ${short(above)}`,
   );
 }
 
 if (import.meta.main) {
   const results = await checkLimits(print);
-  const failed = results.filter(({ isEnforced: holds }) => !holds).length;
+  const failed = results.filter(({ isEnforced }) => !isEnforced).length;
   console.log(`${results.length - failed} of ${results.length} limits are enforced.`);
   process.exitCode = failed === 0 ? 0 : 1;
 }

@@ -85,7 +85,7 @@ async function printRecovery(fixture: Fixture, tasks: Tasks): Promise<void> {
 
 function printProcessTimes(label: string, { started, ended }: ProcessTimes): void {
   const textOf = ({ elapsed, agent }: Phase) =>
-    `${elapsed.toFixed(1)} s${agent === undefined ? "" : ` (${agent.toFixed(1)} s of the agent's CPU time)`}`;
+    `${elapsed.toFixed(1)} s${agent === undefined ? "" : ` (agent CPU time ${agent.toFixed(1)} s)`}`;
   console.log(`${label}: started in ${textOf(started)}, killed in ${textOf(ended)}`);
 }
 

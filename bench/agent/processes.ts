@@ -36,7 +36,7 @@ export async function measureAsTasks(count: number): Promise<ProcessTimes> {
   });
   try {
     await cluster.ready();
-    const pid = assertDefined(cluster.agents[0]?.pid(), "the agent runs");
+    const pid = assertDefined(cluster.agents[0]?.pid(), "the agent is running");
     const tasks = new Tasks(cluster.apis);
     await tasks.start();
     const started = await phaseOf(pid, () =>

@@ -36,7 +36,7 @@ export async function measurePulls(fixture: Fixture, rounds: number, megabytes: 
   // Round -1 is a warm-up.
   for (let round = -1; round < rounds; round++) {
     const names = await Promise.all(
-      ["ours", "theirs"].map((name) => pushImage(registry, fixture.dir, `${name}${round}`, megabytes)),
+      ["agent", "ctr"].map((name) => pushImage(registry, fixture.dir, `${name}${round}`, megabytes)),
     );
     const [agentImage = "", ctrImage = ""] = names;
     const login = ["--user", `${LOGIN.user}:${LOGIN.password}`];

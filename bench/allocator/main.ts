@@ -24,11 +24,11 @@ const TITLES = [
   "all free",
   "declined",
   "99 % full",
-  "one freed",
+  "one task finished",
   "longest slice",
-  "longest, cold",
+  "longest slice, cold",
   "slices",
-  "memory, declined",
+  "memory, all declined",
 ];
 
 const GRID = {
@@ -96,7 +96,7 @@ function nameOf(cell: Cell): readonly string[] {
 }
 
 function formatTiming(timing: Timing | null, mesos: number | undefined): string {
-  if (timing === null) return "no memory";
+  if (timing === null) return "does not fit in memory";
   const tepui = `${rounded(timing.cpu)} (${rounded(timing.wall)})`;
   return mesos === undefined ? tepui : `${tepui} : ${mesos} = ${ratio(timing.cpu, mesos)}`;
 }

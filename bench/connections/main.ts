@@ -1,6 +1,6 @@
 // Measures commit latency while thousands of connections are idle, stall mid-request or never read. Reports how they
 // are rejected and whether their resources are released. See docs/reference/performance.md.
-// Usage: npm run bench:connections -- [--idle N] [--unfinished N] [--deaf N] [--seconds N]
+// Usage: npm run bench:connections -- [--idle N] [--unfinished N] [--unread N] [--seconds N]
 import { readdir } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -19,7 +19,7 @@ const { values } = parseArgs({
   options: {
     idle: { type: "string", default: "10000" },
     unfinished: { type: "string", default: "2000" },
-    deaf: { type: "string", default: "100" },
+    unread: { type: "string", default: "100" },
     seconds: { type: "string", default: "10" },
   },
 });
@@ -30,7 +30,7 @@ async function measureAll(cluster: BenchCluster): Promise<void> {
   const sizes = {
     idle: Number(values.idle),
     unfinished: Number(values.unfinished),
-    deaf: Number(values.deaf),
+    unread: Number(values.unread),
   };
   await report("before", cluster, fixture);
   const clients = await openSlowClients(api, sizes);

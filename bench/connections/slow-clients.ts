@@ -9,7 +9,7 @@ export interface SlowClientCounts {
   /** Half stall in the request headers, half in the body. */
   readonly unfinished: number;
   /** Connections that request `/state` and never read the response. */
-  readonly deaf: number;
+  readonly unread: number;
 }
 
 export interface SlowClients {
@@ -20,26 +20,26 @@ export interface SlowClients {
   close(): Promise<void>;
 }
 
-const AT_ONCE = 200;
-const HALF_HEAD = "GET /state HTTP/1.1\r\nHost: slow\r\nX-More: ";
-const HALF_BODY =
+const CONNECT_CONCURRENCY = 200;
+const PARTIAL_HEADERS = "GET /state HTTP/1.1\r\nHost: slow\r\nX-More: ";
+const PARTIAL_BODY =
   'POST /api/v1 HTTP/1.1\r\nHost: slow\r\nContent-Type: application/json\r\nContent-Length: 99\r\n\r\n{"type":';
-const DEAF = "GET /state HTTP/1.1\r\nHost: deaf\r\n\r\n";
+const UNREAD_REQUEST = "GET /state HTTP/1.1\r\nHost: unread\r\n\r\n";
 
 /** @param api `host:port` of a master that the benchmark has started */
 export async function openSlowClients(
   api: string,
-  { idle, unfinished, deaf }: SlowClientCounts,
+  { idle, unfinished, unread }: SlowClientCounts,
 ): Promise<SlowClients> {
   const rejections: string[] = [];
   const waiting = await openSockets(api, idle);
   const slow = await openSockets(api, unfinished);
   for (const [i, socket] of slow.entries()) {
     socket.setEncoding("utf8").on("data", (text) => void rejections.push(String(text)));
-    socket.write(i % 2 === 0 ? HALF_HEAD : HALF_BODY);
+    socket.write(i % 2 === 0 ? PARTIAL_HEADERS : PARTIAL_BODY);
   }
-  const closed = await openSockets(api, deaf);
-  for (const socket of closed) socket.pause().write(DEAF);
+  const closed = await openSockets(api, unread);
+  for (const socket of closed) socket.pause().write(UNREAD_REQUEST);
   const all = [...waiting, ...slow, ...closed];
   return {
     idle: waiting,
@@ -54,7 +54,7 @@ async function openSockets(api: string, count: number): Promise<readonly Socket[
   const [host = "", port = ""] = api.split(":");
   const sockets: Socket[] = [];
   while (sockets.length < count) {
-    const more = Array.from({ length: Math.min(AT_ONCE, count - sockets.length) }, async () => {
+    const more = Array.from({ length: Math.min(CONNECT_CONCURRENCY, count - sockets.length) }, async () => {
       const socket = connect(Number(port), host).on("error", () => socket.destroy());
       await once(socket, "connect");
       return socket;

@@ -165,7 +165,7 @@ const logging = { level: "silent", name: "bench", pretty: false } as const;
 const names = startDns({ settings, logging }, master, silentLogger);
 await measured(`${tasks.length} tasks published`, async () => {
   await untilResolved(last);
-  return `; ${megabytes() - before} MB more`;
+  return `; memory grew by ${megabytes() - before} MB`;
 });
 await measured(`${values.changes} tasks killed`, async () => {
   const changed = tasks.slice(0, Number(values.changes));

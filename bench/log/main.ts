@@ -71,7 +71,7 @@ async function measure(each: Case): Promise<string> {
     return [
       `${each.entryBytes} B`.padStart(9),
       String(each.inFlight).padStart(9),
-      (each.preallocateBytes > 0 ? "ahead" : "-").padStart(6),
+      (each.preallocateBytes > 0 ? "yes" : "no").padStart(9),
       payload.toFixed(1).padStart(9),
       Math.round(entries / took)
         .toString()
@@ -125,7 +125,7 @@ for (const preallocation of ["none", "hole", "zeros", "none", "hole", "zeros"] a
   const rate = (await rawSyncs(preallocation)).toFixed(0);
   console.log(`sequential 4 KiB write and fdatasync, preallocation ${preallocation}: ${rate}/s`);
 }
-console.log("    entry in flight  zeros     MiB/s  entries/s  syncs/s     CPU");
+console.log("    entry in flight  prealloc     MiB/s  entries/s  syncs/s     CPU");
 for (const entryBytes of [100, 1000, 4096, 65_536]) {
   for (const inFlight of [1, 64, 1000]) {
     for (const preallocateBytes of [0, mebibyte]) {

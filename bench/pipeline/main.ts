@@ -83,7 +83,7 @@ async function machine(cluster: BenchCluster): Promise<string> {
 
 function comparison(results: WorkloadResult): string {
   const part = capacity(results) / TARGET_EVENTS_PER_SECOND;
-  return `${results.workload}: ${(part * 100).toFixed(0)} % of ${TARGET_EVENTS_PER_SECOND} events/s on two cores`;
+  return `${results.workload}: ${(part * 100).toFixed(0)} % of the target of ${TARGET_EVENTS_PER_SECOND} events/s on two cores`;
 }
 
 function loads(): string {

@@ -9,7 +9,7 @@ import type { Cleanup } from "./cleanup.ts";
 import { median } from "./level.ts";
 
 export interface EventsResult {
-  readonly way: string;
+  readonly workload: string;
   /** Median of the rounds. */
   readonly eventsPerSecond: number;
   /** Median CPU time per event, in microseconds, here and in the next two fields. */
@@ -31,14 +31,14 @@ export async function measureEvents(
   const launches = await measureRounds({ cluster, ...timing }, await launchLoop(fixture));
   fixture.close();
   await remove();
-  return [summarize("frames of 100 statuses", statuses), summarize("ACCEPTs of 100 tasks", launches)];
+  return [summarize("batches of 100 status updates", statuses), summarize("ACCEPTs of 100 tasks", launches)];
 }
 
-function summarize(way: string, rounds: readonly Round[]): EventsResult {
+function summarize(workload: string, rounds: readonly Round[]): EventsResult {
   const micros = (part: "leader" | "followers" | "client"): number =>
     median(rounds.map(({ cpu, events }) => cpu[part] / events));
   return {
-    way,
+    workload,
     eventsPerSecond: median(rounds.map(({ events, seconds }) => events / seconds)),
     leaderMicros: micros("leader"),
     followerMicros: micros("followers") / 2,

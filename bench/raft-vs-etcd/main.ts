@@ -66,7 +66,7 @@ async function measure(cleanup: Cleanup, attempts: Attempts): Promise<Results> {
   const rounds = Number(values.rounds);
   const timing = { rounds, seconds: Number(values.seconds), warmUpSeconds: WARM_UP_SECONDS };
   const before = await machine();
-  const part = async <Figures>(name: string, run: () => Promise<Figures>): Promise<Figures | null> => {
+  const part = async <Result>(name: string, run: () => Promise<Result>): Promise<Result | null> => {
     if (!selected.includes(name)) return null;
     progress(`${name} (load average ${loads()})`);
     return await run();

@@ -14,8 +14,8 @@ export interface Results {
 }
 
 export interface Target {
-  readonly what: string;
-  readonly figure: number;
+  readonly label: string;
+  readonly value: number;
   readonly bound: number;
   /** Whether the figure should be at least or at most the bound. */
   readonly kind: "at least" | "at most";
@@ -27,8 +27,8 @@ const FAILOVER_MS = 500;
 /** The highest acceptable ratio of live memory in the last quarter of the samples to the first. */
 const GROWTH_MAX = 1.1;
 
-export function isMet({ kind, figure, bound }: Target): boolean {
-  return kind === "at least" ? figure >= bound : figure <= bound;
+export function isMet({ kind, value, bound }: Target): boolean {
+  return kind === "at least" ? value >= bound : value <= bound;
 }
 
 export function targetsOf(results: Results): readonly Target[] {
@@ -41,10 +41,10 @@ export function targetsOf(results: Results): readonly Target[] {
 }
 
 function writeTargets(writes: Writes): readonly Target[] {
-  const level = (way: WritePath, writers: number) =>
-    writes.rows.find((row) => row.way === way && row.writers === writers)?.level;
-  const etcd = (writers: number) => level("etcd, our client", writers);
-  const agents = (writers: number) => level("Tepui, agents' connections", writers);
+  const level = (workload: WritePath, writers: number) =>
+    writes.rows.find((row) => row.workload === workload && row.writers === writers)?.level;
+  const etcd = (writers: number) => level("etcd, gRPC", writers);
+  const agents = (writers: number) => level("Tepui, agent protocol", writers);
   const perf = writes.checkPerf.map(({ writesPerSecond }) => writesPerSecond);
   const own = etcd(1000)?.writesPerSecond ?? Number.NaN;
   const better = Math.max(own, ...(perf.length === 0 ? [] : [median(perf)]));
@@ -53,29 +53,29 @@ function writeTargets(writes: Writes): readonly Target[] {
   const toEtcd = { unit: "× etcd" } as const;
   return [
     {
-      what: "agents' connections, 1,000 writers: writes/s",
-      figure: ratio(agents(1000)?.writesPerSecond, better),
+      label: "agent protocol, 1,000 writers: writes/s",
+      value: ratio(agents(1000)?.writesPerSecond, better),
       bound: 5,
       kind: "at least",
       ...toEtcd,
     },
     {
-      what: "agents' connections, 1,000 writers: p99",
-      figure: ratio(agents(1000)?.p99, etcd(1000)?.p99),
+      label: "agent protocol, 1,000 writers: p99",
+      value: ratio(agents(1000)?.p99, etcd(1000)?.p99),
       bound: 0.2,
       kind: "at most",
       ...toEtcd,
     },
     {
-      what: "agents' connections, one writer: p50",
-      figure: ratio(agents(1)?.p50, etcd(1)?.p50),
+      label: "agent protocol, one writer: p50",
+      value: ratio(agents(1)?.p50, etcd(1)?.p50),
       bound: 1,
       kind: "at most",
       ...toEtcd,
     },
     {
-      what: "HTTP calls, 1,000 writers: writes/s",
-      figure: ratio(level("Tepui, HTTP calls", 1000)?.writesPerSecond, better),
+      label: "HTTP calls, 1,000 writers: writes/s",
+      value: ratio(level("Tepui, HTTP calls", 1000)?.writesPerSecond, better),
       bound: 1.5,
       kind: "at least",
       ...toEtcd,
@@ -83,20 +83,20 @@ function writeTargets(writes: Writes): readonly Target[] {
   ];
 }
 
-function eventsTarget({ way, eventsPerSecond }: EventsResult): Target {
+function eventsTarget({ workload, eventsPerSecond }: EventsResult): Target {
   return {
-    what: `${way}: events/s`,
-    figure: eventsPerSecond,
+    label: `${workload}: events/s`,
+    value: eventsPerSecond,
     bound: EVENTS_PER_SECOND,
     kind: "at least",
     unit: "events/s",
   };
 }
 
-function failoverTarget({ kills, median: figure }: FailoverResult): Target {
+function failoverTarget({ kills, median: value }: FailoverResult): Target {
   return {
-    what: `SIGKILL of the leader to the next commit, median of ${kills}`,
-    figure,
+    label: `SIGKILL of the leader to the next commit, median of ${kills}`,
+    value,
     bound: FAILOVER_MS,
     kind: "at most",
     unit: "ms",
@@ -108,8 +108,8 @@ function memoryTarget({ samples }: MemoryResult): Target {
   const live = samples.map(({ liveMiB }) => liveMiB);
   const events = samples.at(-1)?.events ?? 0;
   return {
-    what: `live memory after ${events.toLocaleString("en")} events: last quarter to first`,
-    figure: median(live.slice(-quarter)) / median(live.slice(0, quarter)),
+    label: `live memory after ${events.toLocaleString("en")} events: last quarter to first`,
+    value: median(live.slice(-quarter)) / median(live.slice(0, quarter)),
     bound: GROWTH_MAX,
     kind: "at most",
     unit: "×",
@@ -124,11 +124,11 @@ export function formatResults(results: Results): string {
   if (results.memory !== null) parts.push(memoryText(results.memory));
   const targets = targetsOf(results).map((target) => [
     isMet(target) ? "met" : "MISSED",
-    target.what,
-    `${formatNumber(target.figure)} ${target.unit}`,
+    target.label,
+    `${formatNumber(target.value)} ${target.unit}`,
     `${target.kind} ${formatNumber(target.bound)}`,
   ]);
-  parts.push(table([["", "target", "measured", "wanted"], ...targets]));
+  parts.push(table([["", "target", "measured", "required"], ...targets]));
   return parts.join("\n\n");
 }
 
@@ -139,13 +139,13 @@ function writesText({ etcdVersion, rows, checkPerf }: Writes): string {
     "writes/s",
     "p50 ms",
     "p99 ms",
-    "members' cores",
-    "client's",
+    "member cores",
+    "client cores",
   ];
   const body = rows
     .toSorted((a, b) => a.writers - b.writers)
-    .map(({ way, writers, level }) => [
-      way,
+    .map(({ workload, writers, level }) => [
+      workload,
       String(writers),
       formatNumber(level.writesPerSecond),
       ...[level.p50, level.p99, level.memberCores, level.clientCores].map((value) => value.toFixed(2)),
@@ -154,28 +154,28 @@ function writesText({ etcdVersion, rows, checkPerf }: Writes): string {
     ({ writesPerSecond, slowestSeconds }) =>
       `${formatNumber(writesPerSecond)} writes/s, slowest ${slowestSeconds} s`,
   );
-  const own = `etcd ${etcdVersion} by its own check perf, load xl: ${perf.length === 0 ? "no result" : perf.join("; ")}`;
+  const own = `etcd ${etcdVersion}, etcdctl check perf --load=xl: ${perf.length === 0 ? "no result" : perf.join("; ")}`;
   return `${table([head, ...body])}\n${own}\n${ratiosText(rows)}`;
 }
 
 /** Tepui's results as ratios to etcd's, with the same number of writers and the same kind of client. */
 function ratiosText(rows: readonly WritesRow[]): string {
-  const lines = rows.flatMap(({ way, writers, level }) => {
-    const etcd = rows.find((row) => row.way === "etcd, our client" && row.writers === writers)?.level;
-    if (etcd === undefined || way === "etcd, our client") return [];
+  const lines = rows.flatMap(({ workload, writers, level }) => {
+    const etcd = rows.find((row) => row.workload === "etcd, gRPC" && row.writers === writers)?.level;
+    if (etcd === undefined || workload === "etcd, gRPC") return [];
     const ratios = [level.writesPerSecond / etcd.writesPerSecond, level.p50 / etcd.p50, level.p99 / etcd.p99];
-    return [[way, String(writers), ...ratios.map((ratio) => ratio.toFixed(2))]];
+    return [[workload, String(writers), ...ratios.map((ratio) => ratio.toFixed(2))]];
   });
-  return table([["as ratios to etcd, our client", "writers", "writes/s", "p50", "p99"], ...lines]);
+  return table([["ratio to etcd", "writers", "writes/s", "p50", "p99"], ...lines]);
 }
 
 function eventsText(events: EventsResult): string {
   const { leaderMicros, followerMicros, clientMicros } = events;
   const micros = [leaderMicros, followerMicros, clientMicros].map((value) => value.toFixed(1));
   return [
-    `${events.way}: ${formatNumber(events.eventsPerSecond)} events/s`,
+    `${events.workload}: ${formatNumber(events.eventsPerSecond)} events/s`,
     `CPU time per event in µs: leader ${micros[0]}, each follower ${micros[1]}, client ${micros[2]}`,
-    `by CPU time, two cores for the members alone: ${formatNumber(events.twoCores)} events/s`,
+    `estimated from CPU time, with two cores for the members alone: ${formatNumber(events.twoCores)} events/s`,
   ].join("\n");
 }
 

@@ -12,10 +12,10 @@ import { type Level, measureLevel, median } from "./level.ts";
 
 export const WRITERS = [1, 64, 1000] as const;
 export type WritePath =
-  | "etcd, our client"
-  | "Tepui, agents' connections"
+  | "etcd, gRPC"
+  | "Tepui, agent protocol"
   | "Tepui, HTTP calls"
-  | "Tepui, HTTP calls, a connection each";
+  | "Tepui, HTTP calls, one connection per writer";
 
 const VALUE_BYTES = 1024;
 const KEY_BYTES = 32;
@@ -37,7 +37,7 @@ export interface WritesOptions {
 }
 
 export interface WritesRow {
-  readonly way: WritePath;
+  readonly workload: WritePath;
   readonly writers: number;
   /** Medians of the rounds. */
   readonly level: Level;
@@ -52,7 +52,7 @@ export interface Writes {
 
 /** One measurement of a system and protocol at a concurrency level. */
 interface Measured {
-  readonly way: WritePath;
+  readonly workload: WritePath;
   readonly writers: number;
   readonly level: Level;
 }
@@ -81,7 +81,7 @@ async function etcdRound(options: WritesOptions, cleanup: Cleanup) {
   const etcd = await startEtcd(cleanup);
   const measured = await etcdLevels(etcd, options);
   const perf = options.withCheckPerf ? await checkPerf(etcd) : null;
-  if (options.withCheckPerf && perf === null) options.progress("check perf gave up: too many errors");
+  if (options.withCheckPerf && perf === null) options.progress("etcdctl check perf aborted: too many errors");
   await etcd.remove();
   return { version: etcd.version, measured, perf };
 }
@@ -101,7 +101,7 @@ async function etcdLevels(etcd: EtcdCluster, options: WritesOptions): Promise<re
     const connections = Array.from({ length: count }, () => new PutConnection(etcd.leader, fail));
     const start = (tally: Tally): Running => puts(connections, writers, tally);
     const level = await measureLevel({ ...options, pids: etcd.pids }, start);
-    measured.push({ way: "etcd, our client", writers, level });
+    measured.push({ workload: "etcd, gRPC", writers, level });
     for (const connection of connections) connection.close();
   }
   return measured;
@@ -128,16 +128,20 @@ async function tepuiLevels(tepui: BenchCluster, options: WritesOptions): Promise
     const level = await measureLevel({ ...options, pids }, (tally) =>
       statusLoop(agents, writers, tally, data),
     );
-    measured.push({ way: "Tepui, agents' connections", writers, level });
+    measured.push({ workload: "Tepui, agent protocol", writers, level });
   }
   agents.close();
   const http = await createFixture(tepui.leader.api, { idPrefix: LONG_ID_PREFIX });
   for (const writers of WRITERS) {
     const calls = (perConnection: number) =>
       measureLevel({ ...options, pids }, (tally) => callLoop(http, writers, tally, perConnection));
-    measured.push({ way: "Tepui, HTTP calls", writers, level: await calls(WRITERS_PER_CONNECTION) });
+    measured.push({ workload: "Tepui, HTTP calls", writers, level: await calls(WRITERS_PER_CONNECTION) });
     if (writers === 1) continue;
-    measured.push({ way: "Tepui, HTTP calls, a connection each", writers, level: await calls(1) });
+    measured.push({
+      workload: "Tepui, HTTP calls, one connection per writer",
+      writers,
+      level: await calls(1),
+    });
   }
   http.close();
   return measured;
@@ -146,14 +150,16 @@ async function tepuiLevels(tepui: BenchCluster, options: WritesOptions): Promise
 function medians(measured: readonly Measured[]): readonly WritesRow[] {
   const groups = new Map<string, Measured[]>();
   for (const measurement of measured) {
-    const key = `${measurement.way}, ${measurement.writers}`;
+    const key = `${measurement.workload}, ${measurement.writers}`;
     const same = groups.get(key);
     if (same === undefined) groups.set(key, [measurement]);
     else same.push(measurement);
   }
   return [...groups.values()].flatMap((same) => {
     const levels = same.map(({ level }) => level);
-    return same.slice(0, 1).map(({ way, writers }) => ({ way, writers, level: medianLevel(levels) }));
+    return same
+      .slice(0, 1)
+      .map(({ workload, writers }) => ({ workload, writers, level: medianLevel(levels) }));
   });
 }
 

@@ -60,7 +60,7 @@ async function withReaders(cluster: BenchCluster, fixture: Fixture, read: string
   const reading: ReaderOptions = {
     apis: (values.followers ? cluster.followers : [cluster.leader]).map(({ api }) => api),
     query: values.followers ? "?from=here" : "",
-    what: read,
+    read,
     readers: Number(values.readers),
     everyMs: Number(values.every),
     gzip: values.gzip,
@@ -88,8 +88,8 @@ async function memoryOf({ leader }: BenchCluster): Promise<string> {
 }
 
 async function termOf({ leader }: BenchCluster): Promise<number> {
-  const answer = await fetch(`http://${leader.api}/tepui/v1/status`);
-  return ((await answer.json()) as { readonly term: number }).term;
+  const response = await fetch(`http://${leader.api}/tepui/v1/status`);
+  return ((await response.json()) as { readonly term: number }).term;
 }
 
 await runProgram({

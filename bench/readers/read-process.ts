@@ -9,7 +9,7 @@ export interface ReaderOptions {
   /** `host:port` of the masters over which the readers are spread. */
   readonly apis: readonly string[];
   /** `GET_STATE json`, `GET_STATE protobuf`, or a path. */
-  readonly what: string;
+  readonly read: string;
   /** Appended to the path. */
   readonly query: string;
   readonly readers: number;
@@ -18,8 +18,8 @@ export interface ReaderOptions {
   readonly gzip: boolean;
 }
 
-const { apis, what, query, readers, everyMs, gzip } = JSON.parse(process.argv[2] ?? "{}") as ReaderOptions;
-const [call = "", format = ""] = what.split(" ");
+const { apis, read, query, readers, everyMs, gzip } = JSON.parse(process.argv[2] ?? "{}") as ReaderOptions;
+const [call = "", format = ""] = read.split(" ");
 const agent = new Agent({ keepAlive: true });
 
 let times: number[] = [];
@@ -46,7 +46,7 @@ function sendRequest(api: string): Promise<IncomingMessage> {
 async function readOne(api: string): Promise<void> {
   const sentAt = performance.now();
   const response = await sendRequest(api);
-  if (response.statusCode !== 200) throw new Error(`${what}: ${response.statusCode}`);
+  if (response.statusCode !== 200) throw new Error(`${read}: ${response.statusCode}`);
   for await (const piece of response) bytes += (piece as Buffer).length;
   times.push(performance.now() - sentAt);
 }
@@ -73,5 +73,5 @@ await Promise.all(all.map((reader) => readOne(apis[reader % apis.length] ?? ""))
 times = [];
 bytes = 0;
 startedAt = performance.now();
-process.send?.("begun");
+process.send?.("started");
 await Promise.all(all.map(readForever));

@@ -93,7 +93,7 @@ function main(): void {
   rate("evolve (follower)", events, evolving);
   const megabytes = (snapshot.value.length / 1e6).toFixed(1);
   console.log(
-    `snapshot ${megabytes} MB: packed in ${snapshot.seconds.toFixed(2)} s, read in ${restored.seconds.toFixed(2)} s`,
+    `snapshot ${megabytes} MB: encoded in ${snapshot.seconds.toFixed(2)} s, decoded in ${restored.seconds.toFixed(2)} s`,
   );
   if (digest(follower) !== expected) throw new Error("leader and follower differ");
 }

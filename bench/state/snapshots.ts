@@ -1,8 +1,8 @@
 // Measures restart time (read, restore, replay) and the event-loop delay of a checkpoint under steady load, with
 // 1,000,000 tasks, 10,000 agents and 100 frameworks. Uses the real log on disk and no network. Pass a master's V8 flags
-// (see bin/tepui.mjs) to node. With --folder, the snapshot and log are cached there and each run works on a copy.
+// (see bin/tepui.mjs) to node. With --dir, the snapshot and log are cached there and each run works on a copy.
 // Usage: node --max-old-space-size=14000 bench/state/snapshots.ts [--tasks N] [--entry EVENTS] [--rate EVENTS/S]
-// [--checkpoints N] [--folder DIR]
+// [--checkpoints N] [--dir DIR]
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { cp, mkdtemp, rm } from "node:fs/promises";
@@ -27,7 +27,7 @@ const { values } = parseArgs({
     tasks: { type: "string", default: "1000000" },
     entry: { type: "string", default: "100" },
     rate: { type: "string", default: "5000" },
-    folder: { type: "string" },
+    dir: { type: "string" },
     checkpoints: { type: "string", default: "3" },
   },
 });
@@ -197,7 +197,7 @@ function timed(replica: Replica, slices: Histogram & { record(value: number): vo
  */
 async function dataDir(): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), "tepui-bench-state-"));
-  const cacheDir = values.folder ?? dir;
+  const cacheDir = values.dir ?? dir;
   if (!existsSync(join(cacheDir, "log"))) {
     const script = new URL("write-log.ts", import.meta.url).pathname;
     const arguments_ = ["--max-old-space-size=12000", script, cacheDir, values.tasks, values.entry];

@@ -27,29 +27,29 @@ const { values } = parseArgs({
 
 async function measureAll(cluster: BenchCluster): Promise<void> {
   const [agents, tasksPerAgent] = [Number(values.agents), Number(values.tasks)];
-  const stage = await createFixture(cluster.leader.api, { agents, tasksPerAgent });
+  const fixture = await createFixture(cluster.leader.api, { agents, tasksPerAgent });
   console.log(`${agents} agents, ${agents * tasksPerAgent} tasks`);
   for (const [interaction, times] of await measureBrowserLatency(cluster.leader.api))
     console.log(`${interaction}: ${timesText(times)}`);
   console.log(`from commit to page: ${timesText(await measureUpdateLatency(cluster.leader.api, CHANGES))}`);
   for (let i = 0; i < Number(values.rounds); i++) {
-    console.log(commitsText("no page", await measureRound(cluster, stage)));
-    console.log(await measureWithPages(cluster, stage));
+    console.log(commitsText("no open pages", await measureRound(cluster, fixture)));
+    console.log(await measureWithPages(cluster, fixture));
   }
-  stage.close();
+  fixture.close();
 }
 
-async function measureWithPages(cluster: BenchCluster, stage: Fixture): Promise<string> {
+async function measureWithPages(cluster: BenchCluster, fixture: Fixture): Promise<string> {
   const pages = fork(join(import.meta.dirname, "pages-process.ts"), [cluster.leader.api, values.pages]);
   await once(pages, "message");
-  const round = await measureRound(cluster, stage);
+  const round = await measureRound(cluster, fixture);
   pages.send("end");
   const [summary] = (await once(pages, "message")) as [string];
   return `${commitsText(`${values.pages} pages`, round)}; ${summary}`;
 }
 
-function measureRound(cluster: BenchCluster, stage: Fixture): Promise<Round> {
-  return measureCommits(cluster, stage, Number(values.seconds));
+function measureRound(cluster: BenchCluster, fixture: Fixture): Promise<Round> {
+  return measureCommits(cluster, fixture, Number(values.seconds));
 }
 
 await runProgram({ measure: measureAll });

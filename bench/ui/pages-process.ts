@@ -51,4 +51,4 @@ process.on("message", () => {
   const seconds = (performance.now() - started) / 1_000;
   process.send?.(`${(responses / seconds).toFixed(0)} responses/s`, () => process.exit());
 });
-process.send?.("begun");
+process.send?.("started");

@@ -26,18 +26,18 @@ export interface CounterOptions {
 }
 
 export class Counter {
-  readonly #parts: CounterOptions;
+  readonly #options: CounterOptions;
   readonly #life: Incarnation = { name: "counter", alive: true };
   /** The number of acknowledged increments, and the version returned by the last one. */
   #count = 0;
   #version = 0;
 
-  constructor(parts: CounterOptions) {
-    this.#parts = parts;
+  constructor(options: CounterOptions) {
+    this.#options = options;
   }
 
   start(): void {
-    const { loop, random, masters, failed } = this.#parts;
+    const { loop, random, masters, failed } = this.#options;
     loop.schedule(between(random, ATTEMPT_MS.low, ATTEMPT_MS.high) * 1_000, this.#life, () => {
       const leaders = masters.filter(({ master }) => master?.status().ready === true);
       const master = leaders.length === 0 ? null : pick(random, leaders).master;

@@ -12,7 +12,7 @@ import type { Trace } from "../../src/testkit/virtual/trace.ts";
 /** Polling interval while reverting. */
 const POLL_INTERVAL_MS = 500;
 /** Values for the maximum grace period, in nanoseconds. */
-const GRACES: readonly (bigint | null)[] = [null, 0n, 1_000_000_000n, 60_000_000_000n];
+const GRACE_PERIODS_NS: readonly (bigint | null)[] = [null, 0n, 1_000_000_000n, 60_000_000_000n];
 
 export interface DrainerOptions {
   readonly loop: EventLoop;
@@ -24,15 +24,15 @@ export interface DrainerOptions {
 }
 
 export class Drainer {
-  readonly #parts: DrainerOptions;
+  readonly #options: DrainerOptions;
   #life: Incarnation = { name: "drainer", alive: true };
 
-  constructor(parts: DrainerOptions) {
-    this.#parts = parts;
+  constructor(options: DrainerOptions) {
+    this.#options = options;
   }
 
   start(): void {
-    const { loop, random, everyMs } = this.#parts;
+    const { loop, random, everyMs } = this.#options;
     loop.schedule(between(random, 1, 2 * everyMs) * 1_000, this.#life, () => {
       this.#act();
       this.start();
@@ -54,7 +54,7 @@ export class Drainer {
   }
 
   #act(): void {
-    const { random, trace } = this.#parts;
+    const { random, trace } = this.#options;
     const master = this.#leader();
     if (master === null) return;
     const agents = [...master.state().agents.values()];
@@ -72,7 +72,7 @@ export class Drainer {
       void master.submit({ kind: "deactivate-agent", agentId });
     } else {
       trace.line("drainer", `drains ${agentId}`);
-      const config = { maxGraceNanos: pick(random, GRACES), markGone: false };
+      const config = { maxGraceNanos: pick(random, GRACE_PERIODS_NS), markGone: false };
       void master.submit({ kind: "drain-agent", agentId, config });
     }
   }
@@ -88,12 +88,12 @@ export class Drainer {
       if (deactivation !== undefined && deactivation.drain?.state !== "draining")
         void master?.submit({ kind: "reactivate-agent", agentId });
     }
-    this.#parts.loop.schedule(POLL_INTERVAL_MS * 1_000, this.#life, () => this.#revert());
+    this.#options.loop.schedule(POLL_INTERVAL_MS * 1_000, this.#life, () => this.#revert());
   }
 
   /** Picks a master that considers itself leader. During a partition there may be several. */
   #leader(): Master | null {
-    const { masters, random } = this.#parts;
+    const { masters, random } = this.#options;
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
     return leaders.length === 0 ? null : pick(random, leaders).master;
   }

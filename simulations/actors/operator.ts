@@ -34,12 +34,12 @@ interface Replacement {
 }
 
 export class Operator {
-  readonly #parts: OperatorOptions;
+  readonly #options: OperatorOptions;
   readonly #life: Incarnation = { name: "operator", alive: true };
   #replacement: Replacement | null = null;
 
-  constructor(parts: OperatorOptions) {
-    this.#parts = parts;
+  constructor(options: OperatorOptions) {
+    this.#options = options;
   }
 
   /** True from the removal of a member until its replacement is a voter. */
@@ -54,7 +54,7 @@ export class Operator {
   }
 
   transfer(): void {
-    const { masters, random, trace } = this.#parts;
+    const { masters, random, trace } = this.#options;
     const to = chance(random, 1 / 2) ? null : pick(random, masters).name;
     trace.line("operator", `transfers leadership to ${to ?? "anybody"}`);
     void this.#leader()?.transferLeadership(to as MemberId | null);
@@ -62,7 +62,7 @@ export class Operator {
 
   /** Starts a replacement if all members are intact and no other replacement is in progress. */
   replaceOne(): void {
-    const { masters, random } = this.#parts;
+    const { masters, random } = this.#options;
     const allIntact = masters.every(({ damage }) => damage === "none");
     if (masters.length < 3 || this.#replacement !== null || !allIntact) return;
     const machine = pick(random, masters);
@@ -73,7 +73,7 @@ export class Operator {
   #poll(replacement: Replacement): void {
     if (this.#replacement !== replacement) return;
     this.#next(replacement);
-    const { loop, random } = this.#parts;
+    const { loop, random } = this.#options;
     loop.schedule(between(random, POLL_INTERVAL_MS.low, POLL_INTERVAL_MS.high) * 1_000, this.#life, () =>
       this.#poll(replacement),
     );
@@ -116,7 +116,7 @@ export class Operator {
   }
 
   #done(machine: MasterMachine): void {
-    this.#parts.trace.line("operator", `${machine.name} is a member again`);
+    this.#options.trace.line("operator", `${machine.name} is a member again`);
     machine.joining = false;
     this.#replacement = null;
   }
@@ -124,8 +124,8 @@ export class Operator {
   #request(replacement: Replacement, leader: Master, change: Parameters<Master["changeMembers"]>[0]): void {
     if (replacement.isPending) return;
     replacement.isPending = true;
-    this.#parts.trace.line("operator", `${change.kind} ${change.id}`);
-    const { loop } = this.#parts;
+    this.#options.trace.line("operator", `${change.kind} ${change.id}`);
+    const { loop } = this.#options;
     const done = (): void => {
       replacement.isPending = false;
     };
@@ -134,13 +134,13 @@ export class Operator {
     void leader.changeMembers(change).then((outcome) => {
       done();
       const text = outcome.kind === "done" ? "done" : outcome.reason;
-      this.#parts.trace.line("operator", `${change.kind} ${change.id}: ${text}`);
+      this.#options.trace.line("operator", `${change.kind} ${change.id}: ${text}`);
     });
   }
 
   /** Picks a master that considers itself leader. During a partition there may be several. */
   #leader(): Master | null {
-    const { masters, random } = this.#parts;
+    const { masters, random } = this.#options;
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
     return leaders.length === 0 ? null : pick(random, leaders).master;
   }

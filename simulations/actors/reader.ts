@@ -31,19 +31,19 @@ export interface ReaderOptions {
 type Seen = readonly string[] | null;
 
 export class Reader {
-  readonly #parts: ReaderOptions;
+  readonly #options: ReaderOptions;
   readonly #history = new History<FlagsInput, Seen>();
   readonly #life: Incarnation = { name: "reader", alive: true };
   /** The first launch call of each task. */
   readonly #launches = new Map<string, PendingCall<Seen>>();
   #reads = 0;
 
-  constructor(parts: ReaderOptions) {
-    this.#parts = parts;
+  constructor(options: ReaderOptions) {
+    this.#options = options;
   }
 
   start(): void {
-    const { loop, random } = this.#parts;
+    const { loop, random } = this.#options;
     loop.schedule(between(random, READ_MS.low, READ_MS.high) * 1_000, this.#life, () => {
       this.#read();
       if (this.#reads < READS_MAX) this.start();
@@ -65,7 +65,7 @@ export class Reader {
   }
 
   check(): void {
-    const { ledger } = this.#parts;
+    const { ledger } = this.#options;
     const operations = this.#history.operations().filter(({ key, input }) => {
       if (ledger.isRemoved(key) || ledger.tornDown.has(key)) return false;
       return input.kind !== "set" || ledger.of(key, input.flag).launchedAt !== null;
@@ -77,7 +77,7 @@ export class Reader {
   }
 
   #read(): void {
-    const { masters, random } = this.#parts;
+    const { masters, random } = this.#options;
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
     const master = leaders.length === 0 ? null : pick(random, leaders).master;
     if (master === null) return;

@@ -51,19 +51,19 @@ interface Item {
 const AMOUNTS = { cpus: 0.1, disk: 8 } as const;
 
 export class Reserver {
-  readonly #parts: ReserverOptions;
+  readonly #options: ReserverOptions;
   readonly #life: Incarnation = { name: "reserver", alive: true };
   readonly #items: Item[] = [];
 
-  constructor(parts: ReserverOptions) {
-    this.#parts = parts;
+  constructor(options: ReserverOptions) {
+    this.#options = options;
   }
 
   /** Number of acknowledged operations. */
   done = 0;
 
   start(): void {
-    const { loop, random, everyMs } = this.#parts;
+    const { loop, random, everyMs } = this.#options;
     loop.schedule(between(random, 1, 2 * everyMs) * 1_000, this.#life, () => {
       this.#operate();
       this.start();
@@ -94,7 +94,7 @@ export class Reserver {
   }
 
   #operate(): void {
-    const { random, masters } = this.#parts;
+    const { random, masters } = this.#options;
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
     const master = leaders.length === 0 ? null : pick(random, leaders).master;
     if (master === null) return;
@@ -105,7 +105,7 @@ export class Reserver {
   }
 
   #newItem(master: Master): Item | null {
-    const { random } = this.#parts;
+    const { random } = this.#options;
     const agentIds = [...master.state().agents.keys()];
     if (agentIds.length === 0) return null;
     const agentId = pick(random, agentIds);
@@ -126,7 +126,7 @@ export class Reserver {
   }
 
   #advance(item: Item, master: Master): void {
-    const { random, trace } = this.#parts;
+    const { random, trace } = this.#options;
     const [from = "none"] = item.possible;
     const to = nextStep(item, from, chance(random, 1 / 2));
     const type = typeOf(from, to);

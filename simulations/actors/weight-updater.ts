@@ -36,16 +36,16 @@ interface WeightUpdate {
 }
 
 export class WeightUpdater {
-  readonly #parts: WeightUpdaterOptions;
+  readonly #options: WeightUpdaterOptions;
   readonly #life: Incarnation = { name: "reweigher", alive: true };
   readonly #updates: WeightUpdate[] = [];
 
-  constructor(parts: WeightUpdaterOptions) {
-    this.#parts = parts;
+  constructor(options: WeightUpdaterOptions) {
+    this.#options = options;
   }
 
   start(): void {
-    const { loop, random, everyMs } = this.#parts;
+    const { loop, random, everyMs } = this.#options;
     loop.schedule(between(random, 1, 2 * everyMs) * 1_000, this.#life, () => {
       this.#updateWeight();
       if (between(random, 0, 3) === 0) this.#updateQuota();
@@ -69,14 +69,14 @@ export class WeightUpdater {
       check(isUnset || isPossible, "a role's weight differs from the last update", () => ({
         role,
         weightMillis,
-        asked: updates,
+        updates,
       }));
     }
   }
 
   /** Sets or removes a role's CPU limit. The master rejects limits that conflict within the role hierarchy. */
   #updateQuota(): void {
-    const { random, trace, masters } = this.#parts;
+    const { random, trace, masters } = this.#options;
     const role = asId<RoleName>(pick(random, ROLES));
     const limits = pick(random, LIMITS).map((millis) => ["cpus", millis] as const);
     const leaders = masters.filter(({ master }) => master?.status().ready === true);
@@ -88,7 +88,7 @@ export class WeightUpdater {
   }
 
   #updateWeight(): void {
-    const { loop, random, trace, masters } = this.#parts;
+    const { loop, random, trace, masters } = this.#options;
     const role = asId<RoleName>(pick(random, ROLES));
     const weightMillis = pick(random, WEIGHTS);
     const leaders = masters.filter(({ master }) => master?.status().ready === true);

@@ -8,8 +8,8 @@ const check: Check = createCheck("acknowledged");
 /** After a 202 response to a launch, the log must record each task as launched or rejected. */
 export function checkAccepted(ledger: TaskLedger, frameworkId: string, taskIds: readonly string[]): void {
   for (const taskId of taskIds) {
-    const { launchedAt, refused } = ledger.of(frameworkId, taskId);
-    check(launchedAt !== null || refused, "an acknowledged launch is not in the log", () => ({
+    const { launchedAt, rejected } = ledger.of(frameworkId, taskId);
+    check(launchedAt !== null || rejected, "an acknowledged launch is not in the log", () => ({
       frameworkId,
       taskId,
     }));

@@ -55,14 +55,14 @@ class ReadableHistory {
   }
 }
 
-export async function checkHistory(parts: HistoryCheckOptions): Promise<void> {
-  const { self, archive, hasFailed } = parts;
-  const history = await readHistory(parts);
+export async function checkHistory(options: HistoryCheckOptions): Promise<void> {
+  const { self, archive, hasFailed } = options;
+  const history = await readHistory(options);
   check(history.damage === null || hasFailed, "the history is corrupt", () => ({
     self,
     damage: history.damage,
   }));
-  for (const entry of history.entries.values()) checkEntry(parts, entry);
+  for (const entry of history.entries.values()) checkEntry(options, entry);
   if (hasFailed) return;
   const { first, last, wasReset, entries } = history;
   check(entries.size === 0 || entries.size === last - first + 1, "the history has a gap", () => ({

@@ -4,7 +4,7 @@ import { isDown } from "../../src/state/machines.ts";
 import type { ClusterState } from "../../src/state/model.ts";
 import { type Check, createCheck } from "./check.ts";
 
-const check: Check = createCheck("kept-out");
+const check: Check = createCheck("inactive-agents");
 
 /** @param state the state after the entry */
 export function checkInactiveAgents(state: ClusterState, { index, events }: HistoryEntry): void {

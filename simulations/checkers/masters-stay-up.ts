@@ -10,14 +10,17 @@ const DISK_ERROR = /EIO|ENOSPC/;
 
 /** Checks the reason for which a process exited without being killed. */
 export function checkExit({ name, diskFails }: Pick<Machine, "name" | "diskFails">, reason: string): void {
-  check(diskFails && DISK_ERROR.test(reason), "a process exited unexpectedly", () => ({ who: name, reason }));
+  check(diskFails && DISK_ERROR.test(reason), "a process exited unexpectedly", () => ({
+    machine: name,
+    reason,
+  }));
 }
 
 /** Converts an uncaught error to a check failure. */
-export function toCheckFailure(who: string, error: unknown): CheckFailure {
+export function toCheckFailure(source: string, error: unknown): CheckFailure {
   if (error instanceof CheckFailure) return error;
   const stack = error instanceof Error ? error.stack : String(error);
-  return new CheckFailure("masters-stay-up", "uncaught error", { who, error: stack });
+  return new CheckFailure("masters-stay-up", "uncaught error", { source, error: stack });
 }
 
 /** Checks that a response has one of the expected status codes. */

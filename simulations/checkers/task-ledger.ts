@@ -12,7 +12,7 @@ export interface TaskRecord {
   readonly taskId: string;
   /** Index of the entry that launched it. */
   launchedAt: number | null;
-  refused: boolean;
+  rejected: boolean;
   /** A kill was requested by its framework or by draining its agent. */
   killRequested: boolean;
   /** All tasks of its task group, if any. */
@@ -82,7 +82,7 @@ export class TaskLedger {
         for (const task of this.#launchedOn.get(event.agentId) ?? []) task.killRequested = true;
         return;
       case "TaskRefused":
-        this.of(event.frameworkId, event.taskId).refused = true;
+        this.of(event.frameworkId, event.taskId).rejected = true;
         return;
       case "TaskStatusUpdated":
         updated(this.of(event.frameworkId, event.taskId), event);
@@ -128,7 +128,7 @@ function newTaskRecord(frameworkId: string, taskId: string): TaskRecord {
     frameworkId,
     taskId,
     launchedAt: null,
-    refused: false,
+    rejected: false,
     killRequested: false,
     group: [],
     repeated: false,

@@ -39,7 +39,7 @@ export function checkStatus(
 ): void {
   const task = ledger.of(frameworkId, status.task_id.value);
   const uuid = hexOf(status.uuid);
-  const details = () => ({ frameworkId, ended: task.ended, told: describeStatus(status) });
+  const details = () => ({ frameworkId, ended: task.ended, received: describeStatus(status) });
   if (uuid !== null) {
     check(task.updates.has(uuid), "a framework received an uncommitted update", details);
     task.received.add(uuid);

@@ -41,7 +41,7 @@ const FREE_BYTES_MAX = 20_000;
 export class Faults {
   /** Number of injections by kind. */
   readonly counts = new Map<FaultKind, number>();
-  readonly #parts: FaultContext;
+  readonly #deps: FaultContext;
   readonly #life: Incarnation = { name: "faults", alive: true };
   /** The current wall clock error of each machine. */
   readonly #clockErrorMs = new Map<Machine, number>();
@@ -50,14 +50,14 @@ export class Faults {
   readonly #rollback: DiskRollback<MasterMachine>;
   readonly #inject: Readonly<Record<FaultKind, () => void>>;
 
-  constructor(parts: FaultContext) {
-    const { masters, agents, frameworks, operator } = parts;
-    this.#parts = parts;
-    this.#clocks = seededRandom(`${parts.options.seed} clocks`);
+  constructor(deps: FaultContext) {
+    const { masters, agents, frameworks, operator } = deps;
+    this.#deps = deps;
+    this.#clocks = seededRandom(`${deps.options.seed} clocks`);
     this.#rollback = new DiskRollback({
-      seed: parts.options.seed,
-      loop: parts.loop,
-      trace: parts.trace,
+      seed: deps.options.seed,
+      loop: deps.loop,
+      trace: deps.trace,
       members: masters,
       statusOf: ({ master }) => master?.raft.status(),
       onRepaired: (machine) => {
@@ -74,7 +74,7 @@ export class Faults {
       "master-crashes-at-disk": () => this.#crashAtDisk(this.#pick(masters)),
       "master-paused": () => this.#pause(this.#pick(masters)),
       "master-slow": () => this.#slowDown(this.#pick(masters)),
-      "master-rots": () => this.#loseData("sector"),
+      "master-sector-corrupted": () => this.#loseData("sector"),
       "master-wiped": () => this.#loseData("all"),
       "master-disk-rolled-back": () => this.#rollBackDisk(),
       "leader-transferred": () => operator.transfer(),
@@ -94,14 +94,14 @@ export class Faults {
       "agent-cut-off": () => this.#isolate(this.#pick(agents)),
       "framework-cut-off": () => this.#isolate(this.#pick(frameworks)),
       "path-slow": () => this.#slowPath(),
-      "connection-broken": () => void parts.network.breakOne(),
+      "connection-broken": () => void deps.network.breakOne(),
       "clock-stepped": () => this.#stepClock(),
-      "master-busy": () => this.#pick(masters).blockStateThread(pick(parts.random, BUSY_MS)),
+      "master-busy": () => this.#pick(masters).blockStateThread(pick(deps.random, BUSY_MS)),
     };
   }
 
   start(): void {
-    const { loop, options, random } = this.#parts;
+    const { loop, options, random } = this.#deps;
     const { counts } = this;
     const schedule = { loop, random, counts, everyMs: options.faultEveryMs, life: this.#life };
     scheduleFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
@@ -117,27 +117,27 @@ export class Faults {
   /** Restarts a process that exited, after a delay, as a process supervisor would. */
   restart(machine: Machine): void {
     if (machine.isAbandoned) return;
-    const { loop, options, random } = this.#parts;
-    const life = this.#life.alive ? this.#life : afterwards;
+    const { loop, options, random } = this.#deps;
+    const life = this.#life.alive ? this.#life : AFTER_FAULT_PHASE;
     loop.schedule(between(random, options.downMs.low, options.downMs.high) * 1_000, life, () => {
       if (!machine.isAbandoned) machine.start();
     });
   }
 
   #later(range: Range, action: () => void): void {
-    const { loop, random } = this.#parts;
+    const { loop, random } = this.#deps;
     loop.schedule(between(random, range.low, range.high) * 1_000, this.#life, action);
   }
 
   #pick<Item>(items: readonly Item[]): Item {
-    return pick(this.#parts.random, items);
+    return pick(this.#deps.random, items);
   }
 
   #down<Some extends Machine>(machines: readonly Some[], end: (machine: Some) => void): void {
     const machine = this.#pick(machines);
     if (!machine.isUp) return;
     end(machine);
-    this.#later(this.#parts.options.downMs, () => machine.start());
+    this.#later(this.#deps.options.downMs, () => machine.start());
   }
 
   #stop(machines: readonly (MasterMachine | AgentMachine)[]): void {
@@ -147,11 +147,11 @@ export class Faults {
 
   /** Restarts the agent with wrong flags, and corrects them after a delay. */
   #misconfigure(machine: AgentMachine): void {
-    const { loop, options, random } = this.#parts;
+    const { loop, options, random } = this.#deps;
     if (!machine.isUp || machine.isMisconfigured) return;
     machine.isMisconfigured = true;
     machine.stop(() => machine.start());
-    loop.schedule(between(random, options.downMs.low, options.downMs.high) * 1_000, afterwards, () => {
+    loop.schedule(between(random, options.downMs.low, options.downMs.high) * 1_000, AFTER_FAULT_PHASE, () => {
       machine.isMisconfigured = false;
       if (machine.isUp) machine.stop(() => this.restart(machine));
       else this.restart(machine);
@@ -161,19 +161,19 @@ export class Faults {
   #failDisk(machine: Machine): void {
     machine.diskFails = true;
     machine.hasFailed = true;
-    this.#parts.trace.line(machine.name, "the disk is about to fail");
+    this.#deps.trace.line(machine.name, "the disk is about to fail");
     machine.disk.clearFailures();
-    machine.disk.failNext(pick(this.#parts.random, ["write", "sync"]));
+    machine.disk.failNext(pick(this.#deps.random, ["write", "sync"]));
   }
 
   #hangDisk(machine: MasterMachine): void {
-    this.#parts.trace.line(machine.name, "the disk hangs");
+    this.#deps.trace.line(machine.name, "the disk hangs");
     machine.disk.stall();
-    this.#later(this.#parts.options.cutMs, () => machine.disk.resume());
+    this.#later(this.#deps.options.cutMs, () => machine.disk.resume());
   }
 
   #fillDisk(machine: Machine): void {
-    const { trace, random, options } = this.#parts;
+    const { trace, random, options } = this.#deps;
     machine.diskFails = true;
     machine.hasFailed = true;
     trace.line(machine.name, "the disk is nearly full");
@@ -182,7 +182,7 @@ export class Faults {
   }
 
   #crashAtDisk(machine: Machine): void {
-    const { random, options } = this.#parts;
+    const { random, options } = this.#deps;
     const losesPower = chance(random, 1 / 2);
     const { life } = machine;
     machine.disk.interrupt({
@@ -199,12 +199,12 @@ export class Faults {
   }
 
   #pause(machine: Machine): void {
-    const { random, options } = this.#parts;
+    const { random, options } = this.#deps;
     machine.pause(between(random, options.cutMs.low, options.cutMs.high));
   }
 
   #slowDown(machine: Machine): void {
-    const { masters, network, random, options } = this.#parts;
+    const { masters, network, random, options } = this.#deps;
     const factor = between(random, 5, 50);
     const setSpeed = (times: number, latencyMs: Range): void => {
       for (const other of masters) {
@@ -219,7 +219,7 @@ export class Faults {
 
   /** Affects at most a minority, so that committed entries always survive. */
   #loseData(loss: "sector" | "all"): void {
-    const { masters, operator, options } = this.#parts;
+    const { masters, operator, options } = this.#deps;
     const machine = this.#pick(masters);
     const damaged = masters.filter(({ damage, joining }) => damage !== "none" || joining);
     const max = Math.floor((masters.length - 1) / 2);
@@ -229,7 +229,7 @@ export class Faults {
   }
 
   #rollBackDisk(): void {
-    const { masters, operator, options } = this.#parts;
+    const { masters, operator, options } = this.#deps;
     if (operator.isReplacing() || masters.some(({ damage }) => damage !== "none")) return;
     const machine = this.#rollback.inject();
     if (machine === null) return;
@@ -238,11 +238,11 @@ export class Faults {
   }
 
   #isolate(machine: Machine): void {
-    for (const other of this.#parts.masters) if (other !== machine) this.#cutBothWays(machine, other);
+    for (const other of this.#deps.masters) if (other !== machine) this.#cutBothWays(machine, other);
   }
 
   #split(): void {
-    const { masters, random } = this.#parts;
+    const { masters, random } = this.#deps;
     const sides = masters.map(() => chance(random, 1 / 2));
     for (const [i, one] of masters.entries()) {
       for (const [k, other] of masters.entries())
@@ -251,11 +251,11 @@ export class Faults {
   }
 
   #cutOneWay(): void {
-    const { masters, agents, frameworks } = this.#parts;
+    const { masters, agents, frameworks } = this.#deps;
     const from = this.#pick([...masters, ...agents, ...frameworks]);
     const to = this.#pick(masters);
     if (from === to) return;
-    const [one, other] = chance(this.#parts.random, 1 / 2) ? [from, to] : [to, from];
+    const [one, other] = chance(this.#deps.random, 1 / 2) ? [from, to] : [to, from];
     this.#cut(one, other);
   }
 
@@ -265,7 +265,7 @@ export class Faults {
   }
 
   #cut(from: Machine, to: Machine): void {
-    const { network, trace, options } = this.#parts;
+    const { network, trace, options } = this.#deps;
     trace.line("network", `cut ${from.name} to ${to.name}`);
     network.cut(from.name, to.name);
     this.#later(options.cutMs, () => {
@@ -275,7 +275,7 @@ export class Faults {
   }
 
   #slowPath(): void {
-    const { masters, agents, network, random, options } = this.#parts;
+    const { masters, agents, network, random, options } = this.#deps;
     const from = this.#pick([...masters, ...agents]);
     const to = this.#pick(masters);
     network.slow(from.name, to.name, between(random, 10, 200));
@@ -283,7 +283,7 @@ export class Faults {
   }
 
   #stepClock(): void {
-    const { masters, agents, random, options } = this.#parts;
+    const { masters, agents, random, options } = this.#deps;
     const machine = this.#pick([...masters, ...agents]);
     const max = Math.max(10, options.clockOffsetMsMax);
     const wrong = pick(this.#clocks, CLOCK_ERRORS_MS);
@@ -294,4 +294,4 @@ export class Faults {
 }
 
 /** For restarts after the fault phase. */
-const afterwards: Incarnation = { name: "restart", alive: true };
+const AFTER_FAULT_PHASE: Incarnation = { name: "restart", alive: true };

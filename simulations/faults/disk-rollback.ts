@@ -37,14 +37,14 @@ export interface DiskRollbackOptions<Member> {
 }
 
 export class DiskRollback<Member extends Machine<MachineEnvironment>> {
-  readonly #parts: DiskRollbackOptions<Member>;
+  readonly #options: DiskRollbackOptions<Member>;
   readonly #random: Random;
   readonly #images = new Map<Member, Image[]>();
   #restored: { readonly member: Member; readonly lostUpTo: number } | null = null;
 
-  constructor(parts: DiskRollbackOptions<Member>) {
-    this.#parts = parts;
-    this.#random = seededRandom(`${parts.seed} rollback`);
+  constructor(options: DiskRollbackOptions<Member>) {
+    this.#options = options;
+    this.#random = seededRandom(`${options.seed} rollback`);
   }
 
   /** The member that was restored and has not caught up yet. */
@@ -57,10 +57,10 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
    * @param strike injects the fault; called at the worst time, which a random schedule would rarely hit
    */
   start(life: Incarnation, strike: () => void): void {
-    this.#parts.loop.schedule(POLL_MS * 1_000, life, () => {
+    this.#options.loop.schedule(POLL_MS * 1_000, life, () => {
       this.#checkRepair();
       const leader = this.#leader();
-      for (const member of this.#parts.members) this.#mayTakeImage(member, leader);
+      for (const member of this.#options.members) this.#mayTakeImage(member, leader);
       const isWorstTime = leader !== undefined && this.#choices(leader).some(({ hidesLoss }) => hidesLoss);
       if (isWorstTime && chance(this.#random, 1 / 2)) strike();
       this.start(life, strike);
@@ -77,20 +77,20 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
     member.losePower();
     member.disk.restore(image.files);
     member.hasFailed = true;
-    this.#parts.trace.line(member.name, `disk rolled back to entry ${image.status.last}`);
+    this.#options.trace.line(member.name, `disk rolled back to entry ${image.status.last}`);
     this.#restored = { member, lostUpTo: leader.last };
     return member;
   }
 
   #leader(): RaftStatus | undefined {
-    const statuses = this.#parts.members.flatMap((member) => this.#parts.statusOf(member) ?? []);
+    const statuses = this.#options.members.flatMap((member) => this.#options.statusOf(member) ?? []);
     return statuses.filter(({ ready }) => ready).sort((a, b) => b.term - a.term)[0];
   }
 
   #choices(leader: RaftStatus): readonly Choice<Member>[] {
     if (this.#restored !== null) return [];
     return [...this.#images].flatMap(([member, images]) => {
-      const now = this.#parts.statusOf(member);
+      const now = this.#options.statusOf(member);
       if (now === undefined) return [];
       return images
         .filter(({ status }) => isCovered(leader, now, status))
@@ -99,7 +99,7 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
   }
 
   #mayTakeImage(member: Member, leader: RaftStatus | undefined): void {
-    const status = this.#parts.statusOf(member);
+    const status = this.#options.statusOf(member);
     if (status === undefined) return;
     const images = this.#images.get(member) ?? [];
     const isNew = !images.some(
@@ -118,10 +118,10 @@ export class DiskRollback<Member extends Machine<MachineEnvironment>> {
   #checkRepair(): void {
     if (this.#restored === null) return;
     const { member, lostUpTo } = this.#restored;
-    const status = this.#parts.statusOf(member);
+    const status = this.#options.statusOf(member);
     if (status?.healing !== null || Math.min(status.commit, status.durable) < lostUpTo) return;
     this.#restored = null;
-    this.#parts.onRepaired?.(member);
+    this.#options.onRepaired?.(member);
   }
 }
 

@@ -27,9 +27,9 @@ const ELECTION_MS_MAX = 2_000;
 const CORE_MS = 60_000;
 
 /** Returns the number of ticks within which the core must converge. */
-export function coreTicks({ sendTimeoutMs: giveUpMs, raft }: SimOptions): number {
+export function coreTicks({ sendTimeoutMs, raft }: SimOptions): number {
   const elections = (raft.electionMaxMs ?? ELECTION_MS_MAX) * 20;
-  return Math.ceil((CORE_MS + 2 * giveUpMs.high + elections) / TICK_MS);
+  return Math.ceil((CORE_MS + 2 * sendTimeoutMs.high + elections) / TICK_MS);
 }
 
 /**
@@ -58,27 +58,27 @@ export function pickCore(random: Random, { masters, agents, frameworks }: Core):
 }
 
 /** Heals the core and leaves every other machine broken. */
-export function healCore(parts: FaultContext, core: Core): void {
-  const { network, trace, masters, agents, frameworks, random } = parts;
+export function healCore(context: FaultContext, core: Core): void {
+  const { network, trace, masters, agents, frameworks, random } = context;
   const inside = new Set<Machine>([...core.masters, ...core.agents, ...core.frameworks]);
   trace.line("faults", `the core is healed: ${[...inside].map(({ name }) => name).join(" ")}`);
   network.healAll();
-  for (const machine of inside) restore(parts, machine);
+  for (const machine of inside) restore(context, machine);
   for (const machine of [...masters, ...agents, ...frameworks]) {
     if (inside.has(machine)) continue;
     machine.isAbandoned = true;
-    abandon(parts, core, machine, pick(random, CONDITIONS));
+    abandon(context, core, machine, pick(random, CONDITIONS));
   }
 }
 
 /** Heals the network and the disks, and restarts every process. */
-export function healAll(parts: FaultContext): void {
-  const { network, masters, agents, frameworks, trace } = parts;
+export function healAll(context: FaultContext): void {
+  const { network, masters, agents, frameworks, trace } = context;
   trace.line("faults", "all is healed");
   network.healAll();
   for (const machine of [...masters, ...agents, ...frameworks]) {
     machine.isAbandoned = false;
-    restore(parts, machine);
+    restore(context, machine);
   }
   for (const { volumes } of agents) volumes.clearFailures();
 }

@@ -11,7 +11,7 @@ const HELP = `Usage: npm run sim:mutants -- [options]
   --list        list the bugs and their mutants without running them
   --jobs N      mutants to run in parallel (default: 1)
   --budget-s N  seconds for each mutant, after which no further seed is tried (default: 120)
-  --facts       print the checkers' details
+  --details     print the checkers' details
   --help        show this help`;
 
 function print(line: string): void {
@@ -39,16 +39,16 @@ function describe({ id, ticks }: Mutant, outcome: Outcome): string {
   if (outcome.kind === "broken") return `${name} BROKEN ${outcome.why}`;
   const { found, runs, ticks: spent, seconds } = outcome.search;
   if (found === null) return `${name} SURVIVED ${runs} seeds of ${ticks} ticks in ${seconds} s`;
-  const facts = `seed ${found.seed}, tick ${found.tick}, ${found.checker}: ${found.message}`;
+  const summary = `seed ${found.seed}, tick ${found.tick}, ${found.checker}: ${found.message}`;
   const effort = `(${runs} seeds, ${spent} ticks, ${seconds} s)`;
   const verdict = outcome.kind === "found" ? "found" : "BASELINE FAILURE: the unmodified source fails too";
-  return `${name} ${verdict} ${facts} ${effort}`;
+  return `${name} ${verdict} ${summary} ${effort}`;
 }
 
 /** @returns the number of mutants that were not detected */
 async function runAll(
   mutants: readonly Mutant[],
-  { jobs, budgetS, facts }: { readonly jobs: number; readonly budgetS: number; readonly facts: boolean },
+  { jobs, budgetS, details }: { readonly jobs: number; readonly budgetS: number; readonly details: boolean },
 ): Promise<number> {
   const queue = [...mutants];
   let missed = 0;
@@ -57,7 +57,7 @@ async function runAll(
       const outcome = await runMutant(next, budgetS);
       if (outcome.kind !== "found") missed += 1;
       print(describe(next, outcome));
-      if (facts && "search" in outcome) print(`     ${outcome.search.found?.facts}`);
+      if (details && "search" in outcome) print(`     ${outcome.search.found?.details}`);
     }
   };
   await Promise.all(Array.from({ length: jobs }, work));
@@ -71,7 +71,7 @@ async function main(): Promise<number> {
       list: { type: "boolean", default: false },
       jobs: { type: "string", default: "1" },
       "budget-s": { type: "string", default: "120" },
-      facts: { type: "boolean", default: false },
+      details: { type: "boolean", default: false },
       help: { type: "boolean", default: false },
     },
   });
@@ -87,7 +87,7 @@ async function main(): Promise<number> {
       selected === undefined || selected.includes(mutant.id) || selected.includes(String(bugOf(mutant))),
   );
   if (values.list) return list(mutants);
-  const missed = await runAll(mutants, { jobs, budgetS, facts: values.facts });
+  const missed = await runAll(mutants, { jobs, budgetS, details: values.details });
   print(`${mutants.length - missed} of ${mutants.length} mutants found`);
   return missed === 0 && mutants.length > 0 ? 0 : 1;
 }

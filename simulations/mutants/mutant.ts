@@ -66,9 +66,9 @@ export function often(...everyMs: readonly (number | undefined)[]): boolean {
  * down, and clients of both use the same keys.
  */
 export function canExposeStaleReads(options: RaftWorldOptions): boolean {
-  const { atLeader, client, cutMs, disk, latencyUs, raft, faultEveryMs } = options;
+  const { leaderBias, client, cutMs, disk, latencyUs, raft, faultEveryMs } = options;
   const isQuick = disk.syncLatencyMs.high <= 10 && latencyUs.high <= 2_000 && client.thinkMs.high <= 100;
-  const isCutOff = atLeader > 0 && cutMs.high >= 3_000 && often(faultEveryMs.isolated, faultEveryMs.split);
+  const isCutOff = leaderBias > 0 && cutMs.high >= 3_000 && often(faultEveryMs.isolated, faultEveryMs.split);
   return (
     isQuick && isCutOff && raft.electionMinMs === 600 && client.clients >= 4 && client.timeoutMs <= 1_000
   );

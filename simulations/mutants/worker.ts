@@ -18,7 +18,7 @@ export interface SearchResult {
     readonly checker: string;
     readonly message: string;
     /** The checker's details, as JSON. */
-    readonly facts: string;
+    readonly details: string;
   } | null;
   readonly runs: number;
   readonly ticks: number;
@@ -71,12 +71,12 @@ async function loadWorld(world: string, likely: Mutant["likely"]): Promise<Run> 
 }
 
 function toDetection(
-  { checker, message, details: facts }: CheckFailure,
+  { checker, message, details }: CheckFailure,
   seed: number,
   tick: number,
 ): SearchResult["found"] {
-  const text = JSON.stringify(facts, (_key, part) => (typeof part === "bigint" ? String(part) : part));
-  return { seed, tick, checker, message, facts: text.slice(0, DETAILS_LENGTH_MAX) };
+  const text = JSON.stringify(details, (_key, part) => (typeof part === "bigint" ? String(part) : part));
+  return { seed, tick, checker, message, details: text.slice(0, DETAILS_LENGTH_MAX) };
 }
 
 async function search(arguments_: readonly string[]): Promise<SearchResult> {

@@ -38,7 +38,7 @@ export class VirtualCluster {
   now = 1;
   readonly #state = createClusterState();
   readonly #listeners: Map<FrameworkId, Listener> = new Map();
-  readonly #plans: ScheduledAction[] = [];
+  readonly #queue: ScheduledAction[] = [];
   #numbers = 0;
 
   /** @param optimisticAfterMs null for Mesos' pessimistic offers */
@@ -48,15 +48,15 @@ export class VirtualCluster {
   }
 
   at(ms: number, action: () => void): void {
-    const plan = { at: ms, number: this.#numbers++, action };
-    let place = this.#plans.length;
-    while (place > 0 && (this.#plans[place - 1]?.at ?? 0) <= plan.at) place--;
-    this.#plans.splice(place, 0, plan);
+    const scheduled = { at: ms, number: this.#numbers++, action };
+    let position = this.#queue.length;
+    while (position > 0 && (this.#queue[position - 1]?.at ?? 0) <= scheduled.at) position--;
+    this.#queue.splice(position, 0, scheduled);
   }
 
   runUntil(endMs: number): void {
-    for (let next = this.#plans.at(-1); next !== undefined && next.at <= endMs; next = this.#plans.at(-1)) {
-      this.#plans.pop();
+    for (let next = this.#queue.at(-1); next !== undefined && next.at <= endMs; next = this.#queue.at(-1)) {
+      this.#queue.pop();
       this.now = next.at;
       next.action();
     }

@@ -11,17 +11,17 @@ const ATTEMPTS_MAX = 1_000;
 const CHART = new URL("../../docs/images/omega-figure-7.svg", import.meta.url);
 
 const ARMS = [
-  { name: "offers as in Mesos", colour: "#c0392b", optimisticAfterMs: null },
-  { name: "--optimistic-offers-after 5", colour: "#2980b9", optimisticAfterMs: 5_000 },
-  { name: "--optimistic-offers-after 0", colour: "#27ae60", optimisticAfterMs: 0 },
+  { name: "offers as in Mesos", color: "#c0392b", optimisticAfterMs: null },
+  { name: "--optimistic-offers-after 5", color: "#2980b9", optimisticAfterMs: 5_000 },
+  { name: "--optimistic-offers-after 0", color: "#27ae60", optimisticAfterMs: 0 },
 ] as const;
 
 function main(): void {
   const curves: Curve[] = [];
   print("offers", "service decision", "batch wait", "p90", "abandoned", "unplaced", "service placed", "lost");
-  for (const { name, colour, optimisticAfterMs } of ARMS) {
+  for (const { name, color, optimisticAfterMs } of ARMS) {
     const points = DECISIONS_MS.map((decisionMs) => sweepPoint(name, decisionMs, optimisticAfterMs));
-    curves.push({ name, color: colour, points });
+    curves.push({ name, color, points });
   }
   const title = "A batch framework beside a service framework that decides slowly (Omega, figure 7)";
   writeFileSync(CHART, renderSvg(title, curves));

@@ -41,11 +41,11 @@ export function renderSvg(title: string, curves: readonly Curve[]): string {
     [100_000, "100 s"],
     [1_000_000, "1,000 s"],
   ]);
-  const most = Math.max(0.05, ...curves.flatMap(({ points }) => points.map(({ unplaced }) => unplaced)));
+  const max = Math.max(0.05, ...curves.flatMap(({ points }) => points.map(({ unplaced }) => unplaced)));
   const lost: Axis = {
     title: "batch jobs abandoned or unplaced at the end",
-    ticks: [0, most / 2, most].map((value) => [value, `${(value * 100).toFixed(1)} %`] as const),
-    place: (value) => value / most,
+    ticks: [0, max / 2, max].map((value) => [value, `${(value * 100).toFixed(1)} %`] as const),
+    place: (value) => value / max,
   };
   const [first, second] = LEFT;
   return [

@@ -84,7 +84,7 @@ export class HistoryReader {
     return { state: newest.state, index: newest.index, isNow: true };
   }
 
-  /** Returns null if the point in time is before the retained log. @param look must read the state synchronously */
+  /** Returns null if the point in time is before the retained log. @param read must read the state synchronously */
   readState<Value>(point: PointInTime, read: (view: StateView) => Value): Promise<Value | null> {
     const newest = this.#newest();
     if (point.kind === "now" || (point.kind === "index" && point.index >= newest.index))

@@ -74,8 +74,8 @@ export function annotateError(details: FailureDetails): Error {
 function formatReport({
   attempt,
   faultsBefore,
-  isMinimal: isShortest,
-  isNondeterministic: differs,
+  isMinimal,
+  isNondeterministic,
   logDir,
 }: FailureDetails): string {
   const { report, faults, realIo: used } = attempt;
@@ -88,8 +88,8 @@ function formatReport({
   return [
     `simulation: seed ${JSON.stringify(report.seed)}, ${formatFaultCount(faults.length)}${shorter}`,
     ...lists.flat(),
-    ...(isShortest || faults.length < 2 ? [] : [SHRINK_HINT]),
-    ...(differs ? [formatNondeterminism(used)] : []),
+    ...(isMinimal || faults.length < 2 ? [] : [SHRINK_HINT]),
+    ...(isNondeterministic ? [formatNondeterminism(used)] : []),
     `master log: npx tepui log cat ${logDir}`,
   ].join("\n");
 }

@@ -7,7 +7,8 @@ import { formatAddress } from "../kernel/address.ts";
 import { expandAgentSpecs } from "./agent-specs.ts";
 import { randomSeed } from "./attempt.ts";
 import { scheduleFault } from "./faults/injector.ts";
-import { planFaults } from "./faults/plan.ts";
+import { toFaultName } from "./faults/names.ts";
+import { type PlannedFault, planFaults } from "./faults/plan.ts";
 import type { MasterListeners } from "./machines/machine.ts";
 import type { Fault, SimulationOptions } from "./types.ts";
 import { ClusterWorld } from "./world.ts";
@@ -39,6 +40,7 @@ export class ServedCluster {
   readonly addresses: readonly string[];
   readonly #world: ClusterWorld;
   readonly #speed: number;
+  readonly #onFault: ServedOptions["onFault"];
   #isClosed = false;
   /** Set if a master failed to listen. */
   #listenError: Error | undefined;
@@ -51,13 +53,8 @@ export class ServedCluster {
     this.#speed = speed;
     this.addresses = Array.from({ length: masters }, (_, i) => formatAddress({ host: HOST, port: port + i }));
     const world = { seed: this.seed, masters, agents: expandAgentSpecs(agents), taskBehavior: tasks };
-    const happened = (source: string, message: string): void => {
-      if (source === "faults") options.onFault(message);
-    };
-    this.#world = new ClusterWorld(
-      { ...world, listeners: this.#listeners(options), onTrace: happened },
-      options.onError,
-    );
+    this.#onFault = options.onFault;
+    this.#world = new ClusterWorld({ ...world, listeners: this.#listeners(options) }, options.onError);
     this.addresses.forEach((address, i) => void this.#world.network.aliases.set(address, `m${i + 1}:5050`));
   }
 
@@ -81,7 +78,13 @@ export class ServedCluster {
     };
     const cluster = { world: this.#world, schedulers: () => [], killScheduler };
     for (const planned of planFaults([{ ...spec, at: 0 }], FAULT_WINDOW_MS, seed))
-      scheduleFault(cluster, planned, seed, () => undefined);
+      scheduleFault(
+        cluster,
+        planned,
+        seed,
+        (started) => this.#onFault(describeFault(started)),
+        (ended) => this.#onFault(`ended: ${describeFault(ended)}`),
+      );
   }
 
   async close(): Promise<void> {
@@ -106,11 +109,11 @@ export class ServedCluster {
     const address = (name: string): string => this.addresses[numberOf(name)] ?? "";
     return {
       address,
-      open: async (name, parts) => {
+      open: async (name, deps) => {
         const own = port + numberOf(name);
         const advertised = { id: name, host: HOST, port: own, version };
         const api = createApi({
-          ...parts,
+          ...deps,
           advertised,
           memberApiAddress: address,
           ...(ui === undefined ? {} : { ui }),
@@ -123,4 +126,8 @@ export class ServedCluster {
       },
     };
   }
+}
+
+function describeFault({ name, on }: PlannedFault): string {
+  return `${toFaultName(name)}: ${on.join(" ")}`;
 }

@@ -57,19 +57,19 @@ class FailureAnalysis {
     const { faults } = this.#first;
     const shrinkMs = durationToMs(shrinkFor, '"shrinkFor"');
     const deadline = performance.now() + shrinkMs;
-    let differs = false;
-    let isShortest = shrinkMs === 0;
+    let isNondeterministic = false;
+    let isMinimal = shrinkMs === 0;
     if (performance.now() < deadline && signal?.aborted !== true) {
       const again = await this.#try(faults);
-      differs = again.report.hash !== this.#first.report.hash;
-      isShortest = differs || (await this.#shrink(deadline));
+      isNondeterministic = again.report.hash !== this.#first.report.hash;
+      isMinimal = isNondeterministic || (await this.#shrink(deadline));
     }
     const attempt = this.#failing;
     const dir = await writeLog(attempt, this.#options.logDir ?? this.#options.logFolder);
     return annotateError({
       attempt,
-      isNondeterministic: differs,
-      isMinimal: isShortest,
+      isNondeterministic,
+      isMinimal,
       faultsBefore: faults.length,
       logDir: dir,
     });

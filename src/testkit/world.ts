@@ -22,8 +22,6 @@ export interface WorldOptions {
   readonly taskBehavior: TaskBehaviorProvider;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly listeners?: MasterListeners;
-  /** Called for each trace line. */
-  readonly onTrace?: (source: string, message: string) => void;
 }
 
 const NETWORK = { latencyUs: { low: 100, high: 1_000 }, sendTimeoutMs: { low: 5_000, high: 15_000 } };
@@ -51,22 +49,22 @@ export class ClusterWorld {
   readonly #failed: (error: unknown) => void;
 
   constructor(options: WorldOptions, failed: (error: unknown) => void) {
-    const { seed, masters, agents, listeners: front } = options;
-    this.trace = new Trace(options.onTrace);
+    const { seed, masters, agents, listeners } = options;
+    this.trace = new Trace();
     const { loop, trace } = this;
     this.#options = options;
     this.#failed = failed;
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
-    const parts: ClusterEnvironment = {
+    const environment: ClusterEnvironment = {
       ...{ loop, trace, network: this.network, options: clusterOptions(seed, masters) },
-      ...(front === undefined ? {} : { listeners: front }),
+      ...(listeners === undefined ? {} : { listeners }),
       onUnexpectedExit: (machine, reason) => this.#restart(machine, reason),
     };
-    this.masters = Array.from({ length: masters }, (_, i) => new MasterMachine(`m${i + 1}`, parts));
+    this.masters = Array.from({ length: masters }, (_, i) => new MasterMachine(`m${i + 1}`, environment));
     this.agents = agents.map((hardware, i) => {
       const name = `a${i + 1}`;
-      const machine = new AgentMachine(name, parts, this.#agentParts(name, i, hardware));
+      const machine = new AgentMachine(name, environment, this.#agentOptions(name, i, hardware));
       this.#slowness.set(machine, hardware.slowness);
       machine.disk.setFaults({ syncLatencyMs: this.diskLatency(machine) });
       machine.volumes.clearFailures();
@@ -132,7 +130,7 @@ export class ClusterWorld {
     this.loop.schedule(RESTART_MS * 1_000, life, () => machine.start());
   }
 
-  #agentParts(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentMachineOptions {
+  #agentOptions(name: string, number: number, { info, gpus = [], slowness }: Hardware): AgentMachineOptions {
     return {
       ...createAgentFakes(number),
       ...{ name: "containerd", info, gpus, port: CLOSED_PORT },

@@ -34,7 +34,7 @@ export interface FrameworkTask {
 export interface FrameworkStore {
   readonly name: string;
   id: string | null;
-  /** Incremented when it registers as a new framework after a teardown or removal. */
+  /** Incremented when the scheduler registers as a new framework after a teardown or removal. */
   generation: number;
   launched: number;
   tasks: Map<string, FrameworkTask>;
@@ -62,7 +62,7 @@ export interface SimFrameworkOptions {
   /** The scheduler API address of each master. */
   readonly masters: ReadonlyMap<string, string>;
   readonly workload: Workload;
-  readonly habit: OfferBehavior;
+  readonly offerBehavior: OfferBehavior;
   readonly observer: FrameworkObserver;
   readonly encoding: Encoding;
   readonly isPartitionAware: boolean;
@@ -75,16 +75,16 @@ const RECONNECT_MS: Range = { low: 50, high: 1_500 };
 const DECLINE_MS: Range = { low: 0, high: 50 };
 /** Overrides of the delay before responding to an offer. */
 const THINK_MS: { readonly [Kind in OfferBehavior]?: Range } = {
-  hoards: { low: 20_000, high: 60_000 },
-  "is-slow": { low: 1_000, high: 10_000 },
-  churns: { low: 0, high: 5 },
+  "holds-offers": { low: 20_000, high: 60_000 },
+  slow: { low: 1_000, high: 10_000 },
+  "declines-all": { low: 0, high: 5 },
 };
 /** The resources of a task group's executor. */
 const POD_NEEDS = { cpus: 0.01, mem: 32 };
 const NO_NEEDS: typeof POD_NEEDS = { cpus: 0, mem: 0 };
 const RECONCILE_EVERY_MS = 30_000;
 /** Maximum number of calls saved for late delivery. */
-const OLD_CALLS_MAX = 20;
+const LATE_CALLS_MAX = 20;
 
 interface Session {
   readonly connection: Connection;
@@ -99,18 +99,18 @@ interface Session {
 export class SimFramework {
   /** Stops launching and suppresses offers. */
   isDraining = false;
-  readonly #parts: SimFrameworkOptions;
-  #open: Session | null = null;
+  readonly #deps: SimFrameworkOptions;
+  #session: Session | null = null;
   #calls = 0;
   #declined: Offer[] = [];
   /** Offers are suppressed for a while after a launch. */
   #isPausing = false;
   #nextMaster = 0;
   /** Calls from earlier streams, to be sent late. */
-  readonly #old: CallFrame[] = [];
+  readonly #lateCalls: CallFrame[] = [];
 
-  constructor(parts: SimFrameworkOptions) {
-    this.#parts = parts;
+  constructor(deps: SimFrameworkOptions) {
+    this.#deps = deps;
   }
 
   start(): void {
@@ -119,7 +119,7 @@ export class SimFramework {
   }
 
   get isSubscribed(): boolean {
-    return this.#open?.stream != null;
+    return this.#session?.stream != null;
   }
 
   drain(): void {
@@ -128,39 +128,40 @@ export class SimFramework {
   }
 
   #dial(member: string | null): void {
-    const { masters, network } = this.#parts;
+    const { masters, network } = this.#deps;
     const all = [...masters.values()];
     const address =
       (member === null ? undefined : masters.get(member)) ?? all[this.#nextMaster++ % all.length];
     if (address === undefined) return;
-    const open: Session = {
+    const session: Session = {
       stream: null,
       pending: new Map(),
       connection: network.dial(address, {
-        onOpen: () => this.#ifOpen(open, () => this.#subscribe(open)),
-        onFrame: (frame) => this.#ifOpen(open, () => this.#receive(open, unpack(frame) as ResponseFrame)),
-        onClose: () => this.#ifOpen(open, () => this.#lost()),
+        onOpen: () => this.#ifCurrent(session, () => this.#subscribe(session)),
+        onFrame: (frame) =>
+          this.#ifCurrent(session, () => this.#receive(session, unpack(frame) as ResponseFrame)),
+        onClose: () => this.#ifCurrent(session, () => this.#onConnectionLost()),
       }),
     };
-    this.#open = open;
+    this.#session = session;
   }
 
-  #ifOpen(open: Session, action: () => void): void {
-    if (this.#open === open) action();
+  #ifCurrent(session: Session, action: () => void): void {
+    if (this.#session === session) action();
   }
 
-  #lost(member: string | null = null): void {
-    const open = this.#open;
-    this.#open = null;
-    open?.connection.close();
-    for (const { timer } of open?.pending.values() ?? []) timer.cancel();
+  #onConnectionLost(member: string | null = null): void {
+    const session = this.#session;
+    this.#session = null;
+    session?.connection.close();
+    for (const { timer } of session?.pending.values() ?? []) timer.cancel();
     this.#later(RECONNECT_MS, () => {
-      if (this.#open === null) this.#dial(member);
+      if (this.#session === null) this.#dial(member);
     });
   }
 
-  #subscribe(open: Session): void {
-    const { store } = this.#parts;
+  #subscribe(session: Session): void {
+    const { store } = this.#deps;
     const id = store.id === null ? {} : { id: { value: store.id } };
     const framework_info = { ...this.#info(), ...id };
     const call: SchedulerCall = {
@@ -168,19 +169,19 @@ export class SimFramework {
       ...(store.id === null ? {} : { framework_id: { value: store.id } }),
       subscribe: { framework_info },
     };
-    this.#send(open, call, (status, text) => this.#notSubscribed(status, text));
+    this.#send(session, call, (status, text) => this.#onSubscribeFailed(status, text));
   }
 
-  #notSubscribed(status: number, text: string): void {
-    if (status === 307) this.#lost(text === "" ? null : text);
+  #onSubscribeFailed(status: number, text: string): void {
+    if (status === 307) this.#onConnectionLost(text === "" ? null : text);
     else {
       if (status === 400) this.#resetIdentity();
-      this.#lost();
+      this.#onConnectionLost();
     }
   }
 
   #info(): FrameworkInfo {
-    const { store, workload, isPartitionAware, role } = this.#parts;
+    const { store, workload, isPartitionAware, role } = this.#deps;
     const types = ["MULTI_ROLE" as const, ...(isPartitionAware ? ["PARTITION_AWARE" as const] : [])];
     return {
       user: "root",
@@ -194,58 +195,59 @@ export class SimFramework {
 
   /** The framework was removed, so it forgets its id and tasks. */
   #resetIdentity(): void {
-    const { store } = this.#parts;
+    const { store } = this.#deps;
     store.id = null;
     store.generation += 1;
     store.tasks = new Map();
   }
 
-  #receive(open: Session, frame: ResponseFrame): void {
+  #receive(session: Session, frame: ResponseFrame): void {
     if (frame[0] === "answer") {
       const [, number, status, text] = frame;
-      const pending = open.pending.get(number);
-      open.pending.delete(number);
+      const pending = session.pending.get(number);
+      session.pending.delete(number);
       pending?.timer.cancel();
       pending?.done(status, text);
       return;
     }
     const [, stream, body] = frame;
-    this.#onEvent(open, stream, decodeEvent(this.#parts.encoding, body));
+    this.#onEvent(session, stream, decodeEvent(this.#deps.encoding, body));
   }
 
-  #onEvent(open: Session, stream: string, event: SchedulerEvent): void {
+  #onEvent(session: Session, stream: string, event: SchedulerEvent): void {
     switch (event.type) {
       case "SUBSCRIBED":
-        this.#subscribed(open, stream, event.subscribed?.framework_id.value ?? "");
+        this.#onSubscribed(session, stream, event.subscribed?.framework_id.value ?? "");
         return;
       case "OFFERS":
-        for (const offer of event.offers?.offers ?? []) this.#offered(open, offer);
+        for (const offer of event.offers?.offers ?? []) this.#onOffer(session, offer);
         return;
       case "UPDATE_OPERATION_STATUS":
-        if (event.update_operation_status !== undefined) this.#operated(event.update_operation_status.status);
+        if (event.update_operation_status !== undefined)
+          this.#operatorOperations(event.update_operation_status.status);
         return;
       case "UPDATE":
-        if (event.update !== undefined) this.#updated(event.update.status);
+        if (event.update !== undefined) this.#onUpdate(event.update.status);
         return;
       case "ERROR":
         // Another subscription took over, or this one was rejected because the framework was removed.
-        this.#lost();
+        this.#onConnectionLost();
         return;
       default:
         return;
     }
   }
 
-  #subscribed(open: Session, stream: string, id: string): void {
-    const { store } = this.#parts;
-    open.stream = stream;
-    for (const { timer } of open.pending.values()) timer.cancel();
-    open.pending.clear();
+  #onSubscribed(session: Session, stream: string, id: string): void {
+    const { store } = this.#deps;
+    session.stream = stream;
+    for (const { timer } of session.pending.values()) timer.cancel();
+    session.pending.clear();
     store.id = id;
     if (this.isDraining || this.#isPausing) this.#suppress();
     this.#reconcile();
     for (const task of store.tasks.values()) if (task.killRequested && !task.isTerminal) this.#kill(task);
-    this.#sendOld(open);
+    this.#sendLateCalls(session);
   }
 
   #suppress(): void {
@@ -253,30 +255,34 @@ export class SimFramework {
   }
 
   #reconcile(): void {
-    const { store, random } = this.#parts;
-    const open = [...store.tasks.values()].filter((task) => !task.isTerminal);
-    const tasks = open.map(({ id, agentId }) => ({ task_id: { value: id }, agent_id: { value: agentId } }));
+    const { store, random } = this.#deps;
+    const active = [...store.tasks.values()].filter((task) => !task.isTerminal);
+    const tasks = active.map(({ id, agentId }) => ({ task_id: { value: id }, agent_id: { value: agentId } }));
     if (tasks.length > 0) this.#call({ type: "RECONCILE", reconcile: { tasks } });
     if (chance(random, 1 / 4)) this.#call({ type: "RECONCILE", reconcile: {} });
   }
 
-  #offered(open: Session, offer: Offer): void {
-    const { workload, habit } = this.#parts;
-    const thinkMs = THINK_MS[habit] ?? workload.thinkMs;
-    this.#later(thinkMs, () => this.#ifOpen(open, () => this.#respondToOffer(offer)));
+  #onOffer(session: Session, offer: Offer): void {
+    const { workload, offerBehavior } = this.#deps;
+    const thinkMs = THINK_MS[offerBehavior] ?? workload.thinkMs;
+    this.#later(thinkMs, () => this.#ifCurrent(session, () => this.#respondToOffer(offer)));
   }
 
   #respondToOffer(offer: Offer): void {
-    const { workload, store, random, habit } = this.#parts;
+    const { workload, store, random, offerBehavior } = this.#deps;
     const left = workload.tasksPerFramework - store.launched;
-    if (habit === "churns") {
+    if (offerBehavior === "declines-all") {
       this.#call({ type: "DECLINE", decline: { offer_ids: [offer.id], filters: { refuse_seconds: 0 } } });
       return;
     }
-    if (chance(random, workload.badCalls)) this.#sendInvalidCall(offer);
+    if (chance(random, workload.invalidCalls)) this.#sendInvalidCall(offer);
     const isWanted = !this.isDraining && !this.#isPausing && left > 0;
     if (!isWanted || chance(random, workload.declined)) this.#decline(offer);
-    else this.#accept(offer, habit === "nibbles" ? 1 : Math.min(left, workload.tasksPerAccept));
+    else
+      this.#accept(
+        offer,
+        offerBehavior === "one-task-per-offer" ? 1 : Math.min(left, workload.tasksPerAccept),
+      );
   }
 
   /** Batches declines into one call. */
@@ -285,13 +291,13 @@ export class SimFramework {
     if (this.#declined.length > 1) return;
     this.#later(DECLINE_MS, () => {
       const offer_ids = this.#declined.splice(0).map(({ id }) => id);
-      const refuse_seconds = pick(this.#parts.random, [0, 1, 5, 20]);
+      const refuse_seconds = pick(this.#deps.random, [0, 1, 5, 20]);
       this.#call({ type: "DECLINE", decline: { offer_ids, filters: { refuse_seconds } } });
     });
   }
 
   #accept(offer: Offer, max: number): void {
-    const { store, random, observer, workload } = this.#parts;
+    const { store, random, observer, workload } = this.#deps;
     const isGroup = workload.groups > 0 && chance(random, workload.groups);
     const infos = this.#tasksFor(offer, max, isGroup ? POD_NEEDS : NO_NEEDS);
     const operations = this.#operationsOn(offer);
@@ -317,22 +323,22 @@ export class SimFramework {
     observer.launches(frameworkId, ids);
     if (chance(random, workload.repeatedCalls)) {
       observer.repeats(frameworkId, ids);
-      for (const id of ids) this.#repeated(id);
-      this.#call(call, (status) => this.#launched(frameworkId, ids, status));
+      for (const id of ids) this.#markRepeated(id);
+      this.#call(call, (status) => this.#onLaunchResponse(frameworkId, ids, status));
     }
-    this.#call(call, (status) => this.#launched(frameworkId, ids, status));
+    this.#call(call, (status) => this.#onLaunchResponse(frameworkId, ids, status));
     for (const id of ids) this.#killSometimes(id);
     if (workload.paceMs.high > 0) this.#pause();
   }
 
   #operationsOn(offer: Offer): readonly OfferOperation[] {
-    const { store, random, role, workload } = this.#parts;
+    const { store, random, role, workload } = this.#deps;
     const options = { name: `${store.name}-${store.generation}`, role, rate: workload.operations };
     return drawOperations(random, store.reservations, offer, options);
   }
 
-  #operated(status: OperationStatus): void {
-    const { store, workload } = this.#parts;
+  #operatorOperations(status: OperationStatus): void {
+    const { store, workload } = this.#deps;
     const acknowledge = onOperationStatus(store.reservations, status);
     if (acknowledge !== null) this.#later(workload.acknowledgeMs, () => this.#call(acknowledge));
   }
@@ -340,27 +346,27 @@ export class SimFramework {
   #pause(): void {
     this.#isPausing = true;
     this.#suppress();
-    this.#later(this.#parts.workload.paceMs, () => {
+    this.#later(this.#deps.workload.paceMs, () => {
       this.#isPausing = false;
       if (!this.isDraining) this.#call({ type: "REVIVE", revive: {} });
     });
   }
 
-  #repeated(id: string): void {
-    const task = this.#parts.store.tasks.get(id);
+  #markRepeated(id: string): void {
+    const task = this.#deps.store.tasks.get(id);
     if (task !== undefined) task.isRepeated = true;
   }
 
-  #launched(frameworkId: string, ids: readonly string[], status: number): void {
-    if (status === 202) this.#parts.observer.launchAccepted(frameworkId, ids);
+  #onLaunchResponse(frameworkId: string, ids: readonly string[], status: number): void {
+    if (status === 202) this.#deps.observer.launchAccepted(frameworkId, ids);
   }
 
   /** Records the tasks in the database before the call is sent. */
-  #tasksFor(offer: Offer, max: number, besides: typeof POD_NEEDS) {
-    const { store, random, workload } = this.#parts;
+  #tasksFor(offer: Offer, max: number, executorNeeds: typeof POD_NEEDS) {
+    const { store, random, workload } = this.#deps;
     const agentId = offer.agent_id.value;
-    let cpus = scalarOf(offer, "cpus") - besides.cpus;
-    let mem = scalarOf(offer, "mem") - besides.mem;
+    let cpus = scalarOf(offer, "cpus") - executorNeeds.cpus;
+    let mem = scalarOf(offer, "mem") - executorNeeds.mem;
     const infos = [];
     while (infos.length < max) {
       const needs = { cpus: pick(random, [0.1, 0.5, 1, 2]), mem: pick(random, [32, 128, 512]) };
@@ -375,7 +381,7 @@ export class SimFramework {
   }
 
   #killSometimes(id: string): void {
-    const { random, workload, store } = this.#parts;
+    const { random, workload, store } = this.#deps;
     if (!chance(random, workload.killed)) return;
     this.#later(workload.runMs, () => {
       const task = store.tasks.get(id);
@@ -386,7 +392,7 @@ export class SimFramework {
   }
 
   #kill(task: FrameworkTask): void {
-    const { observer, store, random } = this.#parts;
+    const { observer, store, random } = this.#deps;
     if (store.id === null) return;
     observer.requestsKill(store.id, task.id);
     const grace = chance(random, 1 / 2) ? {} : killPolicy(below(random, 5_000));
@@ -396,8 +402,8 @@ export class SimFramework {
     });
   }
 
-  #updated(status: TaskStatus): void {
-    const { store, workload, observer, isPartitionAware, random } = this.#parts;
+  #onUpdate(status: TaskStatus): void {
+    const { store, workload, observer, isPartitionAware, random } = this.#deps;
     observer.status(store.id ?? "", status, isPartitionAware);
     const task = store.tasks.get(status.task_id.value);
     if (task !== undefined && endsTask(status, task.isRepeated)) task.isTerminal = true;
@@ -410,7 +416,7 @@ export class SimFramework {
   }
 
   #tearDown(): void {
-    const { store, observer } = this.#parts;
+    const { store, observer } = this.#deps;
     if (store.id === null || this.isDraining) return;
     observer.tearsDown(store.id);
     this.#call({ type: "TEARDOWN" }, (status) => {
@@ -419,50 +425,56 @@ export class SimFramework {
   }
 
   #sendInvalidCall(offer: Offer): void {
-    const { random } = this.#parts;
+    const { random } = this.#deps;
     const call = invalidCall(random, offer);
     if (call instanceof Uint8Array) this.#sendBytes(call);
     else this.#call(call);
   }
 
   #sendBytes(body: Uint8Array): void {
-    const open = this.#open;
-    if (open !== null) open.connection.send(pack([++this.#calls, open.stream, this.#parts.encoding, body]));
+    const session = this.#session;
+    if (session !== null)
+      session.connection.send(pack([++this.#calls, session.stream, this.#deps.encoding, body]));
   }
 
   #call(call: SchedulerCall, done: (status: number, text: string) => void = () => undefined): void {
-    const { store, observer } = this.#parts;
-    const open = this.#open;
-    if (open?.stream == null || store.id === null) return;
-    this.#send(open, { ...call, framework_id: { value: store.id } }, (status, text) => {
+    const { store, observer } = this.#deps;
+    const session = this.#session;
+    if (session?.stream == null || store.id === null) return;
+    this.#send(session, { ...call, framework_id: { value: store.id } }, (status, text) => {
       observer.responded(call.type ?? "?", status, text);
       done(status, text);
-      if (status === 307 || status === 403) this.#lost(status === 307 && text !== "" ? text : null);
+      if (status === 307 || status === 403)
+        this.#onConnectionLost(status === 307 && text !== "" ? text : null);
     });
   }
 
-  #send(open: Session, call: SchedulerCall, done: (status: number, text: string) => void): void {
-    const { encoding, clock, random, workload } = this.#parts;
+  #send(session: Session, call: SchedulerCall, done: (status: number, text: string) => void): void {
+    const { encoding, clock, random, workload } = this.#deps;
     const number = ++this.#calls;
-    const timer = clock.after(RESPONSE_TIMEOUT_MS, () => this.#ifOpen(open, () => this.#lost()));
-    open.pending.set(number, { timer, done });
-    const frame: CallFrame = [number, open.stream, encoding, encodeCall(encoding, call)];
-    open.connection.send(pack(frame));
-    if (chance(random, workload.lateCalls) && this.#old.length < OLD_CALLS_MAX) this.#old.push(frame);
+    const timer = clock.after(RESPONSE_TIMEOUT_MS, () =>
+      this.#ifCurrent(session, () => this.#onConnectionLost()),
+    );
+    session.pending.set(number, { timer, done });
+    const frame: CallFrame = [number, session.stream, encoding, encodeCall(encoding, call)];
+    session.connection.send(pack(frame));
+    if (chance(random, workload.lateCalls) && this.#lateCalls.length < LATE_CALLS_MAX)
+      this.#lateCalls.push(frame);
   }
 
   /** The master must reject calls that carry an earlier stream id. */
-  #sendOld(open: Session): void {
-    for (const frame of this.#old.splice(0)) if (frame[1] !== null) open.connection.send(pack(frame));
+  #sendLateCalls(session: Session): void {
+    for (const frame of this.#lateCalls.splice(0))
+      if (frame[1] !== null) session.connection.send(pack(frame));
   }
 
   #later(range: Range, action: () => void): void {
-    const { clock, random } = this.#parts;
+    const { clock, random } = this.#deps;
     clock.after(between(random, range.low, range.high), action);
   }
 
   #every(ms: number, action: () => void): void {
-    this.#parts.clock.after(ms, () => {
+    this.#deps.clock.after(ms, () => {
       action();
       this.#every(ms, action);
     });

@@ -27,7 +27,7 @@ export function taskInfo(random: Random, workload: Workload, needs: TaskNeeds): 
   const variables = {
     [COMMAND_VARIABLES.runMs]: between(random, workload.runMs.low, workload.runMs.high),
     [COMMAND_VARIABLES.exitCode]: chance(random, workload.failing) ? between(random, 1, 255) : 0,
-    [COMMAND_VARIABLES.termMs]: chance(random, workload.stubborn) ? -1 : below(random, 1_000),
+    [COMMAND_VARIABLES.termMs]: chance(random, workload.ignoresSigterm) ? -1 : below(random, 1_000),
   };
   const environment = {
     variables: Object.entries(variables).map(([name, value]) => ({ name, value: String(value) })),

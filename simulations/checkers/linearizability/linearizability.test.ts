@@ -88,11 +88,11 @@ test("flags: only the atomic model rejects two lists that see two writes in diff
 
 test("a history omits rejected calls and retains calls without a response", () => {
   const history = new History<RegisterInput<number>, number | null>();
-  const refused = history.call("a", "x", { kind: "write", value: 1 });
+  const rejected = history.call("a", "x", { kind: "write", value: 1 });
   history.call("b", "x", { kind: "write", value: 2 });
   const third = history.call("c", "x", { kind: "read" });
-  refused.rejected();
-  refused.completed(null);
+  rejected.rejected();
+  rejected.completed(null);
   third.completed(2);
   expect(history.operations()).toEqual([
     { client: "b", key: "x", input: { kind: "write", value: 2 }, callAt: 2, response: null },
@@ -115,11 +115,11 @@ test("shrinks and formats the witness", () => {
   if (verdict.ok !== false) throw new Error("expected a non-linearizable history");
   expect(verdict.witness.operations).toHaveLength(3);
   expect(`\n${formatWitness(register, verdict.witness)}\n`).toBe(`
-No order of these 3 operations on "x" explains their answers:
+These 3 operations on "x" are not linearizable:
     1  alice  |--|              write 1
     2  bob          |--|        write 2
     3  carol              |--|  read 1
-  The longest order found: 1, 2
+  Longest partial linearization: 1, 2
 `);
 });
 
@@ -157,7 +157,7 @@ const operation = fc
       fc.record({ kind: fc.constant("write" as const), value: fc.integer({ min: 0, max: 2 }) }),
     ),
     callAt: fc.integer({ min: 0, max: 12 }),
-    answer: fc.option(
+    response: fc.option(
       fc.record({ output: fc.integer({ min: 0, max: 2 }), took: fc.integer({ min: 0, max: 8 }) }),
       {
         freq: 6,
@@ -165,7 +165,7 @@ const operation = fc
     ),
   })
   .map(
-    ({ client, input, callAt, answer: response }): RegisterOperation => ({
+    ({ client, input, callAt, response }): RegisterOperation => ({
       client,
       key: "x",
       input,

@@ -29,7 +29,7 @@ export function checkLinearizable<State, In, Out>(
     const operations = withoutUnobservedWrites(model, all);
     const found = findLinearization(model, operations, stepsMax);
     if (found.kind === "none") return { ok: false, witness: shrinkWitness(model, key, operations, stepsMax) };
-    if (found.kind === "given-up") unknown ??= { ok: "unknown", key, steps: found.steps };
+    if (found.kind === "step-limit") unknown ??= { ok: "unknown", key, steps: found.steps };
   }
   return unknown ?? { ok: true, operations: history.length, keys: keys.size };
 }

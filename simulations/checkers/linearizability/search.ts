@@ -6,7 +6,7 @@ export type SearchResult =
   /** Indexes in linearization order. Operations without a response may be missing. */
   | { readonly kind: "order"; readonly order: readonly number[] }
   | { readonly kind: "none"; readonly longestOrder: readonly number[] }
-  | { readonly kind: "given-up"; readonly steps: number };
+  | { readonly kind: "step-limit"; readonly steps: number };
 
 interface Frame<State> {
   readonly state: State;
@@ -37,7 +37,7 @@ export function findLinearization<State, In, Out>(
       if (last !== undefined) tried.flip(last);
       continue;
     }
-    if (steps++ >= stepsMax) return { kind: "given-up", steps: stepsMax };
+    if (steps++ >= stepsMax) return { kind: "step-limit", steps: stepsMax };
     const { input, response } = operations[index] as Operation<In, Out>;
     const after = model.step(frame.state, input, response);
     if (after === null) continue;

@@ -93,9 +93,9 @@ export function formatWitness<State, In, Out>(
   });
   const order = longestOrder.map((i) => i + 1).join(", ");
   return [
-    `No order of these ${operations.length} operations on "${key}" explains their answers:`,
+    `These ${operations.length} operations on "${key}" are not linearizable:`,
     ...lines,
-    `  The longest order found: ${order === "" ? "none" : order}`,
+    `  Longest partial linearization: ${order === "" ? "none" : order}`,
   ].join("\n");
 }
 

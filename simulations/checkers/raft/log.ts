@@ -7,7 +7,7 @@ import { type Check, createCheck } from "../check.ts";
 import { RaftQuorum } from "./quorum.ts";
 
 const checkCommitted: Check = createCheck("committed-log");
-const checkLeader: Check = createCheck("one-leader-a-term");
+const checkLeader: Check = createCheck("one-leader-per-term");
 const checkMatching: Check = createCheck("log-matching");
 const checkState: Check = createCheck("same-state");
 const checkBound: Check = createCheck("bounded");
@@ -136,7 +136,7 @@ export class RaftLog {
       self,
       term,
       bytes,
-      most: this.#uncommittedBytesMax,
+      max: this.#uncommittedBytesMax,
     }));
   }
 
@@ -165,7 +165,7 @@ export class RaftLog {
     const known = this.#leaders.get(term);
     if (known !== undefined) {
       const same = known.member === self && known.life === life;
-      checkLeader(same, "two leaders in one term", () => ({ term, one: known.member, two: self }));
+      checkLeader(same, "two leaders in one term", () => ({ term, first: known.member, second: self }));
       return;
     }
     this.#leaders.set(term, { member: self, life, committedAtElection: this.highest });

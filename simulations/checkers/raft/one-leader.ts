@@ -30,7 +30,11 @@ export class OneLeader {
       this.#leaders.set(term, { member: self, committedAtElection: committed, complete: false });
       return;
     }
-    check(known.member === self, "two leaders in one term", () => ({ term, one: known.member, two: self }));
+    check(known.member === self, "two leaders in one term", () => ({
+      term,
+      first: known.member,
+      second: self,
+    }));
     if (known.complete || !ready) return;
     known.complete = true;
     check(

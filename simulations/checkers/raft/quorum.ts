@@ -3,7 +3,7 @@
 import type { Entry, Membership, RaftStatus } from "../../../src/raft/index.ts";
 import { type Check, createCheck } from "../check.ts";
 
-const checkHeld: Check = createCheck("held-by-a-quorum");
+const checkHeld: Check = createCheck("durable-on-quorum");
 const checkSame: Check = createCheck("same-membership");
 
 /** The durable log of one member. */

@@ -4,7 +4,7 @@ import type { MemberId } from "../../../src/kernel/ids.ts";
 import { decodeMessage } from "../../../src/raft/peers/codec.ts";
 import { type Check, createCheck } from "../check.ts";
 
-const checkVote: Check = createCheck("one-vote-a-term");
+const checkVote: Check = createCheck("one-vote-per-term");
 const checkSize: Check = createCheck("bounded");
 
 /** Wire type of a vote response (see the Raft message codec). */
@@ -24,7 +24,7 @@ export class RaftWire {
       from,
       to,
       bytes: frame.length,
-      most: this.#frameBytesMax,
+      max: this.#frameBytesMax,
     }));
     return frame[0] === VOTE_REPLY ? this.#vote(from, to, frame) : "other";
   }
@@ -39,8 +39,8 @@ export class RaftWire {
     checkVote(before === to, "a member votes twice in one term", () => ({
       member: from,
       term,
-      one: before,
-      two: to,
+      first: before,
+      second: to,
     }));
     return "vote";
   }

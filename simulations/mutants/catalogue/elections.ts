@@ -14,8 +14,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ struckVoters, faultEveryMs: { isolated, split, killed } }) =>
-      struckVoters > 0 && often(isolated, split, killed),
+    likely: ({ voterCrashProbability, faultEveryMs: { isolated, split, killed } }) =>
+      voterCrashProbability > 0 && often(isolated, split, killed),
     seed: 16,
     ticks: 3_000,
   },
@@ -31,8 +31,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ struckVoters, faultEveryMs: { isolated, split, killed } }) =>
-      struckVoters > 0 && often(isolated, split, killed),
+    likely: ({ voterCrashProbability, faultEveryMs: { isolated, split, killed } }) =>
+      voterCrashProbability > 0 && often(isolated, split, killed),
     seed: 16,
     ticks: 3_000,
   },
@@ -121,7 +121,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   },
   {
     id: "14b",
-    why: "Without check-quorum, a partitioned leader stays in office and keeps its clients.",
+    why: "Without check-quorum, a partitioned leader does not step down and keeps its clients.",
     edits: [
       {
         file: "src/raft/replication/leader.ts",
@@ -130,8 +130,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ atLeader, cutMs, faultEveryMs: { isolated, split } }) =>
-      atLeader > 0 && cutMs.high >= 3_000 && often(isolated, split),
+    likely: ({ leaderBias, cutMs, faultEveryMs: { isolated, split } }) =>
+      leaderBias > 0 && cutMs.high >= 3_000 && often(isolated, split),
     seed: 467,
     ticks: 2_000,
   },

@@ -42,8 +42,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ atLeader, cutMs, faultEveryMs }) =>
-      atLeader > 0 &&
+    likely: ({ leaderBias, cutMs, faultEveryMs }) =>
+      leaderBias > 0 &&
       cutMs.high >= 3_000 &&
       faultEveryMs["member-removed"] === 700 &&
       often(faultEveryMs.isolated, faultEveryMs.split),
@@ -91,7 +91,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: (options) => changesOften(options) && options.atLeader > 0,
+    likely: (options) => changesOften(options) && options.leaderBias > 0,
     seed: 25,
     ticks: 3_000,
   },

@@ -22,8 +22,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ raft, coups, faultEveryMs: { killed, isolated } }) =>
-      raft.messageBytesMax === 1 && coups > 0 && often(killed, isolated),
+    likely: ({ raft, newLeaderFaultProbability, faultEveryMs: { killed, isolated } }) =>
+      raft.messageBytesMax === 1 && newLeaderFaultProbability > 0 && often(killed, isolated),
     seed: 4,
     ticks: 1_500,
   },
@@ -38,7 +38,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ coups, client }) => coups > 0 && client.thinkMs.high <= 100,
+    likely: ({ newLeaderFaultProbability, client }) =>
+      newLeaderFaultProbability > 0 && client.thinkMs.high <= 100,
     seed: 68,
     ticks: 3_000,
   },
@@ -89,8 +90,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ atLeader, raft, client, faultEveryMs }) =>
-      atLeader > 0 &&
+    likely: ({ leaderBias, raft, client, faultEveryMs }) =>
+      leaderBias > 0 &&
       raft.messageBytesMax === 1 &&
       client.clients >= 4 &&
       faultEveryMs["disk-rolled-back"] !== undefined &&
@@ -160,8 +161,8 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       },
     ],
     world: "raft",
-    likely: ({ snapshotEvery, raft, atLeader, faultEveryMs: { isolated, split } }) =>
-      snapshotEvery <= 50 && raft.trailingEntriesMax === 0 && atLeader > 0 && often(isolated, split),
+    likely: ({ snapshotEvery, raft, leaderBias, faultEveryMs: { isolated, split } }) =>
+      snapshotEvery <= 50 && raft.trailingEntriesMax === 0 && leaderBias > 0 && often(isolated, split),
     seed: 6292,
     ticks: 1_500,
   },

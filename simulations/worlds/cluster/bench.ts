@@ -33,12 +33,12 @@ export function benchOptions(ticks: number, { idle, calm }: BenchKind): SimOptio
       acknowledgeMs: { low: 0, high: 5 },
       failing: 0.05,
       killed: 0.05,
-      stubborn: 0.1,
+      ignoresSigterm: 0.1,
       launchFailure: 0.01,
       declined: 0.02,
       repeatedCalls: 0.02,
       lateCalls: 0.02,
-      badCalls: 0.02,
+      invalidCalls: 0.02,
       teardowns: 0,
       operations: 0,
       groups: 0,
@@ -54,7 +54,7 @@ export function benchOptions(ticks: number, { idle, calm }: BenchKind): SimOptio
       latencyMs: { low: 0, high: 0 },
       syncLatencyMs: { low: 1, high: 10 },
     },
-    faultsFromTheStart: false,
+    faultsDuringBootstrap: false,
     faultEveryMs: calm
       ? {}
       : Object.fromEntries(FAULT_KINDS.map((kind: FaultKind) => [kind, 10 * MINUTE_MS])),
@@ -67,9 +67,9 @@ export function benchOptions(ticks: number, { idle, calm }: BenchKind): SimOptio
     archive: null,
     snapshotIntervalEntries: 20_000,
     weightsEveryMs: null,
-    dutyEveryMs: null,
+    drainEveryMs: null,
     operationsEveryMs: null,
-    storeIsUsed: false,
-    readsAreChecked: false,
+    usesStore: false,
+    checksReads: false,
   };
 }

@@ -24,14 +24,14 @@ export function whyNotConverged(cluster: Cluster): string | null {
     absentAgent(cluster) ??
     volumeMismatch(cluster) ??
     absentFramework(cluster) ??
-    openTask(cluster) ??
-    openOperation(cluster) ??
+    unfinishedTask(cluster) ??
+    unacknowledgedOperation(cluster) ??
     busyAgent(cluster)
   );
 }
 
 /** Checks that the core has a leader and that all of its machines are connected to that leader. */
-export class CoreWatch {
+export class CoreConvergence {
   readonly #core: Core;
   /** The leader's last log index when it was first observed. */
   #target: { readonly term: number; readonly index: number } | null = null;
@@ -104,7 +104,7 @@ export function strandedTasks({ agents, replayed }: Cluster): ReadonlySet<string
 }
 
 /** Finds an unacknowledged operation of a connected framework. */
-function openOperation({ replayed: { state } }: Cluster): string | null {
+function unacknowledgedOperation({ replayed: { state } }: Cluster): string | null {
   for (const { operationId, frameworkId } of state.operations.values()) {
     if (state.frameworks.get(frameworkId)?.connection.kind !== "connected") continue;
     return `the terminal status of operation ${operationId} of ${frameworkId} is not acknowledged`;
@@ -120,7 +120,7 @@ function presentAgents(agents: readonly AgentMachine[]): ReadonlySet<string | nu
  * Ignores tasks sent to an agent that has since changed its id, even if the launch never arrived: the cluster can only
  * report them as unreachable.
  */
-function openTask(cluster: Cluster): string | null {
+function unfinishedTask(cluster: Cluster): string | null {
   const { agents, frameworks, replayed } = cluster;
   const stranded = strandedTasks(cluster);
   const present = presentAgents(agents);
@@ -131,8 +131,8 @@ function openTask(cluster: Cluster): string | null {
     }
   }
   for (const { name, store } of frameworks) {
-    for (const { id, agentId, isTerminal: isOver } of store.tasks.values()) {
-      if (!isOver && !stranded.has(id) && present.has(agentId)) return `${name} waits for ${id}`;
+    for (const { id, agentId, isTerminal } of store.tasks.values()) {
+      if (!isTerminal && !stranded.has(id) && present.has(agentId)) return `${name} waits for ${id}`;
     }
   }
   return null;

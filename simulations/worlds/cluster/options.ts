@@ -25,7 +25,7 @@ export const FAULT_KINDS = [
   "master-crashes-at-disk",
   "master-paused",
   "master-slow",
-  "master-rots",
+  "master-sector-corrupted",
   "master-wiped",
   "leader-transferred",
   "member-replaced",
@@ -62,12 +62,12 @@ export interface Workload {
   /** This and the following fields are probabilities per task or call. */
   readonly failing: number;
   readonly killed: number;
-  readonly stubborn: number;
+  readonly ignoresSigterm: number;
   readonly launchFailure: number;
   readonly declined: number;
   readonly repeatedCalls: number;
   readonly lateCalls: number;
-  readonly badCalls: number;
+  readonly invalidCalls: number;
   readonly teardowns: number;
   readonly operations: number;
   /** Fraction of ACCEPTs that launch their tasks as a task group. */
@@ -81,7 +81,7 @@ export interface Workload {
  * Behaviors that starve other frameworks under Mesos' offers: holding offers, deciding slowly, declining immediately
  * without a filter, and using a small part of each offer.
  */
-export type OfferBehavior = "usual" | "hoards" | "is-slow" | "churns" | "nibbles";
+export type OfferBehavior = "normal" | "holds-offers" | "slow" | "declines-all" | "one-task-per-offer";
 
 export interface SimOptions {
   readonly seed: string;
@@ -101,7 +101,7 @@ export interface SimOptions {
   readonly clockOffsetMsMax: number;
   readonly disk: DiskFaults;
   /** Also inject faults during bootstrap. */
-  readonly faultsFromTheStart: boolean;
+  readonly faultsDuringBootstrap: boolean;
   /** Mean interval by kind of fault. Omitted kinds are never injected. */
   readonly faultEveryMs: Readonly<Partial<Record<FaultKind, number>>>;
   readonly downMs: Range;
@@ -109,7 +109,7 @@ export interface SimOptions {
   readonly settings: Settings;
   readonly policy: Policy;
   /** Assigned to the frameworks round-robin. */
-  readonly habits: readonly OfferBehavior[];
+  readonly offerBehaviors: readonly OfferBehavior[];
   readonly raft: Partial<RaftTuning>;
   readonly log: Partial<LogLimits>;
   /** Size and age limits of each master's log archive. Null disables the archive. */
@@ -120,11 +120,11 @@ export interface SimOptions {
   /** Mean interval between weight updates. Null disables them. */
   readonly weightsEveryMs: number | null;
   /** Mean interval between operator actions on agents (deactivate, drain, reactivate). Null disables them. */
-  readonly dutyEveryMs: number | null;
+  readonly drainEveryMs: number | null;
   /** Run the client that increments a counter in the key-value store. */
-  readonly storeIsUsed: boolean;
+  readonly usesStore: boolean;
   /** Record launches and reads and check them for linearizability. */
-  readonly readsAreChecked: boolean;
+  readonly checksReads: boolean;
 }
 
 /** @param ticks length of the fault phase; null derives it from the seed */
@@ -157,7 +157,7 @@ export function swarmOptions(seed: string, ticks: number | null): SimOptions {
     clockDriftPpmMax: pick(random, [0, 100, 20_000]),
     clockOffsetMsMax: pick(random, [0, 50, 2_000]),
     disk: swarmDisk(random),
-    faultsFromTheStart: chance(random, 1 / 8),
+    faultsDuringBootstrap: chance(random, 1 / 8),
     faultEveryMs: swarmFaults(random, seededRandom(`busy ${seed}`), seededRandom(`rollback ${seed}`)),
     downMs: pick(random, [
       { low: 50, high: 2_000 },
@@ -175,15 +175,15 @@ export function swarmOptions(seed: string, ticks: number | null): SimOptions {
       offerTimeoutMs: pick(random, [null, 2_000, 20_000]),
       optimisticAfterMs: pick(seededRandom(`optimistic offers ${seed}`), [null, null, 0, 2_000]),
     }),
-    habits: swarmHabits(seededRandom(`habits ${seed}`)),
+    offerBehaviors: swarmOfferBehaviors(seededRandom(`habits ${seed}`)),
     raft: swarmRaft(random),
     ...swarmLogs(random, seededRandom(`archive ${seed}`)),
     snapshotIntervalEntries: pick(random, [50, 200, 1_000]),
     weightsEveryMs: pick(seededRandom(`weights ${seed}`), [null, 1_000, 5_000]),
-    dutyEveryMs: pick(seededRandom(`duty ${seed}`), [null, null, 2_000, 8_000]),
+    drainEveryMs: pick(seededRandom(`duty ${seed}`), [null, null, 2_000, 8_000]),
     operationsEveryMs: pick(seededRandom(`operations ${seed}`), [null, 300, 2_000]),
-    storeIsUsed: true,
-    readsAreChecked: true,
+    usesStore: true,
+    checksReads: true,
   };
 }
 
@@ -207,12 +207,12 @@ function swarmWorkload(random: Random): Omit<Workload, "operations" | "groups"> 
     ]),
     failing: rate(0.3),
     killed: rate(0.3),
-    stubborn: rate(0.5),
+    ignoresSigterm: rate(0.5),
     launchFailure: rate(0.1),
     declined: rate(0.5),
     repeatedCalls: rate(0.2),
     lateCalls: rate(0.2),
-    badCalls: rate(0.2),
+    invalidCalls: rate(0.2),
     teardowns: chance(random, 1 / 4) ? 0.02 : 0,
     failoverTimeoutS: pick(random, [0, 5, 600, 600, 600]),
     paceMs: pick(random, [
@@ -223,9 +223,9 @@ function swarmWorkload(random: Random): Omit<Workload, "operations" | "groups"> 
   };
 }
 
-function swarmHabits(random: Random): readonly OfferBehavior[] {
-  const some = ["usual", "hoards", "is-slow", "churns", "nibbles"] as const;
-  if (chance(random, 1 / 2)) return ["usual"];
+function swarmOfferBehaviors(random: Random): readonly OfferBehavior[] {
+  const some = ["normal", "holds-offers", "slow", "declines-all", "one-task-per-offer"] as const;
+  if (chance(random, 1 / 2)) return ["normal"];
   return Array.from({ length: 4 }, () => pick(random, some));
 }
 

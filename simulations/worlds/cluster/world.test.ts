@@ -64,11 +64,11 @@ function faultFreeWorld(seed: string, change: Partial<SimOptions> = {}): World {
       operations: 0,
       groups: 0,
     },
-    habits: ["usual"],
+    offerBehaviors: ["normal"],
     archive: null,
     operationsEveryMs: null,
-    dutyEveryMs: null,
-    storeIsUsed: false,
+    drainEveryMs: null,
+    usesStore: false,
     faultEveryMs: {},
     convergenceTicks: 3_000,
     ...change,
@@ -199,7 +199,9 @@ describe("the checkers", () => {
       };
       return world;
     });
-    expect(["committed-log", "one-leader", "masters-stay-up", "one-vote-a-term"]).toContain(failure?.checker);
+    expect(["committed-log", "one-leader", "masters-stay-up", "one-vote-per-term"]).toContain(
+      failure?.checker,
+    );
   });
 
   test("detect a follower that receives different events than the leader has", async () => {
@@ -253,7 +255,7 @@ describe("the checkers", () => {
   });
 
   test("detect an offer for a deactivated agent", async () => {
-    const world = faultFreeWorld("duty", { dutyEveryMs: 200 });
+    const world = faultFreeWorld("duty", { drainEveryMs: 200 });
     const flip = (): void => {
       for (const { master } of world.masters) {
         for (const agent of master?.state().allocator.agents.values() ?? []) agent.active = true;
@@ -261,7 +263,7 @@ describe("the checkers", () => {
       at(world, 50, flip);
     };
     const { failure } = await at(world, 100, flip).run();
-    expect(["kept-out", "nothing-twice", "same-state"]).toContain(failure?.checker);
+    expect(["inactive-agents", "nothing-twice", "same-state"]).toContain(failure?.checker);
   });
 
   test("detect offers that ignore quota limits", async () => {
@@ -325,7 +327,7 @@ describe("the checkers", () => {
 
   test.each([
     ["lost", "the history has a gap"],
-    ["decayed", "the history is corrupt"],
+    ["corrupted", "the history is corrupt"],
     ["dropped", "the archive is missing the first entries"],
   ])("detect an archived segment that is %s", async (how, message) => {
     const { options } = faultFreeWorld(`archive ${how}`);
@@ -341,7 +343,7 @@ describe("the checkers", () => {
       const segments = disk?.paths().filter((path) => /archive.*\.log\.echo$/.test(path)) ?? [];
       const [first = "", second = ""] = segments;
       if (disk === undefined || segments.length < 3) at(world, 50, damage);
-      else if (how === "decayed") disk.corrupt(first, 1_000, 4);
+      else if (how === "corrupted") disk.corrupt(first, 1_000, 4);
       else void disk.mount().remove(how === "lost" ? second : first);
     };
     const { failure } = await at(world, 50, damage).run();

@@ -41,7 +41,7 @@ import { type FaultContext, Faults } from "../../faults/cluster-faults.ts";
 import { coreTicks, healAll, healCore, mayHaveCore, pickCore } from "../../faults/healing.ts";
 import { Verdict } from "../verdict.ts";
 import { agentMachineOptions } from "./agent-options.ts";
-import { CoreWatch, strandedTasks, whyNotConverged } from "./convergence.ts";
+import { CoreConvergence, strandedTasks, whyNotConverged } from "./convergence.ts";
 import { type SimOptions, TICK_MS } from "./options.ts";
 
 export interface RunResult {
@@ -56,7 +56,7 @@ export interface RunResult {
 }
 
 /** Prints one line of the trace. */
-export type Printer = (tick: number, source: string, message: string, facts: () => unknown) => void;
+export type Printer = (tick: number, source: string, message: string, details: () => unknown) => void;
 
 /** Upper bound on the size of a frame between members. */
 const FRAME_BYTES_MAX = 2 * ENTRY_BYTES_MAX;
@@ -92,7 +92,7 @@ export class World {
   readonly #noStarvation = new NoStarvation();
   readonly #clusterTime = new ClusterTime();
   readonly #faults: Faults;
-  readonly #faultParts: FaultContext;
+  readonly #faultContext: FaultContext;
   readonly #operator: Operator;
   readonly #reader: Reader;
   readonly #counter: Counter;
@@ -108,7 +108,7 @@ export class World {
     const { seed, masters, agents, frameworks } = options;
     this.options = options;
     this.trace = new Trace(
-      print === null ? null : (source, message, facts) => print(this.tick(), source, message, facts),
+      print === null ? null : (source, message, details) => print(this.tick(), source, message, details),
     );
     const { loop, trace } = this;
     this.network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
@@ -124,7 +124,7 @@ export class World {
       this.#noStarvation.committed(this.replayed.state, entry, this.#ms());
       this.#clusterTime.committed(entry, this.#ms());
     });
-    const parts = this.#parts();
+    const parts = this.#environment();
     this.masters = times(masters, (i) => new MasterMachine(`m${i + 1}`, parts));
     this.agents = times(
       agents,
@@ -143,7 +143,7 @@ export class World {
       random: seededRandom(`${seed} counter`),
       failed: (error) => this.#verdict.fail(toCheckFailure("checker", error)),
     });
-    const { dutyEveryMs: drainEveryMs } = options;
+    const { drainEveryMs } = options;
     const drainer = seededRandom(`${seed} drainer`);
     this.#drainer =
       drainEveryMs === null ? null : new Drainer({ ...shared, random: drainer, everyMs: drainEveryMs });
@@ -160,7 +160,7 @@ export class World {
             random: seededRandom(`${seed} reserver`),
             everyMs: options.operationsEveryMs,
           });
-    this.#faultParts = {
+    this.#faultContext = {
       ...shared,
       options,
       operator: this.#operator,
@@ -169,7 +169,7 @@ export class World {
       agents: this.agents,
       frameworks: this.frameworks,
     };
-    this.#faults = new Faults(this.#faultParts);
+    this.#faults = new Faults(this.#faultContext);
     this.#watchMembers();
   }
 
@@ -184,7 +184,7 @@ export class World {
 
   async run(): Promise<RunResult> {
     this.#boot();
-    if (!this.options.faultsFromTheStart) await this.#bootstrap();
+    if (!this.options.faultsDuringBootstrap) await this.#bootstrap();
     this.#faults.start();
     await this.#runUntil(this.tick() + this.options.ticks);
     this.#faults.stop();
@@ -205,8 +205,8 @@ export class World {
     for (const machine of [...this.masters, ...this.agents, ...this.frameworks]) {
       this.loop.schedule(random.uint32() % 1_000_000, this.#life, () => machine.start());
     }
-    if (this.options.readsAreChecked) this.#reader.start();
-    if (this.options.storeIsUsed) this.#counter.start();
+    if (this.options.checksReads) this.#reader.start();
+    if (this.options.usesStore) this.#counter.start();
     this.#weightUpdater?.start();
     this.#drainer?.start();
     this.#reserver?.start();
@@ -236,9 +236,9 @@ export class World {
   }
 
   async #healCore(): Promise<void> {
-    const core = pickCore(this.#faultParts.random, this);
-    healCore(this.#faultParts, core);
-    const watch = new CoreWatch(core);
+    const core = pickCore(this.#faultContext.random, this);
+    healCore(this.#faultContext, core);
+    const watch = new CoreConvergence(core);
     await this.#until(
       () => watch.whyNotConverged(),
       coreTicks(this.options),
@@ -250,7 +250,7 @@ export class World {
   async #checkFairness(): Promise<void> {
     const { optimisticAfterMs } = this.options.policy;
     if (optimisticAfterMs === null) return;
-    healAll(this.#faultParts);
+    healAll(this.#faultContext);
     await this.#runUntil(this.tick() + SETTLING_TICKS);
     this.#noStarvation.watch();
     const end = this.tick() + (FAIRNESS_MS + optimisticAfterMs) / TICK_MS;
@@ -269,7 +269,7 @@ export class World {
   }
 
   async #converge(): Promise<void> {
-    healAll(this.#faultParts);
+    healAll(this.#faultContext);
     for (const framework of this.frameworks) framework.drain();
     const why = (): string | null =>
       this.#operator.whyNotDone() ?? this.#drainer?.whyNotDone(this.replayed.state) ?? whyNotConverged(this);
@@ -311,7 +311,7 @@ export class World {
     checkNoneLost(this.ledger, strandedTasks(this));
     checkOutcomes(this.ledger);
     this.#volumeData.observe(this.agents);
-    if (this.options.readsAreChecked) this.#reader.check();
+    if (this.options.checksReads) this.#reader.check();
     this.#counter.check(this.replayed.state);
     this.#weightUpdater?.check(this.replayed.state);
     this.#reserver?.check(this.replayed.state);
@@ -351,7 +351,7 @@ export class World {
     this.log.observe(name, life, master.raft);
   }
 
-  #parts(): ClusterEnvironment {
+  #environment(): ClusterEnvironment {
     const { options, loop, network, trace } = this;
     return {
       options,
@@ -382,8 +382,8 @@ export class World {
       signalled: (container) => this.#verdict.guard(() => checkSignal(this.ledger, container)),
       ended: (container, cause) => {
         this.trace.line(container.machine, `ended ${container.taskId} ${cause} ${container.waitStatus}`);
-        const facts = this.ledger.of(container.frameworkId, container.taskId);
-        if (cause === "power") facts.lostPower = true;
+        const task = this.ledger.of(container.frameworkId, container.taskId);
+        if (cause === "power") task.lostPower = true;
       },
       removed: (container) => this.#verdict.guard(() => checkRemoval(container)),
     };
@@ -425,8 +425,8 @@ export class World {
         terms: this.leaders.terms(),
         launched: launched.length,
         comparisons: this.replayed.comparisons,
-        fairnessLooks: this.#noStarvation.checks,
-        operated: this.#reserver?.done ?? 0,
+        starvationChecks: this.#noStarvation.checks,
+        operatorOperations: this.#reserver?.done ?? 0,
         ...Object.fromEntries(this.#faults.counts),
       },
     };

@@ -28,7 +28,7 @@ export interface ClientDependencies {
 type ClientResponse =
   | { readonly kind: "done"; readonly value: number | null }
   /** The operation definitely did not happen. */
-  | { readonly kind: "refused"; readonly leader: MemberId | null };
+  | { readonly kind: "rejected"; readonly leader: MemberId | null };
 
 interface PendingOperation {
   readonly key: string;
@@ -104,7 +104,7 @@ export class RegisterClient {
   ): void {
     node.readIndex().then(
       () => life.alive && respond({ kind: "done", value: registers.values.get(key) ?? null }),
-      () => life.alive && respond({ kind: "refused", leader: node.status().leader }),
+      () => life.alive && respond({ kind: "rejected", leader: node.status().leader }),
     );
   }
 
@@ -118,14 +118,14 @@ export class RegisterClient {
     const pad = between(random, options.payloadBytes.low, options.payloadBytes.high);
     const result = node.propose(encodeWrite(key, value, pad));
     if (!result.ok) {
-      respond({ kind: "refused", leader: result.leader });
+      respond({ kind: "rejected", leader: result.leader });
       return;
     }
     registers.wait(result.index, {
       term: result.term,
       settle: (applied) => {
         if (!life.alive) return;
-        respond(applied ? { kind: "done", value: null } : { kind: "refused", leader: node.status().leader });
+        respond(applied ? { kind: "done", value: null } : { kind: "rejected", leader: node.status().leader });
       },
     });
   }

@@ -84,7 +84,7 @@ export class RaftFaults {
   /** Sometimes crashes or isolates a newly elected leader. */
   onLeaderElected(machine: MemberMachine): void {
     const { random, options } = this.#deps;
-    if (!this.#shouldInject(options.coups)) return;
+    if (!this.#shouldInject(options.newLeaderFaultProbability)) return;
     const fault = pick(random, [
       () => this.#crash(machine, () => machine.kill()),
       () => this.#crash(machine, () => machine.losePower()),
@@ -95,7 +95,7 @@ export class RaftFaults {
 
   /** Sometimes crashes and quickly restarts a member that has just voted, to test that the vote is durable. */
   onVote(machine: MemberMachine): void {
-    if (!this.#shouldInject(this.#deps.options.struckVoters)) return;
+    if (!this.#shouldInject(this.#deps.options.voterCrashProbability)) return;
     this.#later(VOTER_CRASH_MS, () => this.#crash(machine, () => machine.kill(), SHORT_DOWN_MS));
   }
 
@@ -126,7 +126,7 @@ export class RaftFaults {
   /** Restarts a process that exited on its own. */
   restart(machine: MemberMachine): void {
     const { loop, options, random } = this.#deps;
-    const life = this.#life.alive ? this.#life : afterwards;
+    const life = this.#life.alive ? this.#life : AFTER_FAULT_PHASE;
     loop.schedule(between(random, options.downMs.low, options.downMs.high) * 1_000, life, () =>
       machine.start(),
     );
@@ -163,7 +163,7 @@ export class RaftFaults {
   #pickTarget(): MemberMachine {
     const { members, random, options } = this.#deps;
     const leaders = members.filter(({ process }) => process?.node.status().role === "leader");
-    return pick(random, leaders.length > 0 && chance(random, options.atLeader) ? leaders : members);
+    return pick(random, leaders.length > 0 && chance(random, options.leaderBias) ? leaders : members);
   }
 
   #down(end: (machine: MemberMachine) => void): void {
@@ -289,10 +289,10 @@ export class RaftFaults {
 
   #stepClock(machine: MemberMachine): void {
     const { random, options } = this.#deps;
-    const most = Math.max(10, options.clockOffsetMsMax);
-    machine.oscillator.wallOffsetMs += below(random, 2 * most + 1) - most;
+    const max = Math.max(10, options.clockOffsetMsMax);
+    machine.oscillator.wallOffsetMs += below(random, 2 * max + 1) - max;
   }
 }
 
 /** Schedules restarts after the fault phase has ended. */
-const afterwards: Incarnation = { name: "restart", alive: true };
+const AFTER_FAULT_PHASE: Incarnation = { name: "restart", alive: true };

@@ -65,11 +65,11 @@ export interface RaftWorldOptions {
   /** The mean interval between faults of each kind. Omitted kinds do not occur. */
   readonly faultEveryMs: Readonly<Partial<Record<FaultKind, number>>>;
   /** The probability of a fault on a newly elected leader. */
-  readonly coups: number;
+  readonly newLeaderFaultProbability: number;
   /** The probability of crashing a member right after its vote arrives. */
-  readonly struckVoters: number;
+  readonly voterCrashProbability: number;
   /** The probability that a single-member fault targets the leader instead of a random member. */
-  readonly atLeader: number;
+  readonly leaderBias: number;
   readonly downMs: Range;
   readonly cutMs: Range;
   readonly raft: Partial<RaftTuning>;
@@ -108,9 +108,9 @@ export function raftSwarm(seed: string, ticks: number): RaftWorldOptions {
     clockOffsetMsMax: pick(random, [0, 2_000]),
     disk: swarmDisk(random),
     faultEveryMs: swarmFaults(random, seededRandom(`rollback ${seed}`)),
-    coups: pick(random, [0, 0, 0.3, 0.8]),
-    struckVoters: pick(random, [0, 0, 0.1, 0.5]),
-    atLeader: pick(random, [0, 0.5, 0.9]),
+    newLeaderFaultProbability: pick(random, [0, 0, 0.3, 0.8]),
+    voterCrashProbability: pick(random, [0, 0, 0.1, 0.5]),
+    leaderBias: pick(random, [0, 0.5, 0.9]),
     downMs: pick(random, [
       { low: 10, high: 300 },
       { low: 50, high: 3_000 },

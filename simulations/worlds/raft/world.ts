@@ -68,12 +68,12 @@ export class RaftWorld {
 
   constructor(
     options: RaftWorldOptions,
-    print: ((tick: number, who: string, what: string, facts: () => unknown) => void) | null = null,
+    print: ((tick: number, source: string, message: string, details: () => unknown) => void) | null = null,
   ) {
     const { seed } = options;
     this.options = options;
     this.trace = new Trace(
-      print === null ? null : (who, what, facts) => print(this.tick(), who, what, facts),
+      print === null ? null : (source, message, details) => print(this.tick(), source, message, details),
     );
     const { loop, trace } = this;
     const log = new RaftLog((options.raft.uncommittedBytesMax ?? Infinity) + entryBytesOf(options));
@@ -92,7 +92,7 @@ export class RaftWorld {
       network: this.network,
       guard: (action: () => void) => this.#verdict.guard(action),
       onElected: (machine: MemberMachine) => this.#faults.onLeaderElected(machine),
-      onUnexpectedExit: (machine: MemberMachine, reason: string) => this.#endedByItself(machine, reason),
+      onUnexpectedExit: (machine: MemberMachine, reason: string) => this.#onUnexpectedExit(machine, reason),
     };
     this.members = times(options.members + options.spares, (i) => new MemberMachine(nameOf(i), deps));
     this.#byName = new Map(this.members.map((machine) => [machine.name, machine]));
@@ -182,7 +182,7 @@ export class RaftWorld {
         grown.to - start.committed >= GROWTH_ENTRIES_MIN && at - grown.at <= GROWTH_TICKS_MAX;
       if (isStable && isProgressing) return;
       if (at - start.tick >= this.options.coreTicks)
-        this.#failLiveness("a recovered majority makes no progress", { isStable, goesOn: isProgressing });
+        this.#failLiveness("a recovered majority makes no progress", { isStable, isProgressing });
     }
   }
 
@@ -274,15 +274,15 @@ export class RaftWorld {
     if (process != null) this.log.observe(process.life, process.node);
   }
 
-  #failLiveness(message: string, facts: Readonly<Record<string, unknown>>): void {
+  #failLiveness(message: string, details: Readonly<Record<string, unknown>>): void {
     const members = this.members.map(({ name, process }) => {
       const { role, term, commit, last } = process?.node.status() ?? {};
       return { name, role, term, commit, last };
     });
-    this.#verdict.fail(new CheckFailure("convergence", message, { ...facts, members }));
+    this.#verdict.fail(new CheckFailure("convergence", message, { ...details, members }));
   }
 
-  #endedByItself(machine: MemberMachine, reason: string): void {
+  #onUnexpectedExit(machine: MemberMachine, reason: string): void {
     this.trace.line(machine.name, `exited: ${reason}`);
     this.#verdict.guard(() => checkExit(machine, reason));
     this.#faults.restart(machine);

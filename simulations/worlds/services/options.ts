@@ -23,7 +23,7 @@ export function servicesSwarm(seed: string, ticks: number): SimOptions {
     ...options,
     convergenceTicks: CONVERGENCE_TICKS_MAX,
     frameworks: 2,
-    faultsFromTheStart: false,
+    faultsDuringBootstrap: false,
     faultEveryMs: {
       ...faultEveryMs,
       "master-killed": pick(random, [5_000, 20_000]),
@@ -34,7 +34,7 @@ export function servicesSwarm(seed: string, ticks: number): SimOptions {
     workload: { ...options.workload, operations: 0, groups: 0 },
     operationsEveryMs: null,
     weightsEveryMs: null,
-    dutyEveryMs: null,
+    drainEveryMs: null,
     archive: null,
   };
 }

@@ -40,17 +40,17 @@ export class User {
   /** The acknowledged desired state. */
   readonly desired = new Map<string, DesiredApp>();
   changes = 0;
-  readonly #parts: UserOptions;
+  readonly #deps: UserOptions;
   readonly #life: Incarnation = { name: "user", alive: true };
   #isPending = false;
   #isStopped = false;
 
-  constructor(parts: UserOptions) {
-    this.#parts = parts;
+  constructor(deps: UserOptions) {
+    this.#deps = deps;
   }
 
   start(): void {
-    const { random } = this.#parts;
+    const { random } = this.#deps;
     this.#later(between(random, PAUSE_MS.low, PAUSE_MS.high), () => {
       if (this.#isStopped) return;
       const id = pick(random, IDS);
@@ -69,7 +69,7 @@ export class User {
   }
 
   #draw(id: string): DesiredApp | null {
-    const { random } = this.#parts;
+    const { random } = this.#deps;
     const now = this.desired.get(id);
     if (now !== undefined && chance(random, 1 / 5)) return null;
     const isUpgrade = now === undefined || chance(random, 1 / 2);
@@ -80,7 +80,7 @@ export class User {
   }
 
   #request(id: string, app: DesiredApp | null): void {
-    const { loop, machines, trace, random } = this.#parts;
+    const { loop, machines, trace, random } = this.#deps;
     let isSettled = false;
     const force = chance(random, 1 / 2);
     const active = machines.find(({ services }) => services !== undefined);
@@ -123,7 +123,7 @@ export class User {
   }
 
   #later(ms: number, action: () => void): void {
-    this.#parts.loop.schedule(ms * 1_000, this.#life, action);
+    this.#deps.loop.schedule(ms * 1_000, this.#life, action);
   }
 }
 

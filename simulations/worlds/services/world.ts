@@ -46,7 +46,7 @@ export class ServicesWorld {
   readonly #trace: Trace;
   readonly #log: CommittedLog;
   readonly #operator: Operator;
-  readonly #faultParts: FaultContext;
+  readonly #faultContext: FaultContext;
   readonly #faults: Faults;
   readonly #verdict: Verdict = new Verdict(this.loop);
   readonly #pauses: Incarnation = { name: "pauses", alive: true };
@@ -57,7 +57,7 @@ export class ServicesWorld {
     const { loop } = this;
     const trace = new Trace(print === null ? null : (...line) => print(this.tick(), ...line));
     const network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
-    const parts: ClusterEnvironment = {
+    const environment: ClusterEnvironment = {
       ...{ options, loop, network, trace },
       onTerminating: ({ name }) => this.#verdict.guard(() => this.#observe(name)),
       onUnexpectedExit: (machine, reason) => this.#onUnexpectedExit(machine, reason),
@@ -69,23 +69,23 @@ export class ServicesWorld {
         trace.line("log", `${entry.index} ${event.kind}`, () => describeEvent(event));
       this.instances.committed(entry);
     });
-    this.masters = named("m", options.masters, (name) => new MasterMachine(name, parts));
+    this.masters = named("m", options.masters, (name) => new MasterMachine(name, environment));
     this.agents = named(
       "a",
       options.agents,
-      (name) => new AgentMachine(name, parts, agentMachineOptions(options, this.#observer())),
+      (name) => new AgentMachine(name, environment, agentMachineOptions(options, this.#observer())),
     );
-    this.machines = named("s", options.frameworks, (name) => new ServicesMachine(name, parts));
+    this.machines = named("s", options.frameworks, (name) => new ServicesMachine(name, environment));
     const { masters, agents, machines } = this;
     const shared = { loop, trace, masters };
     this.user = new User({ loop, trace, machines, random: seededRandom(`${seed} user`) });
     this.#operator = new Operator({ ...shared, random: seededRandom(`${seed} operator`) });
-    this.#faultParts = {
+    this.#faultContext = {
       ...{ ...shared, options, network, agents, operator: this.#operator },
       frameworks: machines,
       random: seededRandom(`${seed} faults`),
     };
-    this.#faults = new Faults(this.#faultParts);
+    this.#faults = new Faults(this.#faultContext);
   }
 
   tick(): number {
@@ -107,12 +107,12 @@ export class ServicesWorld {
     );
     this.user.start();
     this.#faults.start();
-    this.#pauseSomeTimes();
+    this.#schedulePauses();
     await this.#runFor(this.options.ticks);
     this.#faults.stop();
     this.#pauses.alive = false;
     this.user.stop();
-    healAll(this.#faultParts);
+    healAll(this.#faultContext);
     await this.#until(
       () => this.#whyNotConverged(),
       this.options.convergenceTicks,
@@ -124,7 +124,7 @@ export class ServicesWorld {
   }
 
   /** The pauses are long enough for the standby to take over before the paused process resumes unaware. */
-  #pauseSomeTimes(): void {
+  #schedulePauses(): void {
     const random = seededRandom(`${this.options.seed} pauses`);
     const pause = (): void => pick(random, this.machines).pause(between(random, PAUSE_MS.low, PAUSE_MS.high));
     const schedule = { loop: this.loop, life: this.#pauses, random, counts: this.#pauseCounts };

@@ -107,5 +107,5 @@ export function mentionsAnyId(value: unknown, ids: ReadonlySet<string>): boolean
   if (typeof value === "string") return ids.has(value);
   if (typeof value !== "object" || value === null || value instanceof Uint8Array) return false;
   const parts = value instanceof Map ? [...value.keys(), ...value.values()] : Object.values(value);
-  return parts.some((segment) => mentionsAnyId(segment, ids));
+  return parts.some((part) => mentionsAnyId(part, ids));
 }

@@ -54,7 +54,7 @@ jsep.addUnaryOp("-");
 jsep.addLiteral("none", null);
 
 const ROW_NAMES = Object.values(TABLES)
-  .map(({ singular: one }) => one)
+  .map(({ singular }) => singular)
   .join("|");
 const NON_JAVASCRIPT = new RegExp(
   String.raw`"[^"]*"|'[^']*'|(?<![a-z_])(${ROW_NAMES})\s*\(\s*([^\s"'()][^"'()]*?)\s*\)|\s`,

@@ -24,7 +24,7 @@ export interface RecordedTask {
    * other ports.
    */
   readonly demand: Resources;
-  readonly wantedAt: Millis;
+  readonly requestedAt: Millis;
   /** Null if the task was still running at the end of the recording. */
   durationMs: number | null;
 }
@@ -43,7 +43,7 @@ export interface Recording {
   readonly lifecycleEvents: readonly { readonly at: Millis; readonly event: Event }[];
   /** In launch order. */
   readonly tasks: readonly RecordedTask[];
-  readonly ends: readonly RecordedExit[];
+  readonly exits: readonly RecordedExit[];
   readonly behaviors: ReadonlyMap<FrameworkId, OfferBehavior>;
   /** The statistics of the actual history. */
   readonly run: RunResult;
@@ -147,7 +147,7 @@ class RecordingBuilder {
     for (const open of this.#ended) {
       if (open.task !== null && open.endedAt !== null) open.task.durationMs = open.endedAt - open.startedAt;
     }
-    const ends = this.#ended.flatMap(({ frameworkId, taskId, task, endedAt }) =>
+    const exits = this.#ended.flatMap(({ frameworkId, taskId, task, endedAt }) =>
       task === null && endedAt !== null ? [{ frameworkId, taskId, at: endedAt }] : [],
     );
     return {
@@ -155,7 +155,7 @@ class RecordingBuilder {
       until: this.#until,
       lifecycleEvents: this.#lifecycleEvents,
       tasks: this.#tasks,
-      ends,
+      exits,
       behaviors: this.#behaviorReader.behaviors(this.#state, this.#until),
       run: this.#stats.finish(this.#state),
     };
@@ -218,7 +218,7 @@ class RecordingBuilder {
     const { frameworkId, taskId, role, agentId } = event;
     const demand = demandOf(event);
     const requestedAt = this.#estimateRequestTime(frameworkId, role, demand, time);
-    const task: RecordedTask = { frameworkId, taskId, role, demand, wantedAt: requestedAt, durationMs: null };
+    const task: RecordedTask = { frameworkId, taskId, role, demand, requestedAt, durationMs: null };
     this.#tasks.push(task);
     this.#stats.started(task, requestedAt, time);
     const open = { frameworkId, taskId, agentId, startedAt: time, task, endedAt: null };

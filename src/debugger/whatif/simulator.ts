@@ -84,8 +84,8 @@ class Simulator {
     this.#now = recording.from;
     this.#cycleAt = recording.from;
     this.#lifecycle = new Lifecycle(state, (frameworkId, role) => this.#hasPendingTasks(frameworkId, role));
-    for (const task of recording.tasks) this.#arrivals.add(task.wantedAt, task);
-    for (const { frameworkId, taskId, at } of recording.ends) this.#exits.add(at, { frameworkId, taskId });
+    for (const task of recording.tasks) this.#arrivals.add(task.requestedAt, task);
+    for (const { frameworkId, taskId, at } of recording.exits) this.#exits.add(at, { frameworkId, taskId });
   }
 
   /** Rescinds outstanding offers, in the baseline too, because they were made under the earlier policy. */
@@ -138,7 +138,7 @@ class Simulator {
   finish(): RunResult {
     this.#stats.advance(this.#state, this.#recording.until);
     for (const tasks of this.#pending.values())
-      for (const task of tasks) this.#stats.stillWaiting(task, task.wantedAt);
+      for (const task of tasks) this.#stats.stillWaiting(task, task.requestedAt);
     return this.#stats.finish(this.#state);
   }
 
@@ -155,11 +155,11 @@ class Simulator {
   }
 
   #applyLifecycleEvents(): void {
-    const { lifecycleEvents: life } = this.#recording;
+    const { lifecycleEvents } = this.#recording;
     for (
-      let next = life[this.#lifecycleIndex];
+      let next = lifecycleEvents[this.#lifecycleIndex];
       next !== undefined && next.at <= this.#now;
-      next = life[this.#lifecycleIndex]
+      next = lifecycleEvents[this.#lifecycleIndex]
     ) {
       this.#lifecycleIndex += 1;
       const event = this.#policyOf(next.event);
@@ -225,8 +225,8 @@ class Simulator {
 
   #onOffer(offer: Offer): void {
     this.#stats.offered(offer);
-    const { responseMs: answerMs } = this.#behavior(offer.frameworkId);
-    if (answerMs !== null) this.#responses.add(asMillis(this.#now + answerMs), offer.id);
+    const { responseMs } = this.#behavior(offer.frameworkId);
+    if (responseMs !== null) this.#responses.add(asMillis(this.#now + responseMs), offer.id);
   }
 
   #respondToDueOffers(): void {
@@ -244,7 +244,7 @@ class Simulator {
 
   #respond(offer: Offer): void {
     const { frameworkId, agentId, role, id } = offer;
-    const { taken, left: remaining } = this.#matchTasks(offer);
+    const { taken, remaining } = this.#matchTasks(offer);
     const { accepts, declines } = this.#behavior(frameworkId);
     const filters = taken.length > 0 ? accepts : declines;
     const refuseMs = refuseMsAt(filters.length > 0 ? filters : declines, this.#now);
@@ -274,7 +274,7 @@ class Simulator {
   }
 
   /** First fit, in recorded order. */
-  #matchTasks(offer: Offer): { readonly taken: readonly RecordedTask[]; readonly left: Resources } {
+  #matchTasks(offer: Offer): { readonly taken: readonly RecordedTask[]; readonly remaining: Resources } {
     const waiting = this.#pending.get(keyOf(offer.frameworkId, offer.role)) ?? [];
     const taken = new Set<RecordedTask>();
     let remaining = offer.resources;
@@ -288,7 +288,7 @@ class Simulator {
       const rest = waiting.filter((task) => !taken.has(task));
       this.#pending.set(keyOf(offer.frameworkId, offer.role), rest);
     }
-    return { taken: [...taken], left: remaining };
+    return { taken: [...taken], remaining };
   }
 
   #launch(task: RecordedTask, { agentId, role, frameworkId }: Offer): void {
@@ -296,7 +296,7 @@ class Simulator {
     const { demand: resources, durationMs } = task;
     const launch = { frameworkId, taskId, agentId, role, resources, wire: {}, executor: null };
     evolve(this.#state, { kind: "TaskLaunched", ...launch }, this.#now);
-    this.#stats.started(task, task.wantedAt, this.#now);
+    this.#stats.started(task, task.requestedAt, this.#now);
     this.#idleCycles = 0;
     this.#pausedUntil = 0;
     if (durationMs !== null) this.#exits.add(asMillis(this.#now + durationMs), { frameworkId, taskId });

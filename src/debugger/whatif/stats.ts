@@ -40,7 +40,7 @@ export interface RunStats {
 }
 
 export interface RunResult {
-  readonly figures: RunStats;
+  readonly stats: RunStats;
   /** The first OFFERS_COMPARED_MAX offers, in order. */
   readonly offers: readonly OfferRecord[];
 }
@@ -81,18 +81,18 @@ export class StatsCollector {
     for (const counts of this.#roleAndFrameworkCounts({ frameworkId, role })) counts.offers += 1;
   }
 
-  started(owner: FrameworkRole, wantedAt: number, at: number): void {
+  started(owner: FrameworkRole, requestedAt: number, at: number): void {
     for (const counts of this.#roleAndFrameworkCounts(owner)) {
       counts.started += 1;
-      this.#recordWait(counts, wantedAt, at);
+      this.#recordWait(counts, requestedAt, at);
     }
   }
 
   /** Counts a task that is still pending at the end of the run. */
-  stillWaiting(owner: FrameworkRole, wantedAt: number): void {
+  stillWaiting(owner: FrameworkRole, requestedAt: number): void {
     for (const counts of this.#roleAndFrameworkCounts(owner)) {
       counts.waiting += 1;
-      this.#recordWait(counts, wantedAt, this.#until + 1);
+      this.#recordWait(counts, requestedAt, this.#until + 1);
     }
   }
 
@@ -104,7 +104,7 @@ export class StatsCollector {
   finish(state: ClusterState): RunResult {
     while (this.#samples < SAMPLES_COUNT) this.#sample(state);
     const rows = [...this.#counts.values()].sort(compareCounts).map(toRow);
-    return { figures: { rows }, offers: this.#offers };
+    return { stats: { rows }, offers: this.#offers };
   }
 
   #timeOf(sample: number): number {
@@ -117,9 +117,9 @@ export class StatsCollector {
     return Math.max(0, Math.ceil(((time - this.#from) * (SAMPLES_COUNT - 1)) / span));
   }
 
-  #recordWait({ waits, waitingChanges }: Counts, wantedAt: number, until: number): void {
-    waits.push(Math.min(until, this.#until) - wantedAt);
-    const [first, last] = [this.#sampleAt(wantedAt), this.#sampleAt(until)];
+  #recordWait({ waits, waitingChanges }: Counts, requestedAt: number, until: number): void {
+    waits.push(Math.min(until, this.#until) - requestedAt);
+    const [first, last] = [this.#sampleAt(requestedAt), this.#sampleAt(until)];
     waitingChanges[first] = (waitingChanges[first] ?? 0) + 1;
     waitingChanges[last] = (waitingChanges[last] ?? 0) - 1;
   }

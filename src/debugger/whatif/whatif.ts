@@ -74,9 +74,9 @@ export function* whatif(
     from: toWallTime(clocks, recording.from),
     until: toWallTime(clocks, recording.until),
     policy: toReportedPolicy(policy),
-    recorded: recording.run.figures,
-    baseline: baseline.figures,
-    other: other.figures,
+    recorded: recording.run.stats,
+    baseline: baseline.stats,
+    other: other.stats,
     offers: diffOffers(toWallClockOffers(clocks, baseline), toWallClockOffers(clocks, other)),
   });
 }

@@ -25,7 +25,7 @@ interface Injection {
   readonly cluster: FaultyCluster;
   /** The machines that the test named, if any. */
   readonly on: readonly string[];
-  readonly lastsMs: number;
+  readonly durationMs: number;
   /** Picks the targets when the test named none. */
   readonly random: Random;
   /** Makes all other choices, so that naming the targets does not change them. */
@@ -70,7 +70,7 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
       ...injection.cluster.world.masters,
       ...injection.cluster.world.agents,
     ]);
-    for (const machine of machines) machine.pause(injection.lastsMs);
+    for (const machine of machines) machine.pause(injection.durationMs);
     return { on: namesOf(machines) };
   },
   "clock jump": (injection) => {
@@ -102,19 +102,21 @@ export function scheduleFault(
   planned: PlannedFault,
   seed: string,
   onInjected: (fault: PlannedFault) => void,
+  onReverted?: (fault: PlannedFault) => void,
 ): void {
   const { loop, trace } = cluster.world;
-  const { name, atMs, durationMs: lastsMs } = planned;
+  const { name, atMs, durationMs } = planned;
   const life: Incarnation = { name: "faults", alive: true };
   loop.schedule(atMs * 1_000, life, () => {
     const random = seededRandom(`${seed} ${name} ${atMs} whom`);
     const detailRandom = seededRandom(`${seed} ${name} ${atMs} how`);
-    const { on, end } = INJECTORS[name]({ cluster, on: planned.on, lastsMs, random, detailRandom });
+    const { on, end } = INJECTORS[name]({ cluster, on: planned.on, durationMs, random, detailRandom });
     trace.line("faults", `${name}: ${on.join(" ")}`);
     onInjected({ ...planned, on });
     if (end === undefined) return;
-    loop.schedule(lastsMs * 1_000, life, () => {
+    loop.schedule(durationMs * 1_000, life, () => {
       trace.line("faults", `over: ${name}: ${on.join(" ")}`);
+      onReverted?.({ ...planned, on });
       end();
     });
   });

@@ -33,18 +33,18 @@ export class AgentMachine extends Machine {
   rejections = 0;
   readonly runtime: SimRuntime;
   readonly volumes: SimVolumes;
-  readonly #parts: AgentMachineOptions;
+  readonly #deps: AgentMachineOptions;
 
-  constructor(name: string, world: ClusterEnvironment, parts: AgentMachineOptions) {
+  constructor(name: string, world: ClusterEnvironment, deps: AgentMachineOptions) {
     super(name, world);
     const { options, loop } = world;
-    this.#parts = parts;
+    this.#deps = deps;
     this.volumes = new SimVolumes(loop, seededRandom(`${options.seed} volumes ${name}`));
     this.runtime = new SimRuntime({
       machine: name,
       loop,
       random: seededRandom(`${options.seed} runtime ${name}`),
-      ...{ name: parts.name, observer: parts.observer, faults: parts.faults, behavior: parts.behavior },
+      ...{ name: deps.name, observer: deps.observer, faults: deps.faults, behavior: deps.behavior },
     });
   }
 
@@ -55,7 +55,7 @@ export class AgentMachine extends Machine {
 
   protected run(life: Incarnation, clock: Clock, random: Random): void {
     const { options, network } = this.world;
-    const { fetcher, networks, probes } = this.#parts;
+    const { fetcher, networks, probes } = this.#deps;
     const agent = createAgent({
       clock,
       steadyMs: () => steadyMs(this.world.loop.now, this.oscillator),
@@ -96,7 +96,7 @@ export class AgentMachine extends Machine {
   }
 
   #settings(): AgentSettings {
-    const { info, gpus = [], port = HTTP_PORT } = this.#parts;
+    const { info, gpus = [], port = HTTP_PORT } = this.#deps;
     const resources = (info.resources ?? []).map((each) => (this.isMisconfigured ? withFewCpus(each) : each));
     return {
       info: { hostname: this.name, port, ...info, resources },

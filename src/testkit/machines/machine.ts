@@ -39,7 +39,7 @@ export interface MasterListeners {
   /** The real `host:port` of a master's API. */
   address(name: string): string;
   /** Resolves when the API accepts requests. */
-  open(name: string, parts: Pick<ApiOptions, "master" | "clock" | "random" | "logger">): Promise<Api>;
+  open(name: string, deps: Pick<ApiOptions, "master" | "clock" | "random" | "logger">): Promise<Api>;
 }
 
 /** The environment of any machine. */

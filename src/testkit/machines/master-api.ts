@@ -14,16 +14,14 @@ export class SimMasterApi implements EffectSink {
   readonly stores: StoreServer;
   #leading = false;
 
-  constructor(
-    parts: Pick<BaseContext, "master" | "clock" | "random" | "logger"> & { readonly name: string },
-  ) {
-    const { name, ...ports } = parts;
+  constructor(deps: Pick<BaseContext, "master" | "clock" | "random" | "logger"> & { readonly name: string }) {
+    const { name, ...ports } = deps;
     const advertised = { id: name, host: name, port: AGENT_PORT, version: "0.0.0" };
     const context: BaseContext = {
       ...ports,
       limits: { streamUnsentBytesMax: 1 << 24, requestBodyBytesMax: 1 << 23, operatorStreamsMax: 1 },
       flags: {},
-      startedAt: parts.clock.wallMs(),
+      startedAt: deps.clock.wallMs(),
       isLeading: () => this.#leading,
       date: () => "",
       advertised: () => advertised,

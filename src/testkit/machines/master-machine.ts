@@ -18,7 +18,7 @@ const ROLE_EVENTS: ReadonlySet<string> = new Set(["raft.role", "leading"]);
 
 type ListenerDeps = Parameters<MasterListeners["open"]>[1];
 
-/** @param front supplies the real API addresses, if the masters are exposed */
+/** @param listeners supplies the real API addresses, if the masters are exposed */
 export function membersOf(
   options: Pick<ClusterOptions, "masters">,
   listeners?: Pick<MasterListeners, "address">,
@@ -146,17 +146,17 @@ export class MasterMachine extends Machine {
       },
     };
     const master = await createMaster(masterOptions, clock);
-    const parts = { master, clock: stateClock, random, logger };
-    if (this.world.listeners === undefined) await this.#listen(parts, port);
-    else await this.#serve(this.world.listeners, parts, port, life);
+    const deps = { master, clock: stateClock, random, logger };
+    if (this.world.listeners === undefined) await this.#listen(deps, port);
+    else await this.#serve(this.world.listeners, deps, port, life);
     if (isSuspected && !this.#foundDamage && !(await this.#isRepairing())) this.damage = "none";
     this.master = master;
     await master.start();
   }
 
-  async #listen(parts: ListenerDeps, port: Network): Promise<void> {
-    const api = new SimMasterApi({ ...parts, name: this.name });
-    parts.master.attach(api);
+  async #listen(deps: ListenerDeps, port: Network): Promise<void> {
+    const api = new SimMasterApi({ ...deps, name: this.name });
+    deps.master.attach(api);
     void port.listen(`${this.name}:${SDK_PORT}`, (connection) => api.frameworks.accept(connection, true));
     void port.listen(`${this.name}:${STORE_PORT}`, (connection) => api.stores.accept(connection));
     await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.agents.accept(connection));
@@ -166,17 +166,17 @@ export class MasterMachine extends Machine {
   /** Frameworks connect over the real network, agents over the simulated one. */
   async #serve(
     listeners: MasterListeners,
-    parts: ListenerDeps,
+    deps: ListenerDeps,
     port: Network,
     life: Incarnation,
   ): Promise<void> {
-    const api = await listeners.open(this.name, parts);
+    const api = await listeners.open(this.name, deps);
     if (!life.alive) {
       await api.close();
       return;
     }
     this.#api = api;
-    parts.master.attach(api);
+    deps.master.attach(api);
     await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.acceptAgent(connection));
   }
 

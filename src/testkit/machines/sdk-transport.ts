@@ -40,8 +40,8 @@ export class SimTransport implements Transport {
         },
       });
       this.#open.add(exchange);
-      const onAbort = (): void => exchange.end("called off");
-      const timer = this.#clock.after(timeoutMs, () => exchange.end("no answer in time"));
+      const onAbort = (): void => exchange.end("the request was aborted");
+      const timer = this.#clock.after(timeoutMs, () => exchange.end("the request timed out"));
       signal?.addEventListener("abort", onAbort);
       const settled = (): void => {
         timer.cancel();

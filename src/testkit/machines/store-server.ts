@@ -60,7 +60,7 @@ export class StoreServer {
   async #receive(connection: Connection, [method, path, body]: StoreFrame): Promise<void> {
     const { pathname, searchParams } = new URL(path, "http://master");
     const name = parseStoreName(pathname.slice(STORES_PATH.length), "");
-    if (!name.ok || name.value === null) reply(connection, [400, "Name the store"]);
+    if (!name.ok || name.value === null) reply(connection, [400, "Missing store name"]);
     else if (!this.#context.isLeading()) reply(connection, this.#redirect());
     else if (method === "POST") reply(connection, await this.#change(name.value, body));
     else await this.#read(connection, name.value, searchParams);

@@ -31,26 +31,26 @@ export interface SimClockOptions {
 }
 
 export class SimClock implements Clock {
-  readonly #parts: SimClockOptions;
+  readonly #options: SimClockOptions;
   readonly #startedAt: Micros;
 
-  constructor(parts: SimClockOptions) {
-    this.#parts = parts;
-    this.#startedAt = parts.loop.now;
+  constructor(options: SimClockOptions) {
+    this.#options = options;
+    this.#startedAt = options.loop.now;
   }
 
   wallMs(): Millis {
-    const { loop, oscillator } = this.#parts;
+    const { loop, oscillator } = this.#options;
     return asMillis(Math.floor(EPOCH_MS + oscillator.wallOffsetMs + (loop.now / 1_000) * oscillator.rate));
   }
 
   monotonicMs(): Millis {
-    const { loop, oscillator } = this.#parts;
+    const { loop, oscillator } = this.#options;
     return asMillis(((loop.now - this.#startedAt) / 1_000) * oscillator.rate);
   }
 
   after(delayMs: number, action: () => void): Timer {
-    const { loop, life, oscillator, random } = this.#parts;
+    const { loop, life, oscillator, random } = this.#options;
     const lateness = delayMs > 0 ? below(random, LATENESS_US_MAX) : 0;
     const delay = Math.ceil((Math.max(0, delayMs) * 1_000) / oscillator.rate) + lateness;
     const event = loop.schedule(delay, life, action);

@@ -53,9 +53,9 @@ export interface SimNetworkOptions {
 }
 
 export class SimNetwork {
-  readonly #parts: SimNetworkOptions;
+  readonly #deps: SimNetworkOptions;
   readonly #ports = new Map<string, OpenPort>();
-  readonly #ends = new Set<Endpoint>();
+  readonly #endpoints = new Set<Endpoint>();
   /** The cut paths, as `from>to`. */
   readonly #cut = new Set<string>();
   /** Sets of hosts that are partitioned from all others, in both directions. */
@@ -72,8 +72,8 @@ export class SimNetwork {
   /** Observes every delivered frame. */
   watch: ((from: string, to: string, frame: Uint8Array) => void) | null = null;
 
-  constructor(parts: SimNetworkOptions) {
-    this.#parts = parts;
+  constructor(deps: SimNetworkOptions) {
+    this.#deps = deps;
   }
 
   /** Returns the network for one process on a host. */
@@ -90,7 +90,8 @@ export class SimNetwork {
   }
 
   restore(from: string, to: string): void {
-    if (this.#cut.delete(`${from}>${to}`)) this.#resume((end) => end.host === from && end.peerHost === to);
+    if (this.#cut.delete(`${from}>${to}`))
+      this.#resume((endpoint) => endpoint.host === from && endpoint.peerHost === to);
   }
 
   /** Partitions these hosts from all others. @returns a function that heals the partition */
@@ -98,7 +99,7 @@ export class SimNetwork {
     this.#partitions.add(hosts);
     return () => {
       if (this.#partitions.delete(hosts))
-        this.#resume((end) => hosts.has(end.host) !== hosts.has(end.peerHost));
+        this.#resume((endpoint) => hosts.has(endpoint.host) !== hosts.has(endpoint.peerHost));
     };
   }
 
@@ -117,10 +118,10 @@ export class SimNetwork {
   /** The kernel closes the connections of a dead process. Some frames in flight may be lost. */
   processEnded(life: Incarnation): void {
     this.#closePorts(life);
-    for (const end of [...this.#ends]) {
-      if (end.life !== life) continue;
-      this.#loseSome(end);
-      this.#close(end, "the peer's process ended");
+    for (const endpoint of [...this.#endpoints]) {
+      if (endpoint.life !== life) continue;
+      this.#loseSome(endpoint);
+      this.#close(endpoint, "the peer's process ended");
     }
   }
 
@@ -128,11 +129,11 @@ export class SimNetwork {
   poweredOff(host: string, life: Incarnation): void {
     this.#offlineHosts.add(host);
     this.#closePorts(life);
-    for (const end of [...this.#ends]) if (end.life === life) this.#forget(end);
+    for (const endpoint of [...this.#endpoints]) if (endpoint.life === life) this.#forget(endpoint);
   }
 
   poweredOn(host: string): void {
-    if (this.#offlineHosts.delete(host)) this.#resume((end) => end.peerHost === host);
+    if (this.#offlineHosts.delete(host)) this.#resume((endpoint) => endpoint.peerHost === host);
   }
 
   /**
@@ -142,26 +143,26 @@ export class SimNetwork {
   breakOne(host?: string): boolean {
     const matches = ({ state, host: from, peerHost }: Endpoint): boolean =>
       state === "open" && (host === undefined || from === host || peerHost === host);
-    const open = [...this.#ends].filter(matches);
-    const end = open[below(this.#parts.random, Math.max(1, open.length))];
-    if (end === undefined) return false;
-    this.#loseSome(end);
-    const { handler } = end;
-    this.#close(end, "connection reset");
-    if (end.life.alive) handler.onClose("connection reset");
+    const open = [...this.#endpoints].filter(matches);
+    const endpoint = open[below(this.#deps.random, Math.max(1, open.length))];
+    if (endpoint === undefined) return false;
+    this.#loseSome(endpoint);
+    const { handler } = endpoint;
+    this.#close(endpoint, "connection reset");
+    if (endpoint.life.alive) handler.onClose("connection reset");
     return true;
   }
 
-  #dial(host: string, life: Incarnation, dialled: string, handler: ConnectionHandler): Connection {
-    const { loop } = this.#parts;
-    const address = this.aliases.get(dialled) ?? dialled;
+  #dial(host: string, life: Incarnation, dialed: string, handler: ConnectionHandler): Connection {
+    const { loop } = this.#deps;
+    const address = this.aliases.get(dialed) ?? dialed;
     const peerHost = hostOf(address);
-    const end = this.#newEnd(host, life, peerHost, handler);
-    loop.schedule(this.#latency(host, peerHost), this.#network, () => this.#arriveAt(address, end));
+    const endpoint = this.#newEndpoint(host, life, peerHost, handler);
+    loop.schedule(this.#latency(host, peerHost), this.#network, () => this.#arriveAt(address, endpoint));
     loop.schedule(DIAL_TIMEOUT_US, life, () => {
-      if (end.state === "opening") this.#failDial(end, "connecting took too long");
+      if (endpoint.state === "opening") this.#failDial(endpoint, "connect timed out");
     });
-    return this.#connection(end);
+    return this.#connection(endpoint);
   }
 
   async #listen(
@@ -178,8 +179,9 @@ export class SimNetwork {
       address,
       close: async () => {
         this.#ports.delete(address);
-        for (const end of [...this.#ends]) {
-          if (end.life === life && end.state === "open") this.#close(end, "the listener closed");
+        for (const endpoint of [...this.#endpoints]) {
+          if (endpoint.life === life && endpoint.state === "open")
+            this.#close(endpoint, "the listener closed");
         }
       },
     };
@@ -187,7 +189,7 @@ export class SimNetwork {
 
   #arriveAt(address: string, dialer: Endpoint): void {
     if (dialer.state === "closed") return;
-    const { loop } = this.#parts;
+    const { loop } = this.#deps;
     const { host, peerHost } = dialer;
     if (this.#isCut(host, peerHost) || this.#offlineHosts.has(peerHost)) return;
     const port = this.#ports.get(address);
@@ -196,7 +198,7 @@ export class SimNetwork {
       if (!this.#isCut(peerHost, host)) loop.schedule(this.#latency(peerHost, host), dialer.life, refuse);
       return;
     }
-    const acceptor = this.#newEnd(port.host, port.life, host, silent);
+    const acceptor = this.#newEndpoint(port.host, port.life, host, silent);
     acceptor.state = "open";
     acceptor.peer = dialer;
     dialer.peer = acceptor;
@@ -212,21 +214,21 @@ export class SimNetwork {
     dialer.handler.onClose(reason, isRefused);
   }
 
-  #connection(end: Endpoint): Connection {
+  #connection(endpoint: Endpoint): Connection {
     return {
       send: (frame) => {
-        if (end.state === "closed") return;
+        if (endpoint.state === "closed") return;
         const bytes = frame.slice();
-        if (end.state === "opening") end.unsent.push(bytes);
-        else this.#send(end, { kind: "frame", bytes });
+        if (endpoint.state === "opening") endpoint.unsent.push(bytes);
+        else this.#send(endpoint, { kind: "frame", bytes });
       },
-      bufferedBytes: () => end.sentBytes,
-      close: () => this.#close(end, "closed by the peer"),
+      bufferedBytes: () => endpoint.sentBytes,
+      close: () => this.#close(endpoint, "closed by the peer"),
     };
   }
 
-  #newEnd(host: string, life: Incarnation, peerHost: string, handler: ConnectionHandler): Endpoint {
-    const end: Endpoint = {
+  #newEndpoint(host: string, life: Incarnation, peerHost: string, handler: ConnectionHandler): Endpoint {
+    const endpoint: Endpoint = {
       host,
       life,
       peerHost,
@@ -239,27 +241,30 @@ export class SimNetwork {
       lastArrival: 0,
       stalled: false,
     };
-    this.#ends.add(end);
-    return end;
+    this.#endpoints.add(endpoint);
+    return endpoint;
   }
 
-  #send(end: Endpoint, item: Item): void {
-    end.sent.push(item);
-    if (item.kind === "frame") end.sentBytes += item.bytes.length;
-    if (!end.stalled) this.#scheduleArrival(end);
+  #send(endpoint: Endpoint, item: Item): void {
+    endpoint.sent.push(item);
+    if (item.kind === "frame") endpoint.sentBytes += item.bytes.length;
+    if (!endpoint.stalled) this.#scheduleArrival(endpoint);
   }
 
-  #scheduleArrival(end: Endpoint): void {
-    const { loop } = this.#parts;
-    const arrival = Math.max(end.lastArrival, loop.now + this.#latency(end.host, end.peerHost));
-    end.lastArrival = arrival;
-    loop.schedule(arrival - loop.now, this.#network, () => this.#arrive(end));
+  #scheduleArrival(endpoint: Endpoint): void {
+    const { loop } = this.#deps;
+    const arrival = Math.max(
+      endpoint.lastArrival,
+      loop.now + this.#latency(endpoint.host, endpoint.peerHost),
+    );
+    endpoint.lastArrival = arrival;
+    loop.schedule(arrival - loop.now, this.#network, () => this.#arrive(endpoint));
   }
 
   #arrive(from: Endpoint): void {
     const { peer } = from;
     if (from.stalled || peer === null || from.sent.length === 0) return;
-    const { loop } = this.#parts;
+    const { loop } = this.#deps;
     const { pausedUntil = 0 } = peer.life;
     if (pausedUntil > loop.now) {
       // The kernel buffers the frame until the process resumes.
@@ -273,12 +278,12 @@ export class SimNetwork {
     const item = from.sent.shift() as Item;
     if (item.kind === "frame") from.sentBytes -= item.bytes.length;
     if (peer.state !== "closed" && peer.life.alive) this.#deliver(from, peer, item);
-    else if (from.state === "closed") this.#ends.delete(from);
+    else if (from.state === "closed") this.#endpoints.delete(from);
     else this.#reset(from, peer);
   }
 
   #deliver(from: Endpoint, to: Endpoint, item: Item): void {
-    this.#parts.loop.attribute(to.life);
+    this.#deps.loop.attribute(to.life);
     if (item.kind === "frame") this.#deliverFrame(from, to, item.bytes);
     else if (item.kind === "open") this.#opened(to);
     else {
@@ -288,7 +293,7 @@ export class SimNetwork {
   }
 
   #deliverFrame(from: Endpoint, to: Endpoint, bytes: Uint8Array): void {
-    const { trace } = this.#parts;
+    const { trace } = this.#deps;
     const arrived = this.tamper === null ? bytes : this.tamper(from.host, to.host, bytes);
     if (arrived === null) return;
     trace.text(to.life.name);
@@ -297,65 +302,64 @@ export class SimNetwork {
     to.handler.onFrame(arrived);
   }
 
-  #opened(end: Endpoint): void {
-    if (end.state !== "opening") return;
-    end.state = "open";
-    end.handler.onOpen?.();
-    for (const bytes of end.unsent.splice(0)) this.#send(end, { kind: "frame", bytes });
+  #opened(endpoint: Endpoint): void {
+    if (endpoint.state !== "opening") return;
+    endpoint.state = "open";
+    endpoint.handler.onOpen?.();
+    for (const bytes of endpoint.unsent.splice(0)) this.#send(endpoint, { kind: "frame", bytes });
   }
 
   /** Resets a connection that the peer no longer knows. */
   #reset(from: Endpoint, peer: Endpoint): void {
-    const { loop } = this.#parts;
-    loop.schedule(this.#latency(peer.host, from.host), from.life, () =>
-      this.#broke(from, "connection reset"),
-    );
+    const { loop } = this.#deps;
+    loop.schedule(this.#latency(peer.host, from.host), from.life, () => this.#fail(from, "connection reset"));
   }
 
-  #stall(end: Endpoint): void {
-    const { loop, random, options } = this.#parts;
+  #stall(endpoint: Endpoint): void {
+    const { loop, random, options } = this.#deps;
     const { low, high } = options.sendTimeoutMs;
-    end.stalled = true;
-    loop.schedule((low + below(random, high - low + 1)) * 1_000, end.life, () => {
-      if (end.stalled) this.#broke(end, "no answer");
+    endpoint.stalled = true;
+    loop.schedule((low + below(random, high - low + 1)) * 1_000, endpoint.life, () => {
+      if (endpoint.stalled) this.#fail(endpoint, "send timed out");
     });
   }
 
-  #broke(end: Endpoint, reason: string): void {
-    if (end.state === "closed") return;
-    this.#forget(end);
-    end.handler.onClose(reason);
+  #fail(endpoint: Endpoint, reason: string): void {
+    if (endpoint.state === "closed") return;
+    this.#forget(endpoint);
+    endpoint.handler.onClose(reason);
   }
 
-  #resume(isRestored: (end: Endpoint) => boolean): void {
-    for (const end of this.#ends) {
-      if (!end.stalled || !isRestored(end)) continue;
-      end.stalled = false;
-      for (let i = 0; i < end.sent.length; i++) this.#scheduleArrival(end);
+  #resume(isRestored: (endpoint: Endpoint) => boolean): void {
+    for (const endpoint of this.#endpoints) {
+      if (!endpoint.stalled || !isRestored(endpoint)) continue;
+      endpoint.stalled = false;
+      for (let i = 0; i < endpoint.sent.length; i++) this.#scheduleArrival(endpoint);
     }
   }
 
   /** Closes this endpoint. The peer is notified after the frames already sent. */
-  #close(end: Endpoint, reason: string): void {
-    if (end.state === "closed") return;
-    end.state = "closed";
-    if (end.peer === null) this.#ends.delete(end);
-    else this.#send(end, { kind: "close", reason });
+  #close(endpoint: Endpoint, reason: string): void {
+    if (endpoint.state === "closed") return;
+    endpoint.state = "closed";
+    if (endpoint.peer === null) this.#endpoints.delete(endpoint);
+    else this.#send(endpoint, { kind: "close", reason });
   }
 
   /** Closes this endpoint without notifying the peer. */
-  #forget(end: Endpoint): void {
-    end.state = "closed";
-    end.stalled = false;
-    this.#ends.delete(end);
-    if (end.peer?.state === "closed") this.#ends.delete(end.peer);
+  #forget(endpoint: Endpoint): void {
+    endpoint.state = "closed";
+    endpoint.stalled = false;
+    this.#endpoints.delete(endpoint);
+    if (endpoint.peer?.state === "closed") this.#endpoints.delete(endpoint.peer);
   }
 
-  #loseSome(end: Endpoint): void {
-    const { random } = this.#parts;
-    if (end.sent.length === 0 || chance(random, 1 / 2)) return;
-    const kept = below(random, end.sent.length);
-    for (const item of end.sent.splice(kept)) if (item.kind === "frame") end.sentBytes -= item.bytes.length;
+  #loseSome(endpoint: Endpoint): void {
+    const { random } = this.#deps;
+    if (endpoint.sent.length === 0 || chance(random, 1 / 2)) return;
+    const delivered = below(random, endpoint.sent.length);
+    for (const item of endpoint.sent.splice(delivered))
+      if (item.kind === "frame") endpoint.sentBytes -= item.bytes.length;
   }
 
   #closePorts(life: Incarnation): void {
@@ -368,7 +372,7 @@ export class SimNetwork {
   }
 
   #latency(from: string, to: string): Micros {
-    const { random, options } = this.#parts;
+    const { random, options } = this.#deps;
     const { low, high } = options.latencyUs;
     const usual = low + below(random, high - low + 1);
     // One frame in thirty is delayed, so that connections overtake each other by more than the usual jitter.

@@ -96,17 +96,17 @@ export interface SimRuntimeOptions {
 
 export class SimRuntime {
   readonly containers = new Map<ContainerId, SimContainer>();
-  readonly #parts: SimRuntimeOptions;
+  readonly #options: SimRuntimeOptions;
   #mounted: Mounted | null = null;
   #nextPid = 100;
   readonly sabotage: RuntimeSabotage = {};
 
-  constructor(parts: SimRuntimeOptions) {
-    this.#parts = parts;
+  constructor(options: SimRuntimeOptions) {
+    this.#options = options;
   }
 
   setFaults(faults: RuntimeFaults): void {
-    this.#parts.faults = faults;
+    this.#options.faults = faults;
   }
 
   /** Returns the runtime for a newly started agent process. */
@@ -114,7 +114,7 @@ export class SimRuntime {
     const mounted: Mounted = { life, handler: null, watched: new Set() };
     this.#mounted = mounted;
     return {
-      name: this.#parts.name,
+      name: this.#options.name,
       start: async (handler) => {
         mounted.handler = handler;
       },
@@ -134,7 +134,7 @@ export class SimRuntime {
     for (const container of this.containers.values()) {
       container.life.alive = false;
       // Includes containers that have already exited, because the runtime's record of them is lost too.
-      this.#parts.observer.ended(container, "power");
+      this.#options.observer.ended(container, "power");
     }
     this.containers.clear();
   }
@@ -145,7 +145,7 @@ export class SimRuntime {
 
   /** A pending launch is dropped if the agent process dies. */
   #launch(mounted: Mounted, spec: ContainerSpec): Promise<ContainerStarted> {
-    const { loop, random, faults } = this.#parts;
+    const { loop, random, faults } = this.#options;
     const fails = chance(random, faults.launchFailure);
     const delayUs = between(random, faults.launchMs.low * 1_000, faults.launchMs.high * 1_000);
     return new Promise((resolve, reject) => {
@@ -157,7 +157,7 @@ export class SimRuntime {
   }
 
   #start(mounted: Mounted, spec: ContainerSpec): ContainerStarted {
-    const { loop, observer, machine, behavior: getBehavior } = this.#parts;
+    const { loop, observer, machine, behavior: getBehavior } = this.#options;
     const behavior = getBehavior(spec);
     const { runMs } = behavior;
     const container: SimContainer = {
@@ -167,7 +167,7 @@ export class SimRuntime {
       taskId: spec.environment.MESOS_TASK_ID ?? "",
       spec,
       pid: this.#nextPid++,
-      behavior: behavior,
+      behavior,
       life: { name: `container ${spec.id}`, alive: true },
       waitStatus: null,
       signalled: false,
@@ -191,12 +191,12 @@ export class SimRuntime {
     if (container.waitStatus !== null) return;
     container.waitStatus = waitStatus;
     container.life.alive = false;
-    this.#parts.observer.ended(container, "exit");
+    this.#options.observer.ended(container, "exit");
     this.#report(container);
   }
 
   #report(container: SimContainer): void {
-    const { loop } = this.#parts;
+    const { loop } = this.#options;
     const mounted = this.#mounted;
     const { waitStatus, id } = container;
     if (mounted === null || waitStatus === null || !mounted.watched.has(id)) return;
@@ -216,17 +216,17 @@ export class SimRuntime {
     const container = this.containers.get(id);
     if (container === undefined || container.waitStatus !== null) return;
     container.signalled = true;
-    this.#parts.observer.signalled(container, signal);
+    this.#options.observer.signalled(container, signal);
     const { termMs } = container.behavior;
     if (signal === "SIGTERM" && termMs < 0) return;
     const delayUs = signal === "SIGKILL" ? 1_000 : termMs * 1_000;
-    this.#parts.loop.schedule(delayUs, container.life, () => this.#end(container, SIGNAL_NUMBERS[signal]));
+    this.#options.loop.schedule(delayUs, container.life, () => this.#end(container, SIGNAL_NUMBERS[signal]));
   }
 
   #remove(id: ContainerId): void {
     const container = this.containers.get(id);
     if (container === undefined) return;
-    this.#parts.observer.removed(container);
+    this.#options.observer.removed(container);
     container.life.alive = false;
     this.containers.delete(id);
   }

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { openSlowClients } from "../../../bench/connections/slow-clients.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
-const SIZES = { idle: 300, unfinished: 100, deaf: 30 };
+const SIZES = { idle: 300, unfinished: 100, unread: 30 };
 let cluster: TestCluster;
 
 beforeEach(async () => {

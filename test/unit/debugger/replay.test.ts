@@ -26,7 +26,7 @@ function applyPatchList(state: ClusterState, patches: readonly Patch[]): Cluster
 }
 
 describe("inspect", () => {
-  it("yields patches that lead to the next state, and inverse patches that lead back", () => {
+  it("yields patches that produce the next state, and inverse patches that restore the previous one", () => {
     let before = createClusterState();
     for (const { patches, inverse, state } of inspect(before, sampleCluster().entries())) {
       expect(digest(applyPatchList(before, patches))).toBe(digest(state));

@@ -303,7 +303,7 @@ function hoarding(): History {
   return { snapshot, entries: cluster.entries().slice(before) };
 }
 
-describe("sharesSvg", () => {
+describe("renderSharesSvg", () => {
   it("escapes role names", () => {
     const shares = [0, 0.5, 1];
     const waits = { waiting: 0, meanWaitMs: null, p99WaitMs: null, waitingTasks: [0, 0, 0] };

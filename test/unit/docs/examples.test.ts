@@ -1,9 +1,9 @@
-// How the tests of test/system/manual find the manual's examples, and which of them they leave out.
+// Tests how test/system/manual extracts the manual's examples, and the rules for skipping some of them.
 import { expect, test } from "vitest";
 import { examplesIn, manualExamples } from "../../system/manual/examples.ts";
 import { RULES } from "../../system/manual/rules.ts";
 
-test("shell blocks and transcripts are split into commands; output and other languages are left out", () => {
+test("splits shell blocks and transcripts into commands, and ignores output and other languages", () => {
   const blocks = ["sh\n# note\na \\\n  b\nc 'x\ny'\ncat <<END\nz\nEND", "\n$ d\noutput", "yaml\nid: web"];
   const markdown = blocks.map((block) => `\`\`\`${block}\n\`\`\`\n`).join("\n");
   expect(examplesIn("page", markdown).map(({ commands }) => commands)).toEqual([
@@ -12,7 +12,7 @@ test("shell blocks and transcripts are split into commands; output and other lan
   ]);
 });
 
-test("every reason for not running a command still applies to one", () => {
+test("every skip rule still matches a command", () => {
   const commands = manualExamples().flatMap((example) => example.commands);
   const stale = RULES.filter(({ skip, command }) => skip && !commands.some((each) => command.test(each)));
   expect(stale).toEqual([]);

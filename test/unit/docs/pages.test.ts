@@ -1,4 +1,5 @@
-// What the pages for people say must stay true where a machine can see it: quoted code, the table of limits, links.
+// Checks the parts of the documentation that can be verified automatically: quoted code, the table of limits, and
+// links.
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
@@ -13,23 +14,23 @@ const root = join(import.meta.dirname, "..", "..", "..");
 const read = (path: string): string => readFileSync(join(root, path), "utf8");
 const pages = ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", ...globSync("docs/**/*.md", { cwd: root })];
 
-test("the framework in the README is the file that it names", () => {
+test("the README's example framework matches its source file", () => {
   const [, path = "", code] = /<!-- (src\/\S+\.ts) -->\n```ts\n([\s\S]*?)\n```/.exec(read("README.md")) ?? [];
   expect(code).toBe(read(path).trimEnd().replace('"../sdk/index.ts"', '"tepui/sdk"'));
   expect(code?.split("\n").length).toBeLessThanOrEqual(30);
 });
 
-test("the framework in Java is the file that the e2e test runs", () => {
+test("the Java example matches the file that the system test runs", () => {
   const [, path = "", code] =
     /<!-- (test\/\S+\.java) -->\n```java\n([\s\S]*?)\n```/.exec(read("docs/guides/java-frameworks.md")) ?? [];
   expect(code).toBe(read(path).trimEnd());
 });
 
-test("the page of limits has their values: node scripts/limits-table.ts", async () => {
+test("limits.md has the current values (update it with npm run docs)", async () => {
   expect(await pageWithLimits(currentPage())).toBe(currentPage());
 });
 
-test("the page of limits has each that a refusal names", async () => {
+test("limits.md lists every limit that an error message names", async () => {
   const names = (await allLimits()).map(({ name }) => name);
   const sources = globSync("src/**/*.ts", { cwd: root }).map(read).join("\n");
   const inMessages = new Set([...sources.matchAll(/ \(([A-Z_]+)\)/g)].map(([, name]) => name));
@@ -38,12 +39,12 @@ test("the page of limits has each that a refusal names", async () => {
   expect(named.filter((name) => !currentPage().includes(`\`${name}\``))).toEqual([]);
 });
 
-test("each limit says what it bounds", async () => {
+test("every limit has a doc comment", async () => {
   const silent = (await allLimits()).filter(({ text }) => text === "");
-  expect(silent.map(({ module: room, name }) => `${room} ${name}`)).toEqual([]);
+  expect(silent.map(({ module, name }) => `${module} ${name}`)).toEqual([]);
 });
 
-test.each(pages)("%s links to files that are there", (page) => {
+test.each(pages)("%s links only to existing files", (page) => {
   const links = [...read(page).matchAll(/\]\(([^)#\s]+)[^)]*\)/g)].map(([, target = ""]) => target);
   const local = links.filter((target) => !/^[a-z]+:/.test(target));
   expect(local.filter((target) => !existsSync(join(root, dirname(page), target)))).toEqual([]);
@@ -51,12 +52,12 @@ test.each(pages)("%s links to files that are there", (page) => {
 
 const manual = pages.filter((page) => page !== "CHANGELOG.md");
 
-test.each(manual)("%s names files that are there", (page) => {
+test.each(manual)("%s mentions only existing files", (page) => {
   const named = [...read(page).matchAll(/`((?:src|test|simulations|scripts|bench|bin|docs)\/[\w./-]+)`/g)];
   expect(named.map(([, path = ""]) => path).filter((path) => !existsSync(join(root, path)))).toEqual([]);
 });
 
-test("the pages name limits that are there", async () => {
+test("the documentation mentions only existing limits", async () => {
   const names = new Set((await allLimits()).map(({ name }) => name));
   const named = manual.flatMap((page) => [
     ...read(page).matchAll(/`((?!TEPUI_)[A-Z_]+_(?:MAX|MIN|MS|BYTES))`/g),
@@ -64,7 +65,7 @@ test("the pages name limits that are there", async () => {
   expect(named.map(([, name = ""]) => name).filter((name) => !names.has(name))).toEqual([]);
 });
 
-test.each(pages)("%s links to headings that are there", (page) => {
+test.each(pages)("%s links only to existing headings", (page) => {
   const links = [...read(page).matchAll(/\]\(([^):#\s]*)#([^)\s]+)\)/g)];
   const broken = links.filter(([, target, anchor = ""]) => {
     const named = target ? join(dirname(page), target) : page;
@@ -73,7 +74,7 @@ test.each(pages)("%s links to headings that are there", (page) => {
   expect(broken.map(([link]) => link)).toEqual([]);
 });
 
-/** The headings of a page as links name them. */
+/** Returns the anchors of a page's headings. */
 function headings(page: string): readonly string[] {
   return [...page.matchAll(/^#+ (.+)$/gm)].map(([, title = ""]) =>
     title
@@ -83,14 +84,14 @@ function headings(page: string): readonly string[] {
   );
 }
 
-test("the page of commands has each", () => {
+test("the CLI guide mentions every command", () => {
   const page = read("docs/guides/using-the-cli.md");
   expect(COMMANDS.filter(({ name }) => !page.includes(`\`tepui ${name}`)).map(({ name }) => name)).toEqual(
     [],
   );
 });
 
-/** Where the page on compatibility has what the contract names, by its enums. */
+/** The section of the compatibility page that must list the values of each Mesos enum. */
 const NAMED: readonly (readonly [heading: string, kind: keyof typeof enumNumbers])[] = [
   ["Scheduler API", "SchedulerCallType"],
   ["Scheduler API", "SchedulerEventType"],
@@ -104,7 +105,7 @@ const NAMED: readonly (readonly [heading: string, kind: keyof typeof enumNumbers
   ["Containers", "VolumeSourceType"],
 ];
 
-test.each(NAMED)("the page on compatibility has under %s each %s", (heading, kind) => {
+test.each(NAMED)("the compatibility section %s lists every %s", (heading, kind) => {
   const names = Object.keys(enumNumbers[kind]).filter((name) => name !== "UNKNOWN");
   const words = wordsUnder(heading);
   expect(names.filter((name) => !words.has(name))).toEqual([]);
@@ -115,7 +116,7 @@ const PATHS: readonly (readonly [heading: string, paths: readonly string[]])[] =
   ["Agent operator API", AGENT_PATHS.map(({ path }) => path)],
 ];
 
-test.each(PATHS)("the page on compatibility has under %s each of Mesos' paths", (heading, paths) => {
+test.each(PATHS)("the compatibility section %s lists every Mesos path", (heading, paths) => {
   const section = sectionUnder(heading);
   const ofMesos = paths.filter((path) => !/^\/(?:tepui\/|ui$)/.test(path));
   expect(ofMesos.filter((path) => !section.includes(`\`${path}\``))).toEqual([]);
@@ -125,7 +126,7 @@ function wordsUnder(heading: string): ReadonlySet<string> {
   return new Set(sectionUnder(heading).match(/[\w/]+/g));
 }
 
-/** What stands under the heading and those below it. */
+/** Returns the text of a section, including its subsections. */
 function sectionUnder(heading: string): string {
   const lines = read("docs/reference/mesos-compatibility.md").split("\n");
   const from = lines.findIndex((line) => line.replace(/^#+ /, "") === heading);

@@ -108,12 +108,12 @@ test("reads only the requested part of a long log", async () => {
   const count = read.mock.calls.length;
   read.mockRestore();
   expect(count).toBeLessThan(entries.length / 4);
-  if (part === null) throw new Error("the log has it");
+  if (part === null) throw new Error("expected the range to be retained");
   const events = part.entries.reduce((sum, entry) => sum + entry.events.length, 0);
   expect(events).toBeGreaterThan(0);
   expect(events).toBeLessThanOrEqual(4);
   const [again, whole] = [replay(part.snapshot, part.entries), replay(undefined, entries)];
-  if (!again.ok || !whole.ok) throw new Error("no log");
+  if (!again.ok || !whole.ok) throw new Error("the replay failed");
   expect(digest(again.value)).toBe(digest(whole.value));
 });
 
@@ -121,7 +121,7 @@ test("reloads cached segments, and skips corrupt ones", async () => {
   const entries = sampleLog();
   await createHistoryReader(entries, 4);
   const names = (await readdir(dir)).filter((name) => !name.endsWith(".marks"));
-  await writeFile(join(dir, names[1] ?? ""), "no stretch");
+  await writeFile(join(dir, names[1] ?? ""), "not a segment");
   const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
   const state = replay(undefined, entries);
   if (!state.ok) throw new Error(state.error.message);
@@ -145,7 +145,7 @@ test("drops the segments after a gap", async () => {
   await createHistoryReader(sampleLog(), 4);
   const before = await SegmentCache.open(createNodeDisk(dir), compressors());
   const [, second] = before.list();
-  await before.remove(assertDefined(second, "there are several"));
+  await before.remove(assertDefined(second, "there are several segments"));
   const after = await SegmentCache.open(createNodeDisk(dir), compressors());
   expect(after.list().map(({ first }) => first)).toEqual([1]);
   expect((await readdir(dir)).filter((name) => !name.endsWith(".marks"))).toHaveLength(1);

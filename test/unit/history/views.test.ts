@@ -35,18 +35,18 @@ async function followCluster(cluster: Cluster) {
   const follower = new LogFollower(createClusterState(), 0).startCollecting();
   const tracker = new ChangeTracker(follower);
   // The first entry of a log is internal to Raft.
-  const take = (): void => {
+  const applyNewEntries = (): void => {
     for (const [i, entry] of cluster.entries().entries())
       if (i + 2 > follower.index)
         follower.apply({ index: i + 2, payload: encodeEntry(entry, FORMAT_VERSION) });
   };
-  take();
+  applyNewEntries();
   const historyReader = new HistoryReader(await SegmentCache.open(createNodeDisk(dir), compressors()), [
     follower,
   ]);
   const request = async (path: string, query = {}) =>
     (await handleHistoryRequest(historyReader, { path, query }, historyQueryHelpers)).value;
-  return { news: tracker, ask: request, take };
+  return { tracker, request, applyNewEntries };
 }
 
 function putRecords(cluster: Cluster, name: string, values: Readonly<Record<string, unknown>>): void {
@@ -64,7 +64,7 @@ test("reports a request that is larger than any agent", async () => {
   cluster.agent(scalars({ cpus: 2, mem: 4096 }));
   const minimum = [{ cpus: 1_000_000, mem: 32_000 }];
   const id = cluster.subscribe({ name: "run big", minimums: [{ role: asId("dev"), minimum }] });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   const room = { kind: "too-large", name: "cpus", wanted: 1_000, largest: 2 };
   expect(await request("waiting")).toMatchObject({
     total: 1,
@@ -84,7 +84,7 @@ test("distinguishes full agents from free agents that are blocked for another re
     [taskSpec("t", agentId, { cpus: 1.5, resources: scalars({ cpus: 1.5 }) })],
   );
   cluster.do({ kind: "suppress", frameworkId: busy, roles: [asId("dev")] });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   const fitFor = async (needs: string) =>
     ((await request("why", { subject: busy, needs, brief: "true" })) as { room: object }[])[0]?.room;
   expect(await fitFor("cpus:1")).toEqual({ kind: "full", agents: 1 });
@@ -124,7 +124,7 @@ test("reads services and jobs from their stores, compressed or not", async () =>
     "job/report": { id: "report", dependencies: [{ id: "nightly" }, { id: "other" }], schedules: [], run },
     "run/r1": { id: "r1", jobId: "nightly", work: run, createdAt: 1, cause: { kind: "request" } },
   });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   expect(await request("services")).toMatchObject({
     rows: [{ id: "/web", state: "waiting", wanted: 2, running: 0 }],
   });
@@ -157,7 +157,7 @@ test("lists the failing instances of a very large service first", async () => {
     ...Object.assign({}, ...Array.from({ length: 600 }, (_, i) => instance(`i${i}`, "Running"))),
     ...instance("late", "Staging"),
   });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   const view = (await request("services/%2Fweb")) as { notShown: number; instances: { id: string }[] };
   expect([view.instances[0]?.id, view.instances.length + view.notShown]).toEqual(["late", 601]);
   expect(view.notShown).toBeGreaterThan(0);
@@ -174,7 +174,7 @@ test("ignores unrelated values in stores named like those of services and jobs",
     "instance/a": null,
     "deployment/a": {},
   });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   for (const path of ["waiting", "services", "jobs"]) expect(await request(path)).toMatchObject({ total: 0 });
 });
 
@@ -184,7 +184,7 @@ test("lists roles with their dominant share and quota usage", async () => {
   cluster.subscribe();
   cluster.accept([cluster.offer()], [taskSpec("t", agentId, { resources: scalars({ cpus: 1, mem: 32 }) })]);
   cluster.do({ kind: "update-weights", weights: [{ role: asId("dev"), weightMillis: 2_000 }] });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   expect(await request("roles")).toMatchObject({
     rows: [{ name: "dev", weight: 2, share: 0.25, weightedShare: 0.125, resource: "cpus", cpus: 1 }],
   });
@@ -193,7 +193,7 @@ test("lists roles with their dominant share and quota usage", async () => {
 test("marks a leader change with the name of the previous leader", async () => {
   const cluster = new Cluster();
   cluster.do({ kind: "lead", memberId: asId("m2"), term: asTerm(2) });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   const { marks } = (await request("marks")) as { marks: { text: string }[] };
   expect(marks.at(-1)?.text).toContain("m2 was elected leader, replacing m1");
 });
@@ -228,7 +228,7 @@ test("filters and sorts tasks by their row fields", async () => {
   const id = cluster.subscribe();
   for (const name of ["t-10", "t-9"]) cluster.launch(name);
   cluster.status(id, "t-9", "TASK_RUNNING");
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   expect(await request("tasks", { sort: "id" })).toMatchObject({
     total: 2,
     rows: [{ id: "t-9" }, { id: "t-10" }],
@@ -250,16 +250,16 @@ test("marks operator actions, but not their effects or file reads", async () => 
   const ticket = { id: "t", principal: "kim", role: null, hash: "h", onlyAt: agentId };
   cluster.do({ kind: "create-token", token: ticket, lifeMs: 1_000, askedBy: "kim" });
   cluster.do({ kind: "deactivate-agent", agentId, askedBy: "kim" });
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   const { marks } = (await request("marks")) as { marks: { kind: string; text: string }[] };
-  const orders = marks.filter(({ kind }) => kind === "order");
-  expect(orders.map(({ text }) => text.split(" ")[0])).toEqual(["AgentDeactivated"]);
+  const actions = marks.filter(({ kind }) => kind === "order");
+  expect(actions.map(({ text }) => text.split(" ")[0])).toEqual(["AgentDeactivated"]);
 });
 
 test("reports each change once, with the affected parts", async () => {
   const cluster = new Cluster();
   cluster.agent();
-  const { news: tracker } = await followCluster(cluster);
+  const { tracker } = await followCluster(cluster);
   expect(tracker.take(0).touched).toEqual(["cluster", "marks", "agents"]);
   expect(tracker.take(0).touched).toEqual([]);
 });
@@ -269,13 +269,13 @@ test("limits a constantly changing part to one notification per second, without 
   const id = cluster.subscribe();
   cluster.agent();
   cluster.launch("t");
-  const { news: tracker, take } = await followCluster(cluster);
+  const { tracker, applyNewEntries } = await followCluster(cluster);
   tracker.take(0);
   const touchedAt = (ms: number, weightMillis?: number): readonly string[] => {
     cluster.status(id, "t", "TASK_RUNNING");
     if (weightMillis !== undefined)
       cluster.do({ kind: "update-weights", weights: [{ role: asId("dev"), weightMillis }] });
-    take();
+    applyNewEntries();
     return tracker.take(ms).touched;
   };
   expect([touchedAt(100), touchedAt(200), touchedAt(300)]).toEqual([["tasks"], ["tasks"], []]);
@@ -289,7 +289,7 @@ test("counts the resources of tasks as used, but not those of offers", async () 
   const id = cluster.subscribe();
   cluster.accept([cluster.offer()], [taskSpec("t", agentId, { resources: scalars({ cpus: 1, mem: 32 }) })]);
   cluster.offer();
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   expect(await request("overview")).toMatchObject({
     total: { cpus: 4 },
     used: { cpus: 1, mem: 32 },
@@ -307,7 +307,7 @@ test("simulates the log with another weight, and rejects invalid policies", asyn
   cluster.status(id, "t", "TASK_FINISHED");
   cluster.wait(1_000);
   cluster.allocate();
-  const { ask: request } = await followCluster(cluster);
+  const { request } = await followCluster(cluster);
   expect(await request("whatif", { weights: "dev:3", quotas: "dev cpus:/1" })).toMatchObject({
     roles: [{ role: "dev", before: { started: 1 }, after: { started: 1 } }],
   });
@@ -350,28 +350,31 @@ test.each([
     [],
     0,
   ],
-])("counts unpersisted instances as pending for a service that %s", async (_what, there, steps, waiting) => {
-  const cluster = new Cluster();
-  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
-  const definition = {
-    id: "/web",
-    version: "v2",
-    args: ["httpd", "-f"],
-    cpus: 1,
-    mem: 64,
-    instances: 2,
-    role: "*",
-  };
-  const instances = there.map(([specVersion, condition], i) => {
-    return [`instance/${i}`, { specId: "/web", specVersion, condition, goal: "Running", tasks: {} }];
-  });
-  putRecords(cluster, "marathon", {
-    "spec//web@v2": { kind: "app", definition },
-    "wanted//web": "v2",
-    "deployment/d1": { id: "d1", steps, step: 0 },
-    ...Object.fromEntries(instances),
-  });
-  const { ask: request } = await followCluster(cluster);
-  expect(await request("services")).toMatchObject({ rows: [{ waiting, runs: "httpd -f" }] });
-  expect(await request("waiting")).toMatchObject({ total: Math.min(1, waiting) });
-});
+])(
+  "counts unpersisted instances as pending for a service that %s",
+  async (_title, existing, steps, waiting) => {
+    const cluster = new Cluster();
+    cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+    const definition = {
+      id: "/web",
+      version: "v2",
+      args: ["httpd", "-f"],
+      cpus: 1,
+      mem: 64,
+      instances: 2,
+      role: "*",
+    };
+    const instances = existing.map(([specVersion, condition], i) => {
+      return [`instance/${i}`, { specId: "/web", specVersion, condition, goal: "Running", tasks: {} }];
+    });
+    putRecords(cluster, "marathon", {
+      "spec//web@v2": { kind: "app", definition },
+      "wanted//web": "v2",
+      "deployment/d1": { id: "d1", steps, step: 0 },
+      ...Object.fromEntries(instances),
+    });
+    const { request } = await followCluster(cluster);
+    expect(await request("services")).toMatchObject({ rows: [{ waiting, runs: "httpd -f" }] });
+    expect(await request("waiting")).toMatchObject({ total: Math.min(1, waiting) });
+  },
+);

@@ -4,102 +4,102 @@ import { seededRandom } from "../../../src/kernel/random.ts";
 import { type Interruption, SimDisk } from "../../../src/testkit/virtual/sim-disk.ts";
 import { VirtualClock } from "../log/virtual-clock.ts";
 
-const MOMENTS = ["before", "within", "after"] as const;
+const PHASES = ["before", "within", "after"] as const;
 
-interface Subject {
+interface Fixture {
   readonly disk: SimDisk;
-  readonly begin: () => Promise<unknown>;
+  readonly startOperation: () => Promise<unknown>;
   /** Runs one operation to completion. Rejects if it never completes. */
-  readonly operate: () => Promise<unknown>;
+  readonly runOperation: () => Promise<unknown>;
   /** Runs until no events are left. */
-  readonly rest: () => Promise<void>;
+  readonly runUntilIdle: () => Promise<void>;
 }
 
-function subject(): Subject {
+function createFixture(): Fixture {
   const clock = new VirtualClock();
   const disk = new SimDisk({ random: seededRandom("interruptions"), clock });
   const process = disk.mount();
-  const begin = (): Promise<unknown> => process.list("");
+  const startOperation = (): Promise<unknown> => process.list("");
   return {
     disk,
-    begin,
-    operate: () => clock.until(begin()),
-    rest: async () => {
+    startOperation,
+    runOperation: () => clock.until(startOperation()),
+    runUntilIdle: async () => {
       while (await clock.step());
     },
   };
 }
 
-function interruption(moment: Interruption["phase"], action: () => void): Interruption {
-  return { operations: 0, phase: moment, microtasks: 3, action };
+function interruption(phase: Interruption["phase"], action: () => void): Interruption {
+  return { operations: 0, phase, microtasks: 3, action };
 }
 
 describe("an interruption", () => {
-  test.each(MOMENTS)("fires once, %s an operation", async (moment) => {
-    const { disk, operate, rest } = subject();
-    let happened = 0;
-    disk.interrupt(interruption(moment, () => happened++));
-    await operate();
-    await operate();
-    await rest();
-    expect(happened).toBe(1);
+  test.each(PHASES)("fires once, %s an operation", async (phase) => {
+    const { disk, runOperation, runUntilIdle } = createFixture();
+    let fired = 0;
+    disk.interrupt(interruption(phase, () => fired++));
+    await runOperation();
+    await runOperation();
+    await runUntilIdle();
+    expect(fired).toBe(1);
   });
 
-  test.each(MOMENTS)("does not fire %s an operation once canceled", async (moment) => {
-    const { disk, operate, rest } = subject();
-    let happened = 0;
-    disk.interrupt(interruption(moment, () => happened++));
+  test.each(PHASES)("does not fire %s an operation once canceled", async (phase) => {
+    const { disk, runOperation, runUntilIdle } = createFixture();
+    let fired = 0;
+    disk.interrupt(interruption(phase, () => fired++));
     disk.interrupt(null);
-    await operate();
-    await rest();
-    expect(happened).toBe(0);
+    await runOperation();
+    await runUntilIdle();
+    expect(fired).toBe(0);
   });
 
   test("does not fire on resume if it was canceled while its operation hung", async () => {
-    const { disk, operate, rest } = subject();
-    let happened = 0;
-    disk.interrupt(interruption("after", () => happened++));
+    const { disk, runOperation, runUntilIdle } = createFixture();
+    let fired = 0;
+    disk.interrupt(interruption("after", () => fired++));
     disk.stall();
-    const operation = operate().catch(() => "hangs");
+    const operation = runOperation().catch(() => "hangs");
     expect(await operation).toBe("hangs");
     disk.interrupt(null);
     disk.resume();
-    await rest();
-    expect(happened).toBe(0);
+    await runUntilIdle();
+    expect(fired).toBe(0);
   });
 });
 
 describe("a hanging disk", () => {
   test("keeps hanging when a paused process resumes", async () => {
-    const { disk, operate } = subject();
+    const { disk, runOperation } = createFixture();
     disk.stall("pause");
     disk.stall("hang");
     disk.resume("pause");
-    await expect(operate()).rejects.toThrow("can never settle");
+    await expect(runOperation()).rejects.toThrow("can never settle");
   });
 
   test("does not wake a paused process when the hang ends", async () => {
-    const { disk, operate } = subject();
+    const { disk, runOperation } = createFixture();
     disk.stall("hang");
     disk.stall("pause");
     disk.resume("hang");
-    await expect(operate()).rejects.toThrow("can never settle");
+    await expect(runOperation()).rejects.toThrow("can never settle");
   });
 
   test("completes stalled operations once every cause is removed", async () => {
-    const { disk, begin, rest } = subject();
+    const { disk, startOperation, runUntilIdle } = createFixture();
     disk.stall("hang");
     disk.stall("pause");
     let completed = false;
-    begin().then(() => {
+    startOperation().then(() => {
       completed = true;
     });
-    await rest();
+    await runUntilIdle();
     disk.resume("hang");
-    await rest();
+    await runUntilIdle();
     expect(completed).toBe(false);
     disk.resume("pause");
-    await rest();
+    await runUntilIdle();
     expect(completed).toBe(true);
   });
 });

@@ -152,13 +152,13 @@ test("a failure reports the seed, the one fault needed, and the log directory", 
   const failing = simulate(options, async (cluster) => {
     const framework = new Framework({ ...cluster.connection(), name: "brittle" });
     framework.on("disconnected", () => {
-      throw new Error("it cannot bear this");
+      throw new Error("cannot handle a disconnect");
     });
     await framework.start();
     await cluster.run("1 minute", { faults: ["slow disk", "agent lost", "leader dies"] });
   });
   await expect(failing).rejects.toThrow(
-    /^it cannot bear this\n\nsimulation: seed "5", 1 fault \(shrunk from \d+\)\n {2}\{ fault: "leader dies", at: "[^"]+", for: "[^"]+", on: "m\d" \},\n/,
+    /^cannot handle a disconnect\n\nsimulation: seed "5", 1 fault \(shrunk from \d+\)\n {2}\{ fault: "leader dies", at: "[^"]+", for: "[^"]+", on: "m\d" \},\n/,
   );
   expect((await readEvents(LOG_DIR)).join("\n")).toContain("brittle");
 });
@@ -186,7 +186,7 @@ test("runs a real fetch outside the simulated process", async () => {
   const asked: unknown[] = [];
   await simulate({ seed: 13, agents: 0 }, async () => {
     const process = currentProcess();
-    if (process === undefined) throw new Error("this is no process of the simulation");
+    if (process === undefined) throw new Error("not running in a simulated process");
     const real = async () => {
       asked.push(currentProcess());
       return new Response("hello");
@@ -213,11 +213,11 @@ test("refresh restarts a fired timer but not a cleared one", async () => {
 
 test("an unhandled rejection between two runs does not exit the process", async () => {
   const late = withoutOtherListeners(async () => {
-    void Promise.reject(new Error("nobody catches this"));
+    void Promise.reject(new Error("unhandled rejection"));
     await sleep(1);
-    return "goes on";
+    return "still running";
   });
-  expect(await late).toBe("goes on");
+  expect(await late).toBe("still running");
 });
 
 test("does not overwrite an unrelated log directory", async () => {
@@ -226,7 +226,7 @@ test("does not overwrite an unrelated log directory", async () => {
     await mkdir(join(dir, "log"));
     await writeFile(join(dir, "log", "development.log"), "mine");
     const failing = simulate({ seed: 15, agents: 0, shrinkFor: 0, logDir: dir }, () => {
-      throw new Error("as it must");
+      throw new Error("expected failure");
     });
     const said = await failing.then(String, String);
     const [written = ""] = /\S+tepui-simulation-15-\w+/.exec(said) ?? [];

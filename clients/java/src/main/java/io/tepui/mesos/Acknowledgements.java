@@ -35,8 +35,8 @@ final class Acknowledgements {
       Sender sender = last == null ? new Sender(access, path) : last;
       try {
         sender.send(call, stream);
-      } catch (Sender.Refused refused) {
-        if (!isRemoving) Notices.say("ACKNOWLEDGE was rejected: " + refused.getMessage());
+      } catch (Sender.RejectedException rejection) {
+        if (!isRemoving) Notices.print("ACKNOWLEDGE was rejected: " + rejection.getMessage());
       } catch (IOException error) {
         // The agent will retry the update.
       }

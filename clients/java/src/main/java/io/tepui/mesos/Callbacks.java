@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 /** Runs the scheduler's or executor's callbacks in order, on a single thread. */
 final class Callbacks {
   private final ThreadPoolExecutor thread;
-  private final Semaphore room = new Semaphore(Limits.EVENTS_WAITING);
+  private final Semaphore capacity = new Semaphore(Limits.EVENTS_WAITING);
   private final Lifecycle lifecycle;
-  private volatile boolean isMute;
+  private volatile boolean isMuted;
 
   Callbacks(String name, Lifecycle lifecycle) {
     this.lifecycle = lifecycle;
@@ -30,21 +30,21 @@ final class Callbacks {
 
   /** Queues a callback. It is skipped if the driver has been stopped or aborted. */
   void add(Runnable callback) {
-    thread.execute(() -> runWhileWanted(callback));
+    thread.execute(() -> runIfActive(callback));
   }
 
   /** Like {@link #add}, but blocks while the queue is full. */
   void addFromStream(Runnable callback) {
-    room.acquireUninterruptibly();
+    capacity.acquireUninterruptibly();
     thread.execute(() -> {
-      room.release();
-      runWhileWanted(callback);
+      capacity.release();
+      runIfActive(callback);
     });
   }
 
   /** Skips all further callbacks, although the driver is still running. */
   void mute() {
-    isMute = true;
+    isMuted = true;
   }
 
   /** Queues a final callback that runs even if the driver has ended. */
@@ -58,8 +58,8 @@ final class Callbacks {
     thread.shutdown();
   }
 
-  private void runWhileWanted(Runnable callback) {
-    if (!isMute && lifecycle.isRunning()) run(callback);
+  private void runIfActive(Runnable callback) {
+    if (!isMuted && lifecycle.isRunning()) run(callback);
   }
 
   /** An exception from the callback aborts the driver. */
@@ -67,7 +67,7 @@ final class Callbacks {
     try {
       callback.run();
     } catch (RuntimeException | Error error) {
-      Notices.say("a callback threw an exception; aborting the driver:");
+      Notices.print("a callback threw an exception; aborting the driver:");
       error.printStackTrace();
       lifecycle.abort();
     }

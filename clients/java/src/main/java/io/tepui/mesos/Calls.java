@@ -35,8 +35,8 @@ final class Calls implements Runnable {
   private final Sender sender;
   private final Deque<Call> waiting = new ArrayDeque<>();
   private Subscription.Stream stream;
-  private boolean isGivenUp;
-  private boolean isOver;
+  private boolean hasGivenUp;
+  private boolean isClosed;
 
   Calls(Sender sender) {
     this.sender = sender;
@@ -45,7 +45,7 @@ final class Calls implements Runnable {
   /** Starts sending queued and future calls on this stream. */
   synchronized void open(Subscription.Stream opened) {
     stream = opened;
-    isGivenUp = false;
+    hasGivenUp = false;
     notifyAll();
   }
 
@@ -62,7 +62,7 @@ final class Calls implements Runnable {
   void giveUp(String reason) {
     List<Call> dropped;
     synchronized (this) {
-      isGivenUp = true;
+      hasGivenUp = true;
       dropped = new ArrayList<>(waiting);
       waiting.clear();
       notifyAll();
@@ -72,13 +72,13 @@ final class Calls implements Runnable {
 
   void add(Call call) {
     synchronized (this) {
-      if (!isGivenUp && waiting.size() < Limits.CALLS_WAITING) {
+      if (!hasGivenUp && waiting.size() < Limits.CALLS_WAITING) {
         waiting.addLast(call);
         notifyAll();
         return;
       }
     }
-    call.outcome.failed(isGivenUp ? "not connected to a master" : "too many calls are queued");
+    call.outcome.failed(hasGivenUp ? "not connected to a master" : "too many calls are queued");
   }
 
   /** Waits until all queued calls have been sent or abandoned, or the timeout expires. */
@@ -86,7 +86,7 @@ final class Calls implements Runnable {
     long deadline = Clock.nowMs() + timeoutMs;
     try {
       long left = timeoutMs;
-      while (left > 0 && !isOver && !waiting.isEmpty()) {
+      while (left > 0 && !isClosed && !waiting.isEmpty()) {
         wait(left);
         left = deadline - Clock.nowMs();
       }
@@ -97,7 +97,7 @@ final class Calls implements Runnable {
   }
 
   synchronized void end() {
-    isOver = true;
+    isClosed = true;
     notifyAll();
   }
 
@@ -118,8 +118,8 @@ final class Calls implements Runnable {
     Call call;
     Subscription.Stream to;
     synchronized (this) {
-      while (!isOver && (waiting.isEmpty() || stream == null)) wait();
-      if (isOver) return false;
+      while (!isClosed && (waiting.isEmpty() || stream == null)) wait();
+      if (isClosed) return false;
       call = waiting.peekFirst();
       to = stream;
     }
@@ -137,8 +137,8 @@ final class Calls implements Runnable {
     try {
       sender.send(call.body.get(), to);
       return true;
-    } catch (Sender.Refused refused) {
-      call.outcome.failed(refused.getMessage());
+    } catch (Sender.RejectedException rejection) {
+      call.outcome.failed(rejection.getMessage());
       return true;
     } catch (IOException error) {
       // Resubscribing invalidates the call if it is still in flight, so later reconciliation is reliable.

@@ -34,21 +34,21 @@ final class Certificates {
 
   /** @return null for plain HTTP, if no CA is set and HTTPS was not requested */
   static SSLSocketFactory fromSettings(boolean isHttps) {
-    String authority = Settings.text("TEPUI_CA");
-    if (authority.isEmpty() && !isHttps) return null;
+    String ca = Settings.text("TEPUI_CA");
+    if (ca.isEmpty() && !isHttps) return null;
     try {
       SSLContext context = SSLContext.getInstance("TLS");
-      context.init(ownCertificate(), authority.isEmpty() ? null : trust(authority).getTrustManagers(), null);
+      context.init(ownCertificate(), ca.isEmpty() ? null : trust(ca).getTrustManagers(), null);
       return context.getSocketFactory();
     } catch (GeneralSecurityException | IOException error) {
       throw new IllegalArgumentException("cannot configure TLS: " + error.getMessage(), error);
     }
   }
 
-  private static TrustManagerFactory trust(String authority) throws GeneralSecurityException, IOException {
+  private static TrustManagerFactory trust(String ca) throws GeneralSecurityException, IOException {
     KeyStore store = emptyStore();
     int count = 0;
-    for (Certificate each : certificates("TEPUI_CA", authority)) store.setCertificateEntry("ca" + count++, each);
+    for (Certificate each : certificates("TEPUI_CA", ca)) store.setCertificateEntry("ca" + count++, each);
     TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     trust.init(store);
     return trust;
@@ -72,9 +72,9 @@ final class Certificates {
     return store;
   }
 
-  private static Collection<? extends Certificate> certificates(String variable, String given)
+  private static Collection<? extends Certificate> certificates(String variable, String value)
       throws GeneralSecurityException, IOException {
-    byte[] text = pem(variable, given).getBytes(StandardCharsets.US_ASCII);
+    byte[] text = pem(variable, value).getBytes(StandardCharsets.US_ASCII);
     Collection<? extends Certificate> found =
         CertificateFactory.getInstance("X.509").generateCertificates(new ByteArrayInputStream(text));
     if (found.isEmpty()) throw new GeneralSecurityException(variable + " contains no PEM certificate");
@@ -99,10 +99,10 @@ final class Certificates {
   }
 
   /** A setting is either PEM text or the path of a PEM file. */
-  private static String pem(String variable, String given) throws IOException {
-    if (given.contains("-----BEGIN ")) return given;
+  private static String pem(String variable, String value) throws IOException {
+    if (value.contains("-----BEGIN ")) return value;
     try {
-      return new String(Files.readAllBytes(Paths.get(given)), StandardCharsets.US_ASCII);
+      return new String(Files.readAllBytes(Paths.get(value)), StandardCharsets.US_ASCII);
     } catch (IOException error) {
       throw new IOException(variable + ": " + error, error);
     }

@@ -86,8 +86,8 @@ final class Connection implements Closeable {
     return last;
   }
 
-  void setSilence(int silenceMs) throws SocketException {
-    socket.setSoTimeout(silenceMs);
+  void setReadTimeout(int readTimeoutMs) throws SocketException {
+    socket.setSoTimeout(readTimeoutMs);
   }
 
   /** Whether the connection can be reused. The server may be about to close an idle one. */

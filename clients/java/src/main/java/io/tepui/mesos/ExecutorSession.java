@@ -28,7 +28,7 @@ public final class ExecutorSession extends Session {
   private final SlaveID agentId;
   /** Tasks without any acknowledged update. */
   private final Map<TaskID, TaskInfo> tasks = new LinkedHashMap<>();
-  private final Map<ByteString, Call.Update> reports = new LinkedHashMap<>();
+  private final Map<ByteString, Call.Update> unacknowledgedUpdates = new LinkedHashMap<>();
   // Accessed only by the event reader thread.
   private boolean isRegistered;
   private long lostSinceMs;
@@ -57,7 +57,7 @@ public final class ExecutorSession extends Session {
   public Status stop() {
     if (lifecycle.isRunning()) {
       callbacks.mute();
-      calls.finish(Limits.LAST_CALLS_MS);
+      calls.finish(Limits.FLUSH_TIMEOUT_MS);
     }
     return lifecycle.stop();
   }
@@ -70,7 +70,7 @@ public final class ExecutorSession extends Session {
         .setExecutorId(executorId).setSlaveId(agentId).setTimestamp(System.currentTimeMillis() / 1000.0).build();
     Call.Update report = Call.Update.newBuilder().setStatus(complete).build();
     synchronized (this) {
-      reports.put(id, report);
+      unacknowledgedUpdates.put(id, report);
     }
     return send(call(Call.Type.UPDATE).setUpdate(report), true);
   }
@@ -92,7 +92,7 @@ public final class ExecutorSession extends Session {
 
   private Status send(Call.Builder builder, boolean isRepeatable) {
     Call call = builder.build();
-    return send(call::toByteArray, isRepeatable, (reason) -> Notices.say(call.getType() + " failed: " + reason));
+    return send(call::toByteArray, isRepeatable, (reason) -> Notices.print(call.getType() + " failed: " + reason));
   }
 
   // Events from the agent.
@@ -100,7 +100,7 @@ public final class ExecutorSession extends Session {
   @Override
   public synchronized byte[] subscribe() {
     Call.Subscribe known = Call.Subscribe.newBuilder()
-        .addAllUnacknowledgedTasks(tasks.values()).addAllUnacknowledgedUpdates(reports.values()).build();
+        .addAllUnacknowledgedTasks(tasks.values()).addAllUnacknowledgedUpdates(unacknowledgedUpdates.values()).build();
     return call(Call.Type.SUBSCRIBE).setSubscribe(known).build().toByteArray();
   }
 
@@ -155,7 +155,7 @@ public final class ExecutorSession extends Session {
 
   private synchronized void acknowledged(Event.Acknowledged acknowledged) {
     tasks.remove(acknowledged.getTaskId());
-    reports.remove(acknowledged.getUuid());
+    unacknowledgedUpdates.remove(acknowledged.getUuid());
   }
 
   private void shutdown() {
@@ -175,15 +175,15 @@ public final class ExecutorSession extends Session {
   /** Shuts the executor down if the agent stays unreachable for too long. */
   @Override
   public void searching() {
-    if (lostSinceMs == 0 || Clock.nowMs() - lostSinceMs < Limits.AGENT_AWAY_MS) return;
+    if (lostSinceMs == 0 || Clock.nowMs() - lostSinceMs < Limits.AGENT_UNREACHABLE_MS) return;
     lostSinceMs = 0;
     shutdown();
   }
 
   /** The agent does not know this executor, so its tasks are lost. */
   @Override
-  public void refused(String reason) {
-    Notices.say("the agent rejected this executor: " + reason);
+  public void rejection(String reason) {
+    Notices.print("the agent rejected this executor: " + reason);
     shutdown();
   }
 }

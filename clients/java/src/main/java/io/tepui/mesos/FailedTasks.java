@@ -48,7 +48,7 @@ final class FailedTasks {
     reasons.remove(reason);
     reasons.put(reason, new Printed(nowMs));
     String more = before == null || before.since == 0 ? "" : "; " + before.since + " earlier tasks failed for the same reason";
-    Notices.say("task " + status.getTaskId().getValue() + " ended as " + reason + more);
+    Notices.print("task " + status.getTaskId().getValue() + " ended as " + reason + more);
     errors.show(status);
   }
 }

@@ -30,32 +30,32 @@ final class KnownTasks {
 
   private final Map<TaskID, Known> tasks = new HashMap<>();
   /** Tasks that the driver, not the scheduler, is reconciling. */
-  private final Set<TaskID> asked = new HashSet<>();
+  private final Set<TaskID> reconciling = new HashSet<>();
 
   synchronized void launched(TaskInfo task) {
     tasks.put(task.getTaskId(), new Known(task.getSlaveId(), TaskState.TASK_STAGING));
   }
 
   /** Returns the reconciliation requests for all non-terminal tasks. */
-  synchronized List<Reconcile.Task> questions() {
-    List<Reconcile.Task> questions = new ArrayList<>();
+  synchronized List<Reconcile.Task> tasksToReconcile() {
+    List<Reconcile.Task> tasksToReconcile = new ArrayList<>();
     for (Map.Entry<TaskID, Known> each : tasks.entrySet()) {
-      questions.add(Reconcile.Task.newBuilder().setTaskId(each.getKey()).setSlaveId(each.getValue().agent).build());
+      tasksToReconcile.add(Reconcile.Task.newBuilder().setTaskId(each.getKey()).setSlaveId(each.getValue().agent).build());
     }
-    asked.addAll(tasks.keySet());
-    return questions;
+    reconciling.addAll(tasks.keySet());
+    return tasksToReconcile;
   }
 
   /** The scheduler started its own reconciliation, so it must receive every response. */
-  synchronized void schedulerAsks() {
-    asked.clear();
+  synchronized void onSchedulerReconcile() {
+    reconciling.clear();
   }
 
   /** @return whether to pass the status to the scheduler */
   synchronized boolean take(TaskStatus status) {
     TaskID id = status.getTaskId();
     Known known = tasks.get(id);
-    boolean isDriverReconciliation = status.getReason() == TaskStatus.Reason.REASON_RECONCILIATION && asked.remove(id);
+    boolean isDriverReconciliation = status.getReason() == TaskStatus.Reason.REASON_RECONCILIATION && reconciling.remove(id);
     if (isDriverReconciliation && (known == null || known.state == status.getState())) return false;
     if (hasEnded(status.getState())) tasks.remove(id);
     else tasks.put(id, new Known(status.getSlaveId(), status.getState()));

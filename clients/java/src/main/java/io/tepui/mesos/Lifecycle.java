@@ -70,11 +70,11 @@ public final class Lifecycle {
     return errorThread != null && errorThread != Thread.currentThread();
   }
 
-  private Status end(Status how) {
+  private Status end(Status finalStatus) {
     Status before;
     synchronized (this) {
       before = status;
-      if (before == Status.DRIVER_RUNNING || before == Status.DRIVER_ABORTED) status = how;
+      if (before == Status.DRIVER_RUNNING || before == Status.DRIVER_ABORTED) status = finalStatus;
       notifyAll();
     }
     if (before == Status.DRIVER_RUNNING) onEnd.run();

@@ -35,15 +35,15 @@ final class Limits {
   /** A connection that has been idle this long is not reused, because the server may be closing it. */
   static final long IDLE_CONNECTION_MS = 1_000;
   /** Time allowed for sending the queued calls when the driver stops. */
-  static final long LAST_CALLS_MS = 10_000;
+  static final long FLUSH_TIMEOUT_MS = 10_000;
   /** After this long without a master, the driver prints the reason once. */
-  static final long SILENT_SEARCH_MS = 5_000;
+  static final long CONNECT_WARNING_MS = 5_000;
   /** Maximum number of tasks per RECONCILE, to stay below the master's request size limit of 8 MiB. */
   static final int TASKS_PER_RECONCILE = 10_000;
   /** Default of <code>TEPUI_DISCONNECT_AFTER</code>: the time without a leader before the scheduler is notified. */
   static final long DISCONNECT_AFTER_SECONDS = 30;
   /** An executor shuts down when its agent has been unreachable this long. */
-  static final long AGENT_AWAY_MS = 15 * 60_000;
+  static final long AGENT_UNREACHABLE_MS = 15 * 60_000;
   /** Minimum interval between two messages with the same task failure reason. */
   static final long SAME_REASON_MS = 60_000;
   /** How much of the end of a failed task's stderr is read. */

@@ -28,12 +28,12 @@ public final class Masters {
    * @throws IllegalArgumentException if the text is invalid
    */
   public static Masters read(String text) {
-    String given = text.trim();
-    if (given.startsWith("zk://")) return ofZooKeeper(given);
-    if (given.startsWith("file://")) return read(contentOf(given.substring("file://".length())));
+    String value = text.trim();
+    if (value.startsWith("zk://")) return ofZooKeeper(value);
+    if (value.startsWith("file://")) return read(contentOf(value.substring("file://".length())));
     List<Address> addresses = new ArrayList<>();
     boolean isHttps = false;
-    for (String part : given.split(",")) {
+    for (String part : value.split(",")) {
       String each = part.trim();
       if (each.isEmpty()) continue;
       isHttps |= each.toLowerCase(Locale.ROOT).startsWith("https://");
@@ -67,7 +67,7 @@ public final class Masters {
     }
     if (addresses.isEmpty()) throw new IllegalArgumentException("\"" + text + "\" contains no host");
     Masters masters = new Masters(addresses, false);
-    Notices.say("ZooKeeper is not used: treating the hosts of " + text.replaceFirst("//.*@", "//") + " as the masters "
+    Notices.print("ZooKeeper is not used: treating the hosts of " + text.replaceFirst("//.*@", "//") + " as the masters "
         + masters + ". If the masters run elsewhere, set TEPUI_MASTER.");
     return masters;
   }

@@ -5,7 +5,7 @@ public final class Notices {
   private Notices() {}
 
   /** @param text one line, without a prefix */
-  public static void say(String text) {
+  public static void print(String text) {
     System.err.println("tepui: " + text);
   }
 }

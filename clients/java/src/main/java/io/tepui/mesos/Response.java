@@ -17,7 +17,7 @@ final class Response extends InputStream {
   private final boolean isChunked;
   /** Bytes left in the body or the current chunk; negative if the body ends with the connection. */
   private long left;
-  private boolean isOver;
+  private boolean isComplete;
 
   private Response(int status, Map<String, String> headers, InputStream in) throws IOException {
     this.status = status;
@@ -26,7 +26,7 @@ final class Response extends InputStream {
     this.isChunked = "chunked".equalsIgnoreCase(header("transfer-encoding"));
     String length = header("content-length");
     left = isChunked ? 0 : status == 204 ? 0 : length == null ? -1 : number(length, 10);
-    isOver = !isChunked && left == 0;
+    isComplete = !isChunked && left == 0;
   }
 
   static Response read(InputStream in) throws IOException {
@@ -60,7 +60,7 @@ final class Response extends InputStream {
 
   /** Whether the connection can be reused. */
   boolean isReadToEnd() {
-    return isOver && left >= 0 && !"close".equalsIgnoreCase(header("connection"));
+    return isComplete && left >= 0 && !"close".equalsIgnoreCase(header("connection"));
   }
 
   @Override
@@ -72,11 +72,11 @@ final class Response extends InputStream {
   @Override
   public int read(byte[] into, int offset, int length) throws IOException {
     if (length == 0) return 0;
-    if (isChunked && left == 0 && !isOver) nextChunk();
-    if (isOver) return -1;
+    if (isChunked && left == 0 && !isComplete) nextChunk();
+    if (isComplete) return -1;
     int count = in.read(into, offset, left < 0 ? length : (int) Math.min(length, left));
     if (count < 0 && left >= 0) throw new EOFException("the connection closed in the middle of a response");
-    if (count < 0) isOver = true;
+    if (count < 0) isComplete = true;
     if (count > 0 && left > 0) consumed(count);
     return count;
   }
@@ -85,13 +85,13 @@ final class Response extends InputStream {
     left -= count;
     if (left > 0) return;
     if (isChunked) line(in);
-    else isOver = true;
+    else isComplete = true;
   }
 
   private void nextChunk() throws IOException {
     left = number(line(in).replaceFirst(";.*$", "").trim(), 16);
     if (left > 0) return;
-    isOver = true;
+    isComplete = true;
     while (!line(in).isEmpty()) {
       // Trailers are ignored.
     }

@@ -31,7 +31,7 @@ public final class SchedulerSession extends Session {
 
   private final SchedulerDriver driver;
   private final Scheduler scheduler;
-  private final Terms terms;
+  private final FrameworkConfig config;
   private final boolean acknowledges;
   private final Acknowledgements acknowledgements;
   private final KnownTasks tasks = new KnownTasks();
@@ -49,13 +49,13 @@ public final class SchedulerSession extends Session {
 
   /** @param acknowledges whether to acknowledge each update after the scheduler has processed it */
   public SchedulerSession(
-      SchedulerDriver driver, Scheduler scheduler, Terms terms, Masters masters, Access access, boolean acknowledges) {
+      SchedulerDriver driver, Scheduler scheduler, FrameworkConfig config, Masters masters, Access access, boolean acknowledges) {
     super("tepui-scheduler", masters.addresses, access, PATH, Limits.HEARTBEATS_MISSED * Limits.HEARTBEAT_MS);
     this.driver = driver;
     this.scheduler = scheduler;
-    this.terms = terms;
+    this.config = config;
     this.acknowledges = acknowledges;
-    errors = new TaskErrors(access, terms);
+    errors = new TaskErrors(access, config);
     failures = new FailedTasks(errors);
     acknowledgements = new Acknowledgements(access, PATH);
   }
@@ -65,11 +65,11 @@ public final class SchedulerSession extends Session {
     if (lifecycle.isRunning()) {
       isStopping = true;
       callbacks.mute();
-      if (!failover && terms.id().hasValue()) {
+      if (!failover && config.id().hasValue()) {
         acknowledgements.expectRemoval();
         send(Call.Type.TEARDOWN, (call) -> call);
       }
-      calls.finish(Limits.LAST_CALLS_MS);
+      calls.finish(Limits.FLUSH_TIMEOUT_MS);
     }
     return lifecycle.stop();
   }
@@ -84,7 +84,7 @@ public final class SchedulerSession extends Session {
 
   /** Does not block. @param fill completes the call when it is sent; type and framework id are already set */
   public Status send(Call.Type type, Function<Call.Builder, Call.Builder> fill) {
-    return send(type, fill, (reason) -> Notices.say(type + " failed: " + reason));
+    return send(type, fill, (reason) -> Notices.print(type + " failed: " + reason));
   }
 
   private Status send(Call.Type type, Function<Call.Builder, Call.Builder> fill, Calls.Outcome outcome) {
@@ -93,7 +93,7 @@ public final class SchedulerSession extends Session {
   }
 
   private byte[] encoded(Call.Type type, Function<Call.Builder, Call.Builder> fill) {
-    return fill.apply(Call.newBuilder().setType(type).setFrameworkId(terms.id())).build().toByteArray();
+    return fill.apply(Call.newBuilder().setType(type).setFrameworkId(config.id())).build().toByteArray();
   }
 
   public Status accept(Collection<OfferID> ids, Collection<Offer.Operation> operations, Filters filters) {
@@ -112,19 +112,19 @@ public final class SchedulerSession extends Session {
   }
 
   /** Reconciliation requested by the scheduler. @param about empty for all tasks */
-  public Status reconcile(Collection<Call.Reconcile.Task> about) {
-    tasks.schedulerAsks();
-    return ask(about);
+  public Status reconcile(Collection<Call.Reconcile.Task> taskList) {
+    tasks.onSchedulerReconcile();
+    return sendReconcile(taskList);
   }
 
-  private Status ask(Collection<Call.Reconcile.Task> about) {
-    Call.Reconcile reconcile = Call.Reconcile.newBuilder().addAllTasks(about).build();
+  private Status sendReconcile(Collection<Call.Reconcile.Task> taskList) {
+    Call.Reconcile reconcile = Call.Reconcile.newBuilder().addAllTasks(taskList).build();
     return send(Call.Type.RECONCILE, (call) -> call.setReconcile(reconcile));
   }
 
   /** Sends UPDATE_FRAMEWORK with the values that are current at the time of sending. */
   public Status update() {
-    return send(Call.Type.UPDATE_FRAMEWORK, (call) -> call.setUpdateFramework(terms.update()));
+    return send(Call.Type.UPDATE_FRAMEWORK, (call) -> call.setUpdateFramework(config.update()));
   }
 
   /** Does not block. If the acknowledgement is lost, the agent retries the update. */
@@ -156,7 +156,7 @@ public final class SchedulerSession extends Session {
 
   /** Reports the tasks of a failed launch as lost or dropped. Otherwise the scheduler would wait for them forever. */
   private void failed(List<TaskInfo> launched, String reason) {
-    TaskState state = terms.isPartitionAware() ? TaskState.TASK_DROPPED : TaskState.TASK_LOST;
+    TaskState state = config.isPartitionAware() ? TaskState.TASK_DROPPED : TaskState.TASK_LOST;
     for (TaskInfo each : launched) {
       TaskStatus status = TaskStatus.newBuilder().setTaskId(each.getTaskId()).setSlaveId(each.getSlaveId())
           .setState(state).setMessage("the launch failed: " + reason)
@@ -164,7 +164,7 @@ public final class SchedulerSession extends Session {
           .setTimestamp(System.currentTimeMillis() / 1000.0).build();
       callbacks.add(() -> {
         tasks.take(status);
-        told(status);
+        deliverStatus(status);
       });
     }
   }
@@ -173,7 +173,7 @@ public final class SchedulerSession extends Session {
 
   @Override
   public byte[] subscribe() {
-    return terms.subscribe().toByteArray();
+    return config.subscribe().toByteArray();
   }
 
   @Override
@@ -184,27 +184,27 @@ public final class SchedulerSession extends Session {
         subscribed(event.getSubscribed(), stream);
         break;
       case ERROR:
-        refused(event.getError().getMessage());
+        rejection(event.getError().getMessage());
         break;
       case HEARTBEAT:
         break;
       default:
-        callbacks.addFromStream(() -> tell(event, stream));
+        callbacks.addFromStream(() -> dispatch(event, stream));
     }
   }
 
   private void subscribed(Event.Subscribed subscribed, Subscription.Stream stream) throws IOException {
     if (subscribed.hasHeartbeatIntervalSeconds()) {
-      stream.setSilence((int) (subscribed.getHeartbeatIntervalSeconds() * 1000) * Limits.HEARTBEATS_MISSED);
+      stream.setReadTimeout((int) (subscribed.getHeartbeatIntervalSeconds() * 1000) * Limits.HEARTBEATS_MISSED);
     }
-    terms.identify(subscribed.getFrameworkId());
+    config.setId(subscribed.getFrameworkId());
     current = stream;
     calls.open(stream);
     MasterInfo master = subscribed.getMasterInfo();
     if (isRegistered) {
-      List<Call.Reconcile.Task> questions = tasks.questions();
-      for (int i = 0; i < questions.size(); i += Limits.TASKS_PER_RECONCILE) {
-        ask(questions.subList(i, Math.min(i + Limits.TASKS_PER_RECONCILE, questions.size())));
+      List<Call.Reconcile.Task> tasksToReconcile = tasks.tasksToReconcile();
+      for (int i = 0; i < tasksToReconcile.size(); i += Limits.TASKS_PER_RECONCILE) {
+        sendReconcile(tasksToReconcile.subList(i, Math.min(i + Limits.TASKS_PER_RECONCILE, tasksToReconcile.size())));
       }
       callbacks.add(() -> scheduler.reregistered(driver, master));
     } else {
@@ -214,7 +214,7 @@ public final class SchedulerSession extends Session {
     isConnected = true;
   }
 
-  private void tell(Event event, Subscription.Stream stream) {
+  private void dispatch(Event event, Subscription.Stream stream) {
     switch (event.getType()) {
       case OFFERS:
         // Offers from an earlier subscription are no longer valid.
@@ -256,11 +256,11 @@ public final class SchedulerSession extends Session {
   }
 
   private void updated(TaskStatus status) {
-    if (tasks.take(status)) told(status);
+    if (tasks.take(status)) deliverStatus(status);
     if (acknowledges) acknowledge(status);
   }
 
-  private void told(TaskStatus status) {
+  private void deliverStatus(TaskStatus status) {
     failures.take(status, Clock.nowMs());
     scheduler.statusUpdate(driver, status);
   }
@@ -295,7 +295,7 @@ public final class SchedulerSession extends Session {
   }
 
   @Override
-  public void refused(String reason) {
+  public void rejection(String reason) {
     // Another scheduler may have taken over the framework. Resubscribing would take it back.
     subscription.end();
     if (isStopping) {

@@ -5,10 +5,10 @@ import java.io.IOException;
 /** Sends the calls of a subscription one at a time. Not thread-safe. */
 final class Sender {
   /** The call was rejected, and a retry would be rejected too. */
-  static final class Refused extends Exception {
+  static final class RejectedException extends Exception {
     private static final long serialVersionUID = 1;
 
-    Refused(String reason) {
+    RejectedException(String reason) {
       super(reason);
     }
   }
@@ -25,7 +25,7 @@ final class Sender {
   }
 
   /** @throws IOException if the outcome is unknown or the stream has ended */
-  void send(byte[] call, Subscription.Stream stream) throws IOException, Refused {
+  void send(byte[] call, Subscription.Stream stream) throws IOException, RejectedException {
     if (connection == null || last != stream || !connection.isFresh()) reconnect(stream);
     Response response;
     String text;
@@ -40,7 +40,7 @@ final class Sender {
     String reason = response.status + " " + text;
     boolean isTooLate = response.status == 307 || text.contains("not subscribed") || text.contains("match the stream ID");
     if (isTooLate || response.status >= 500 && response.status != 501) throw new IOException(reason);
-    throw new Refused(reason);
+    throw new RejectedException(reason);
   }
 
   private void reconnect(Subscription.Stream stream) throws IOException {

@@ -15,9 +15,9 @@ public abstract class Session implements Subscription.Owner {
    * @param name name of the callback thread
    * @param silenceMs read timeout after which a stream is considered dead; 0 for none
    */
-  Session(String name, List<Address> addresses, Access access, String path, int silenceMs) {
+  Session(String name, List<Address> addresses, Access access, String path, int readTimeoutMs) {
     callbacks = new Callbacks(name, lifecycle);
-    subscription = new Subscription(addresses, access, path, silenceMs, this);
+    subscription = new Subscription(addresses, access, path, readTimeoutMs, this);
     calls = new Calls(new Sender(access, path));
   }
 

@@ -30,7 +30,7 @@ public final class Subscription implements Runnable {
     void searching();
 
     /** The subscription was rejected and will not be retried. */
-    void refused(String reason);
+    void rejection(String reason);
   }
 
   /** One event stream. */
@@ -66,8 +66,8 @@ public final class Subscription implements Runnable {
       for (Connection each : calls) each.close();
     }
 
-    void setSilence(int silenceMs) throws IOException {
-      connection.setSilence(silenceMs);
+    void setReadTimeout(int readTimeoutMs) throws IOException {
+      connection.setReadTimeout(readTimeoutMs);
     }
   }
 
@@ -77,11 +77,11 @@ public final class Subscription implements Runnable {
   private final List<Address> addresses;
   private final Access access;
   private final String path;
-  private final int silenceMs;
+  private final int readTimeoutMs;
   private final Owner owner;
   private final Random random = new Random();
   private volatile Connection connection;
-  private volatile boolean isOver;
+  private volatile boolean isClosed;
   private int next;
   /** Failed attempts since the last successful subscription. */
   private int failures;
@@ -89,17 +89,17 @@ public final class Subscription implements Runnable {
   private boolean isReasonPrinted;
 
   /** @param silenceMs read timeout after which a stream is considered dead; 0 for none */
-  Subscription(List<Address> addresses, Access access, String path, int silenceMs, Owner owner) {
+  Subscription(List<Address> addresses, Access access, String path, int readTimeoutMs, Owner owner) {
     this.addresses = addresses;
     this.access = access;
     this.path = path;
-    this.silenceMs = silenceMs;
+    this.readTimeoutMs = readTimeoutMs;
     this.owner = owner;
   }
 
   /** May be called from any thread. Interrupts a blocked read. */
   void end() {
-    isOver = true;
+    isClosed = true;
     Connection open = connection;
     if (open != null) open.close();
   }
@@ -109,31 +109,31 @@ public final class Subscription implements Runnable {
     searchingSinceMs = Clock.nowMs();
     Address leader = null;
     int redirects = 0;
-    while (!isOver) {
+    while (!isClosed) {
       Address at = leader != null ? leader : addresses.get(next++ % addresses.size());
       leader = null;
       try (Connection opened = new Connection(at, access, Limits.CONNECT_MS)) {
         connection = opened;
-        if (isOver) return;
+        if (isClosed) return;
         Response response = opened.post(path, headers(null), owner.subscribe(), Limits.SUBSCRIBE_MS);
         if (response.status == 200) follow(opened, response);
         else leader = leaderOf(response);
-        if (response.status >= 400 && response.status < 500) refuse(at, response);
+        if (response.status >= 400 && response.status < 500) onRejected(at, response);
         if (leader == null && response.status != 200) failed(at, "responded with " + response.status + " " + response.text());
       } catch (IOException error) {
         failed(at, Unreachable.reason(error));
       }
-      if (isOver) return;
+      if (isClosed) return;
       redirects = leader == null ? 0 : redirects + 1;
       if (redirects > Limits.REDIRECTS) leader = null;
       if (leader == null) pause();
     }
   }
 
-  private void refuse(Address at, Response response) throws IOException {
-    isOver = true;
+  private void onRejected(Address at, Response response) throws IOException {
+    isClosed = true;
     String text = response.text();
-    owner.refused(at + " responded with " + response.status + " " + text + advice(response.status, text));
+    owner.rejection(at + " responded with " + response.status + " " + text + advice(response.status, text));
   }
 
   private static String advice(int status, String text) {
@@ -146,9 +146,9 @@ public final class Subscription implements Runnable {
   private void follow(Connection opened, Response response) {
     Stream stream = new Stream(opened, response.header("mesos-stream-id"));
     try {
-      opened.setSilence(silenceMs);
+      opened.setReadTimeout(readTimeoutMs);
       Records records = new Records(response);
-      while (!isOver) {
+      while (!isClosed) {
         byte[] event = records.next();
         failures = 0;
         owner.take(event, stream);
@@ -158,14 +158,14 @@ public final class Subscription implements Runnable {
     }
     searchingSinceMs = Clock.nowMs();
     isReasonPrinted = false;
-    if (!isOver) owner.broken(stream);
+    if (!isClosed) owner.broken(stream);
   }
 
   private void failed(Address at, String reason) {
     long searchedMs = Clock.nowMs() - searchingSinceMs;
-    if (isOver || isReasonPrinted || searchedMs < Limits.SILENT_SEARCH_MS) return;
+    if (isClosed || isReasonPrinted || searchedMs < Limits.CONNECT_WARNING_MS) return;
     isReasonPrinted = true;
-    Notices.say("unable to subscribe for " + searchedMs / 1000 + " s; " + at + ": " + reason);
+    Notices.print("unable to subscribe for " + searchedMs / 1000 + " s; " + at + ": " + reason);
   }
 
   /** The backoff grows per pass through the addresses, not per address, so that a new leader is found quickly. */
@@ -176,7 +176,7 @@ public final class Subscription implements Runnable {
     try {
       Thread.sleep((long) (longest * (0.5 + random.nextDouble() / 2)));
     } catch (InterruptedException ended) {
-      isOver = true;
+      isClosed = true;
     }
   }
 

@@ -19,13 +19,13 @@ final class TaskErrors {
   private static final Pattern STACK_FRAME = Pattern.compile("\\s+(at |\\.\\.\\. \\d+ more)");
 
   private final Access access;
-  private final Terms terms;
+  private final FrameworkConfig config;
   /** Agent addresses, taken from offers. */
   private final Map<SlaveID, Address> agents = new ConcurrentHashMap<>();
 
-  TaskErrors(Access access, Terms terms) {
+  TaskErrors(Access access, FrameworkConfig config) {
     this.access = access;
-    this.terms = terms;
+    this.config = config;
   }
 
   void remember(Offer offer) {
@@ -41,7 +41,7 @@ final class TaskErrors {
     if (agent == null || !hasRun) return;
     Callbacks.daemons("tepui-task-errors").newThread(() -> {
       try {
-        say(endOf(agent, path(status)).split("\\n"));
+        printTail(readTail(agent, path(status)).split("\\n"));
       } catch (IOException error) {
         // Best effort.
       }
@@ -51,12 +51,12 @@ final class TaskErrors {
   private String path(TaskStatus status) throws UnsupportedEncodingException {
     // A command task's executor id equals its task id.
     String executor = status.hasExecutorId() ? status.getExecutorId().getValue() : status.getTaskId().getValue();
-    String file = "/frameworks/" + terms.id().getValue() + "/executors/" + executor + "/runs/latest/stderr";
+    String file = "/frameworks/" + config.id().getValue() + "/executors/" + executor + "/runs/latest/stderr";
     return "/files/download?path=" + URLEncoder.encode(file, "UTF-8");
   }
 
   /** Downloads only the end of the file, which may be very large. */
-  private String endOf(Address agent, String path) throws IOException {
+  private String readTail(Address agent, String path) throws IOException {
     long from;
     try (Connection connection = new Connection(agent, access, Limits.CONNECT_MS)) {
       Response response = connection.get(path, Collections.<String, String>emptyMap(), Limits.CONNECT_MS);
@@ -70,12 +70,12 @@ final class TaskErrors {
     }
   }
 
-  private static void say(String[] lines) {
-    List<String> telling = new ArrayList<>();
+  private static void printTail(String[] lines) {
+    List<String> relevant = new ArrayList<>();
     for (String each : lines) {
-      if (!each.trim().isEmpty() && !STACK_FRAME.matcher(each).lookingAt()) telling.add(each);
+      if (!each.trim().isEmpty() && !STACK_FRAME.matcher(each).lookingAt()) relevant.add(each);
     }
-    int from = Math.max(0, telling.size() - Limits.STDERR_TAIL_LINES);
-    for (String each : telling.subList(from, telling.size())) Notices.say("  " + each);
+    int from = Math.max(0, relevant.size() - Limits.STDERR_TAIL_LINES);
+    for (String each : relevant.subList(from, relevant.size())) Notices.print("  " + each);
   }
 }

@@ -5,7 +5,7 @@ import io.tepui.mesos.Access;
 import io.tepui.mesos.Masters;
 import io.tepui.mesos.SchedulerSession;
 import io.tepui.mesos.SparkDrivers;
-import io.tepui.mesos.Terms;
+import io.tepui.mesos.FrameworkConfig;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -39,7 +39,7 @@ import org.apache.mesos.scheduler.Protos.OfferConstraints;
  */
 public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriver {
   private final SchedulerSession session;
-  private final Terms terms;
+  private final FrameworkConfig config;
   private final boolean isImplicit;
 
   /** Creates a driver with implicit acknowledgements. */
@@ -94,9 +94,9 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
     Masters masters = Masters.read(master);
     String principal = credential == null ? null : credential.getPrincipal();
     Access access = Access.toMasters(masters, principal, credential == null ? null : credential.getSecret());
-    terms = new Terms(framework, suppressedRoles);
+    config = new FrameworkConfig(framework, suppressedRoles);
     isImplicit = implicitAcknowledgements;
-    session = new SchedulerSession(this, scheduler, terms, masters, access, implicitAcknowledgements);
+    session = new SchedulerSession(this, scheduler, config, masters, access, implicitAcknowledgements);
   }
 
   @Override
@@ -133,7 +133,7 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
   private TaskInfo withFramework(TaskInfo task) {
     if (!task.hasExecutor() || task.getExecutor().hasFrameworkId()) return task;
     TaskInfo.Builder complete = task.toBuilder();
-    complete.getExecutorBuilder().setFrameworkId(terms.id());
+    complete.getExecutorBuilder().setFrameworkId(config.id());
     return complete.build();
   }
 
@@ -180,7 +180,7 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
 
   @Override
   public Status reviveOffers(Collection<String> roles) {
-    terms.revive(roles);
+    config.revive(roles);
     Call.Revive revive = Call.Revive.newBuilder().addAllRoles(roles).build();
     return session.send(Call.Type.REVIVE, (call) -> call.setRevive(revive));
   }
@@ -192,7 +192,7 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
 
   @Override
   public Status suppressOffers(Collection<String> roles) {
-    terms.suppress(roles);
+    config.suppress(roles);
     Call.Suppress suppress = Call.Suppress.newBuilder().addAllRoles(roles).build();
     return session.send(Call.Type.SUPPRESS, (call) -> call.setSuppress(suppress));
   }
@@ -230,7 +230,7 @@ public class MesosSchedulerDriver extends SessionDriver implements SchedulerDriv
   @Override
   public Status updateFramework(
       FrameworkInfo frameworkInfo, Collection<String> suppressedRoles, OfferConstraints offerConstraints) {
-    terms.replace(frameworkInfo, suppressedRoles, offerConstraints);
+    config.replace(frameworkInfo, suppressedRoles, offerConstraints);
     return session.update();
   }
 }

@@ -73,10 +73,10 @@ final class FakeMaster implements AutoCloseable {
       subscribe(exchange, call);
       return;
     } else {
-      boolean answers = !isSilent;
-      if (answers) exchange.sendResponseHeaders(202, -1);
+      boolean responds = !isSilent;
+      if (responds) exchange.sendResponseHeaders(202, -1);
       heard.add(call);
-      if (!answers) return;
+      if (!responds) return;
     }
     exchange.close();
   }
@@ -96,12 +96,12 @@ final class FakeMaster implements AutoCloseable {
     exchange.sendResponseHeaders(200, 0);
     stream = exchange;
     MasterInfo info = MasterInfo.newBuilder().setId("fake").setIp(0).setPort(port()).build();
-    say(Event.newBuilder().setType(Event.Type.SUBSCRIBED).setSubscribed(Event.Subscribed.newBuilder()
+    send(Event.newBuilder().setType(Event.Type.SUBSCRIBED).setSubscribed(Event.Subscribed.newBuilder()
         .setFrameworkId(FrameworkID.newBuilder().setValue("framework-1")).setMasterInfo(info)).build());
     heard.add(call);
   }
 
-  void say(Event event) throws IOException {
+  void send(Event event) throws IOException {
     byte[] bytes = event.toByteArray();
     stream.getResponseBody().write((bytes.length + "\n").getBytes(StandardCharsets.US_ASCII));
     stream.getResponseBody().write(bytes);

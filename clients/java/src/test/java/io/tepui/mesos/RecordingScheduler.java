@@ -16,66 +16,66 @@ import org.apache.mesos.SchedulerDriver;
 
 /** A scheduler that records each callback as a line of text. */
 class RecordingScheduler implements Scheduler {
-  private final BlockingQueue<String> told = new LinkedBlockingQueue<>();
+  private final BlockingQueue<String> calls = new LinkedBlockingQueue<>();
 
   /** Waits for the next callback. */
   String next() throws InterruptedException {
-    String line = told.poll(30, TimeUnit.SECONDS);
+    String line = calls.poll(30, TimeUnit.SECONDS);
     if (line == null) throw new AssertionError("timed out waiting for a callback");
     return line;
   }
 
   boolean isAllTaken() {
-    return told.isEmpty();
+    return calls.isEmpty();
   }
 
   @Override
   public void registered(SchedulerDriver driver, FrameworkID frameworkId, MasterInfo masterInfo) {
-    told.add("registered " + frameworkId.getValue());
+    calls.add("registered " + frameworkId.getValue());
   }
 
   @Override
   public void reregistered(SchedulerDriver driver, MasterInfo masterInfo) {
-    told.add("reregistered");
+    calls.add("reregistered");
   }
 
   @Override
   public void resourceOffers(SchedulerDriver driver, List<Offer> offers) {
-    for (Offer each : offers) told.add("offer " + each.getId().getValue());
+    for (Offer each : offers) calls.add("offer " + each.getId().getValue());
   }
 
   @Override
   public void offerRescinded(SchedulerDriver driver, OfferID offerId) {
-    told.add("rescinded " + offerId.getValue());
+    calls.add("rescinded " + offerId.getValue());
   }
 
   @Override
   public void statusUpdate(SchedulerDriver driver, TaskStatus status) {
-    told.add(status.getTaskId().getValue() + " " + status.getState());
+    calls.add(status.getTaskId().getValue() + " " + status.getState());
   }
 
   @Override
   public void frameworkMessage(SchedulerDriver driver, ExecutorID executorId, SlaveID slaveId, byte[] data) {
-    told.add("message of " + data.length);
+    calls.add("message of " + data.length);
   }
 
   @Override
   public void disconnected(SchedulerDriver driver) {
-    told.add("disconnected");
+    calls.add("disconnected");
   }
 
   @Override
   public void slaveLost(SchedulerDriver driver, SlaveID slaveId) {
-    told.add("lost " + slaveId.getValue());
+    calls.add("lost " + slaveId.getValue());
   }
 
   @Override
   public void executorLost(SchedulerDriver driver, ExecutorID executorId, SlaveID slaveId, int status) {
-    told.add("lost " + executorId.getValue());
+    calls.add("lost " + executorId.getValue());
   }
 
   @Override
   public void error(SchedulerDriver driver, String message) {
-    told.add(driver.abort() + " " + message);
+    calls.add(driver.abort() + " " + message);
   }
 }

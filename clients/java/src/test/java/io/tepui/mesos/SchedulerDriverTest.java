@@ -100,7 +100,7 @@ public class SchedulerDriverTest {
   @Test
   public void acknowledgesUpdatesImplicitly() throws Exception {
     register(master.address());
-    master.say(report("a", TaskState.TASK_RUNNING, TaskStatus.Reason.REASON_EXECUTOR_TERMINATED, "one"));
+    master.send(report("a", TaskState.TASK_RUNNING, TaskStatus.Reason.REASON_EXECUTOR_TERMINATED, "one"));
     assertEquals("a TASK_RUNNING", scheduler.next());
     assertEquals("one", master.next(Call.Type.ACKNOWLEDGE).getAcknowledge().getUuid().toStringUtf8());
   }
@@ -108,8 +108,8 @@ public class SchedulerDriverTest {
   @Test
   public void reportsOnlyChangesAfterAFailover() throws Exception {
     register(master.address());
-    master.say(offer("first"));
-    master.say(offer("second"));
+    master.send(offer("first"));
+    master.send(offer("second"));
     assertEquals("offer first", scheduler.next());
     assertEquals("offer second", scheduler.next());
     launch("first", "same");
@@ -122,8 +122,8 @@ public class SchedulerDriverTest {
     assertEquals("reregistered", scheduler.next());
     assertEquals("framework-1", master.next(Call.Type.SUBSCRIBE).getFrameworkId().getValue());
     assertEquals(2, master.next(Call.Type.RECONCILE).getReconcile().getTasksCount());
-    master.say(report("same", TaskState.TASK_STAGING, TaskStatus.Reason.REASON_RECONCILIATION, ""));
-    master.say(report("other", TaskState.TASK_LOST, TaskStatus.Reason.REASON_RECONCILIATION, ""));
+    master.send(report("same", TaskState.TASK_STAGING, TaskStatus.Reason.REASON_RECONCILIATION, ""));
+    master.send(report("other", TaskState.TASK_LOST, TaskStatus.Reason.REASON_RECONCILIATION, ""));
     assertEquals("other TASK_LOST", scheduler.next());
   }
 
@@ -172,8 +172,8 @@ public class SchedulerDriverTest {
     System.setErr(new PrintStream(said, true));
     try {
       register(master.address());
-      master.say(offer("first"));
-      master.say(report("a", TaskState.TASK_FAILED, TaskStatus.Reason.REASON_COMMAND_EXECUTOR_FAILED, "one"));
+      master.send(offer("first"));
+      master.send(report("a", TaskState.TASK_FAILED, TaskStatus.Reason.REASON_COMMAND_EXECUTOR_FAILED, "one"));
       String end = "path=/frameworks/framework-1/executors/a/runs/latest/stderr";
       for (int i = 0; i < 300 && !said.toString().contains(end); i++) Thread.sleep(100);
       assertTrue(said.toString(), said.toString().contains("task a ended as TASK_FAILED"));
@@ -194,14 +194,14 @@ public class SchedulerDriverTest {
 
   @Test
   public void abortsWhenTheSubscriptionIsRejected() throws Exception {
-    String told = errorAfterRejection(401);
-    assertTrue(told, told.startsWith("DRIVER_ABORTED") && told.contains("not like that") && told.contains("TEPUI_TOKEN"));
+    String error = errorAfterRejection(401);
+    assertTrue(error, error.startsWith("DRIVER_ABORTED") && error.contains("not like that") && error.contains("TEPUI_TOKEN"));
   }
 
   @Test
   public void reportsAnAddressThatIsNotAMaster() throws Exception {
-    String told = errorAfterRejection(404);
-    assertTrue(told, told.contains(master.address()) && told.contains("address of a master"));
+    String error = errorAfterRejection(404);
+    assertTrue(error, error.contains(master.address()) && error.contains("address of a master"));
   }
 
   private String errorAfterRejection(int status) throws Exception {
@@ -234,9 +234,9 @@ public class SchedulerDriverTest {
     driver.start();
     busy.next();
     master.next(Call.Type.SUBSCRIBE);
-    master.say(offer("first"));
+    master.send(offer("first"));
     assertEquals("offer first", busy.next());
-    master.say(Event.newBuilder().setType(Event.Type.ERROR)
+    master.send(Event.newBuilder().setType(Event.Type.ERROR)
         .setError(Event.Error.newBuilder().setMessage("Framework failed over")).build());
     master.hangUp();
     // Wait until the driver either resubscribes or stops reading.
@@ -270,7 +270,7 @@ public class SchedulerDriverTest {
     driver = new MesosSchedulerDriver(failing, FRAMEWORK, master.address());
     driver.start();
     failing.next();
-    master.say(offer("first"));
+    master.send(offer("first"));
     assertEquals(Status.DRIVER_ABORTED, driver.join());
     assertEquals(Status.DRIVER_ABORTED, driver.stop());
     assertEquals(Status.DRIVER_STOPPED, driver.join());

@@ -13,12 +13,12 @@ import org.apache.mesos.scheduler.Protos.Call;
 import org.apache.mesos.scheduler.Protos.OfferConstraints;
 
 /** The framework's FrameworkInfo, suppressed roles and offer constraints, which are sent with every subscription. */
-public final class Terms {
+public final class FrameworkConfig {
   private FrameworkInfo info;
   private final Set<String> suppressed;
   private OfferConstraints constraints = OfferConstraints.getDefaultInstance();
 
-  public Terms(FrameworkInfo info, Collection<String> suppressedRoles) {
+  public FrameworkConfig(FrameworkInfo info, Collection<String> suppressedRoles) {
     this.info = complete(info);
     this.suppressed = new TreeSet<>(suppressedRoles);
   }
@@ -34,7 +34,7 @@ public final class Terms {
   private static String hostname() {
     try {
       return InetAddress.getLocalHost().getHostName();
-    } catch (UnknownHostException nameless) {
+    } catch (UnknownHostException unknownHost) {
       return "localhost";
     }
   }
@@ -55,7 +55,7 @@ public final class Terms {
     return info.getId();
   }
 
-  synchronized void identify(FrameworkID id) {
+  synchronized void setId(FrameworkID id) {
     info = info.toBuilder().setId(id).build();
   }
 
