@@ -119,8 +119,8 @@ function launchedEffects(event: TaskLaunched, state: ClusterState): readonly Eff
   return [...toAgent(state, agentId, toRunMessage(frameworkOf(state, frameworkId), task)), taskAdded(task)];
 }
 
-function taskAdded({ frameworkId, id, ...task }: Task): Effect {
-  const { agentId, executorId, role, resources, wire, state } = task;
+function taskAdded(task: Task): Effect {
+  const { frameworkId, id, agentId, executorId, role, resources, wire, state } = task;
   const view = { agentId, executorId, role, resources, wire, state };
   return { to: "operators", event: { kind: "task-added", frameworkId, taskId: id, task: view } };
 }

@@ -25,7 +25,7 @@ export function taskLaunched(
   const framework = frameworkOf(state, event.frameworkId);
   const agent = agentOf(state, event.agentId);
   startExecutor(state, framework, event);
-  const task = newTask(event, wall, group);
+  const task = group === undefined ? newTask(event, wall) : withGroup(newTask(event, wall), group);
   allocateTo(state.allocator, framework.id, task.role, agent.id, task.resources);
   framework.tasks.set(task.id, task);
   setPair(agent.tasks, framework.id, task.id, true);
@@ -110,13 +110,13 @@ export function recordStatus(task: Task, status: TaskStatus): void {
   if (statuses.length > STATUSES_MAX) statuses.shift();
 }
 
-function newTask(event: TaskLaunched, wall: WallMillis, group: TaskGroup | undefined): Task {
+/** Avoids spread syntax, with which V8 would add the fields one by one at every launch. */
+function newTask(event: TaskLaunched, wall: WallMillis): Task {
   return {
     id: event.taskId,
     frameworkId: event.frameworkId,
     agentId: event.agentId,
     executorId: event.executor?.executorId ?? null,
-    ...(group === undefined ? {} : { group }),
     role: event.role,
     resources: event.resources,
     wire: event.wire,
@@ -128,6 +128,11 @@ function newTask(event: TaskLaunched, wall: WallMillis, group: TaskGroup | undef
     kill: null,
     holdsResources: true,
   };
+}
+
+/** Snapshots store the fields in this order. */
+function withGroup({ id, frameworkId, agentId, executorId, ...rest }: Task, group: TaskGroup): Task {
+  return { id, frameworkId, agentId, executorId, group, ...rest };
 }
 
 function withoutData(status: TaskStatus): TaskStatus {
