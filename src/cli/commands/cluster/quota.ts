@@ -113,7 +113,7 @@ async function sendUpdate(call: object, flags: OperatorFlags, idempotent: boolea
   }
 }
 
-const ERROR_PREFIX = new RegExp(`^(${INVALID_QUOTA_CONFIG}|Failed to validate remove quota request): `);
+const ERROR_PREFIX = new RegExp(`^(${INVALID_QUOTA_CONFIG}|Failed to remove quota): `);
 
 /** Rewrites the master's error message in terms of this command's flags. */
 export function formatQuotaError(text: string): string {
