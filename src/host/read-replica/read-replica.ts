@@ -19,26 +19,26 @@ export interface ReplicaThreadData {
 }
 
 export type ToThread =
-  | { readonly kind: "question"; readonly id: number; readonly question: HistoryRequest }
+  | { readonly kind: "query"; readonly id: number; readonly question: HistoryRequest }
   /** Cancels a query. */
-  | { readonly kind: "abandon"; readonly id: number }
+  | { readonly kind: "cancel"; readonly id: number }
   | {
       readonly kind: "list";
       readonly id: number;
       readonly asked: ListRequest;
-      /** Send operator events after the response, until "unfeed". */
+      /** Send operator events after the response, until "unsubscribe". */
       readonly isFed: boolean;
     }
-  | { readonly kind: "unfeed"; readonly id: number }
+  | { readonly kind: "unsubscribe"; readonly id: number }
   | { readonly kind: "entries"; readonly entries: readonly LoggedEntry[]; readonly commit: number }
   /** Turns change notifications on or off. */
   | { readonly kind: "follow"; readonly isFollowed: boolean };
 
 export type FromThread =
-  | { readonly kind: "answer"; readonly id: number; readonly answer: HistoryResponse }
+  | { readonly kind: "response"; readonly id: number; readonly answer: HistoryResponse }
   /** Requests the committed entries from this index on, as far as the master has them. */
-  | { readonly kind: "want"; readonly from: number }
-  | { readonly kind: "news"; readonly news: ChangeNotification }
+  | { readonly kind: "read-entries"; readonly from: number }
+  | { readonly kind: "changes"; readonly news: ChangeNotification }
   /** The replica has loaded its state, has caught up with the log, and can serve lists. */
   | { readonly kind: "ready" }
   /** One response for several identical requests. Null if the replica cannot serve them. */
@@ -179,10 +179,10 @@ class ReplicaThread {
 
   ask(query: HistoryRequest, signal?: AbortSignal): Promise<HistoryResponse> {
     const id = ++this.#lastId;
-    signal?.addEventListener("abort", () => this.#post({ kind: "abandon", id }));
+    signal?.addEventListener("abort", () => this.#post({ kind: "cancel", id }));
     return new Promise((resolve) => {
       this.#waiting.set(id, resolve);
-      this.#post({ kind: "question", id, question: query });
+      this.#post({ kind: "query", id, question: query });
     });
   }
 
@@ -212,13 +212,13 @@ class ReplicaThread {
 
   #onMessage(master: Master, message: FromThread): void {
     switch (message.kind) {
-      case "want":
+      case "read-entries":
         void this.#sendEntries(master, message.from);
         break;
-      case "answer":
+      case "response":
         this.#resolveQuery(message.id, message.answer);
         break;
-      case "news":
+      case "changes":
         this.notifiedIndex = message.news.index;
         for (const listener of this.#listeners.keys()) listener(message.news);
         break;
@@ -253,7 +253,7 @@ class ReplicaThread {
   }
 
   #unsubscribe(id: number): void {
-    if (this.#feeds.delete(id)) this.#post({ kind: "unfeed", id });
+    if (this.#feeds.delete(id)) this.#post({ kind: "unsubscribe", id });
   }
 
   async #sendEntries(master: Master, from: number): Promise<void> {

@@ -75,8 +75,8 @@ let responseCache = { index: 0, answers: new Map<string, Promise<HistoryResponse
 port.on("message", (message: ToThread) => {
   if (message.kind === "entries") pendingFetches.shift()?.(message);
   else if (message.kind === "list") void list(message);
-  else if (message.kind === "unfeed") unsubscribe(message.id);
-  else if (message.kind === "abandon") activeQueries.delete(message.id);
+  else if (message.kind === "unsubscribe") unsubscribe(message.id);
+  else if (message.kind === "cancel") activeQueries.delete(message.id);
   else if (message.kind === "follow") isFollowed = message.isFollowed;
   else void reply(message.id, message.question);
 });
@@ -90,7 +90,7 @@ async function reply(id: number, query: HistoryRequest): Promise<void> {
   activeQueries.delete(id);
   // The main thread forwards the body unchanged.
   const body = typeof response.value === "string" ? response.value : JSON.stringify(response.value);
-  port.postMessage({ kind: "answer", id, answer: { status: response.status, body } } satisfies FromThread);
+  port.postMessage({ kind: "response", id, answer: { status: response.status, body } } satisfies FromThread);
 }
 
 async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise<HistoryResponse> {
@@ -176,7 +176,7 @@ async function openLists(follower: LogFollower, own: OwnMasterInfo): Promise<Lis
 }
 
 function committedFrom(from: number): Promise<Page> {
-  port.postMessage({ kind: "want", from } satisfies FromThread);
+  port.postMessage({ kind: "read-entries", from } satisfies FromThread);
   return new Promise((resolve) => void pendingFetches.push(resolve));
 }
 
@@ -193,7 +193,7 @@ setInterval(() => void (isFollowed && postChanges()), NOTIFY_MS);
 async function postChanges(): Promise<void> {
   await catchUp();
   const changes = changeTracker.take(performance.now());
-  if (changes.touched.length > 0) port.postMessage({ kind: "news", news: changes } satisfies FromThread);
+  if (changes.touched.length > 0) port.postMessage({ kind: "changes", news: changes } satisfies FromThread);
 }
 
 /** Reads the state after entry `index`. The entry is committed, but may not be on this master's disk yet. */
